@@ -168,6 +168,7 @@ let node = shelf(
         .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "CEmbedded", cSettings: commit),
         .target(name: "CSpawn"),
+        room("Faults", "SansIO DequeModule"),
         room(
             "NodeCore",
             """
@@ -187,7 +188,7 @@ let node = shelf(
             "NodeNIO",
             """
             CResolver Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P EthWire Discovery NodeLists Sidecar \
-            NodeCore Files NIOCore NIOPosix Logging
+            Faults NodeCore Files NIOCore NIOPosix Logging
             """),
         room(
             "EthService",
@@ -208,19 +209,19 @@ let node = shelf(
 let simulation = shelf(
     "Simulation",
     [
-        room("Links", "Primitives SansIO HeapModule"),
-        room("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Links"),
+        room("Links", "Primitives SansIO Faults HeapModule"),
+        room("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
         room(
             "Simulator",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
-            NodeLists Topics PeerBook Gossip Sync NodeCore EthNode Links
+            NodeLists Topics PeerBook Gossip Sync Faults NodeCore EthNode Links
             """),
         room(
             "Scenarios",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Gossip NodeCore EthNode Files Links Simulator
+            Consensus PeerBook Gossip Faults NodeCore EthNode Files Links Simulator
             """),
     ])
 
@@ -233,7 +234,7 @@ let program = shelf(
             "Commands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            NodeLists Sidecar Consensus PeerBook Gossip Sync NodeCore EthNode Files RocksStore BlockFiles Networks \
+            NodeLists Sidecar Consensus PeerBook Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles Networks \
             NodeNIO EthService NodeRPC Links Swarm Simulator Scenarios Cluster Logging ArgumentParser
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
@@ -279,6 +280,7 @@ let allTests = [
         isGuest: true
     ),
     tests("ExecutionTests", "EthereumTests"),
+    tests("FaultsTests", "Faults"),
     tests("FilesTests", "Files"),
     tests("FormatTests", "Commands"),
     tests("FuzzReplayTests", "FuzzTargets"),

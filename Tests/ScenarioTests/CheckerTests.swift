@@ -1,6 +1,7 @@
 import Chain
 import DevP2P
 import EthCrypto
+import Faults
 import KeyValue
 import NodeCore
 import PeerBook
@@ -40,7 +41,7 @@ struct CheckerTests {
             .offence(Self.id, .malformedMessage, score: 200),
         ])
         #expect(charged.facts == 2)
-        #expect(charged.firstFact?.description == "node 3 charges node 7 with protocolBreach at 1 s")
+        #expect(charged.firstFact?.description == "node4 charges node8 with protocolBreach at 1 s")
     }
 
     @Test(
@@ -70,7 +71,7 @@ struct CheckerTests {
     @Test func theVerdictNamesWhoChargesWhom() throws {
         let run = try ScenarioRun(
             try ScenarioFileTests.parse("{ \(ScenarioRunTests.steady) }"), seed: 1, crypto: .plain)
-        run.tally.blame = Self.blame([
+        run.judge.blame = Self.blame([
             .offence(Self.id, .protocolBreach, score: 100), .disconnected(Self.id, .local(.subprotocolError)),
         ])
         try run.run()
@@ -81,7 +82,7 @@ struct CheckerTests {
                 "no honest node is charged with a fact by an honest one",
                 "no honest node ends a session with an honest one for an offence",
             ])
-        #expect(failed.allSatisfy { $0.found.contains("node 3 charges node 7 with protocolBreach") })
+        #expect(failed.allSatisfy { $0.found.contains("node4 charges node8 with protocolBreach") })
         #expect(report.exitCode == 3 && report.offencesAmongHonest["protocolBreach"] == 1)
     }
 
@@ -98,7 +99,7 @@ struct CheckerTests {
         note([dial(here), .connected(Self.id, isInbound: false), dial(here)])
         #expect(hearsay.count == 0)
         note([dial(there)])
-        #expect(hearsay.count == 1 && hearsay.first?.description.contains("node 3 dials node 7") == true)
+        #expect(hearsay.count == 1 && hearsay.first?.description.contains("node4 dials node8") == true)
         hearsay.restarted(3)
         note([dial(there)])
         #expect(hearsay.count == 1)
@@ -124,7 +125,7 @@ struct CheckerTests {
     }
 
     @Test func chainsAreComparedAtEachFinalHeight() throws {
-        var agreement = Agreement(nodes: 3, depth: 2)
+        var agreement = Agreement(Roster(nodes: 3, signers: 0), depth: 2)
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4]), head: 4, at: 1)
         // The last two may differ.
         agreement.compare(1, try Self.chain([9, 1, 2, 5, 6]), head: 4, at: 1)
@@ -134,11 +135,11 @@ struct CheckerTests {
         // Also where it can be seen only for a time.
         agreement.compare(1, try Self.chain([9, 1, 2, 5, 6, 7]), head: 5, at: 2)
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4, 5]), head: 5, at: 3)
-        #expect(agreement.conflict == Agreement.Conflict(height: 3, node: 0, other: 1, at: 3))
+        #expect(agreement.conflict == Agreement.Conflict(height: 3, node: "node1", other: "node2", at: 3))
     }
 
     @Test func whatIsDeclaredFinalIsCompared() throws {
-        var agreement = Agreement(nodes: 3, depth: 1)
+        var agreement = Agreement(Roster(nodes: 3, signers: 0), depth: 1)
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4], final: 2), head: 4, at: 1)
         agreement.compare(1, try Self.chain([9, 1, 2, 5, 6], final: 2), head: 4, at: 1)
         #expect(agreement.conflict == nil, "it may still change above")
@@ -147,7 +148,7 @@ struct CheckerTests {
     }
 
     @Test func whatWasUndoneIsComparedAnew() throws {
-        var agreement = Agreement(nodes: 2, depth: 1)
+        var agreement = Agreement(Roster(nodes: 2, signers: 0), depth: 1)
         agreement.compare(0, try Self.chain([9, 1, 2]), head: 2, at: 1)
         agreement.compare(1, try Self.chain([9, 1, 2]), head: 2, at: 1)
         agreement.changed(1)
@@ -206,12 +207,14 @@ struct CheckerTests {
                   faults: [{ kind: "partition", at: 3, share: 0.5 }] }
                 """), seed: 3, crypto: .plain)
         try run.run()
-        #expect(Set(run.sides) == [0, 1])
+        #expect((1..<run.scenario.nodes).contains(run.director.disruptions[0].groups[0].count))
         for node in run.simulation.nodes {
             for status in node.core.peerStatuses {
                 let other = try #require(
                     run.simulation.nodes.first { $0.configuration.key.publicKey.nodeID == status.peer.id })
-                #expect(run.sides[node.index] == run.sides[other.index], "\(node.index) has \(other.index)")
+                #expect(
+                    !run.director.disruptions.link(from: node.index, to: other.index).isCut,
+                    "\(node.index) has \(other.index)")
             }
         }
         let report = run.report(realSeconds: 1)

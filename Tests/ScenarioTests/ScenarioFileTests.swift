@@ -106,7 +106,7 @@ struct ScenarioFileTests {
             // A comment.
             { 'a': +1.5, "b": .5, $c_1: 0x1F, d: [5., -1e2,], /* another */ e: 'x\\'\\u0041\\x42\\n', f: null, g: true, }
             """
-        let value = try ScenarioReader.read(Array(text.utf8), file: "test")
+        let value = try ScenarioReader.read(Array(text.utf8), file: "test").value
         #expect(
             value
                 == .object([

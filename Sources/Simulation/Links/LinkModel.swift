@@ -1,3 +1,5 @@
+package import Faults
+
 /// The properties of the virtual network. All its randomness comes from the simulation's seed.
 public struct LinkModel: Sendable {
     /// The delays between nodes.
@@ -10,6 +12,8 @@ public struct LinkModel: Sendable {
 
     /// The delays between nodes.
     public var distance: Distance
+    /// Places in the table of regions, which the nodes take in turn; empty if regions are chosen by weight.
+    package var placement: [Int] = []
     /// The mean jitter, which is added to every one-way delay. Its distribution is exponential, so most of it is small.
     public var jitter: Duration = .zero
     /// The share of lost packets, 0 ... 1. A lost datagram is gone; TCP retransmits, so its bytes arrive late.
@@ -58,5 +62,23 @@ public struct LinkModel: Sendable {
         self.init(bytesPerSecond: bytesPerSecond, jobDuration: jobDuration)
         distance = .regions(regions)
         self.jitter = jitter
+    }
+}
+
+extension LinkModel {
+    /// Puts the nodes into these regions of `RegionTable.world`, in turn.
+    package mutating func place(in names: [String]) throws(Misstatement) {
+        let known = RegionTable.world.regions.map(\.name)
+        distance = .regions(.world)
+        placement = names.compactMap { known.firstIndex(of: $0) }
+        guard placement.count == names.count, !names.isEmpty else {
+            throw Misstatement("the regions are \(known.joined(separator: ", "))")
+        }
+    }
+
+    /// The regions of so many nodes by `placement`; empty without one.
+    package func regions(ofNodes count: Int) -> [String] {
+        guard case .regions(let table) = distance, !placement.isEmpty else { return [] }
+        return (0..<count).map { table.regions[placement[$0 % placement.count]].name }
     }
 }

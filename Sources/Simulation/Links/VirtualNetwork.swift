@@ -1,3 +1,4 @@
+package import Faults
 import Primitives
 package import SansIO
 
@@ -14,12 +15,12 @@ package struct VirtualNetwork: Sendable {
 
     /// The number of sides in partitions.
     package static let maxSides = 64
-    /// The payload of one Ethernet frame, after the headers of IP and of TCP with a timestamp.
-    package static let segmentBytes = 1448
-    /// The bytes that TCP sends before the first acknowledgement (RFC 6928: ten segments).
-    package static let initialWindow = 10 * segmentBytes
 
     package var model: LinkModel
+    /// The faults of links, beside the model's.
+    package var disruptions: [Disruption] = []
+    /// The queues of links whose bandwidth a disruption limits, by sender and receiver.
+    private var bottlenecks: [SIMD2<Int>: Bottleneck] = [:]
     private let seed: UInt64
     private var random: NodeRandom
     private var places: [Place] = []
@@ -37,6 +38,7 @@ package struct VirtualNetwork: Sendable {
         let region =
             switch model.distance {
             case .uniform: 0
+            case .regions where !model.placement.isEmpty: model.placement[places.count % model.placement.count]
             case .regions(let table): table.region(drawing: random.next())
             }
         let line =
@@ -44,7 +46,7 @@ package struct VirtualNetwork: Sendable {
             ? AccessLine(upload: model.uploadBytesPerSecond, download: model.downloadBytesPerSecond)
             : AccessLine.drawn(by: random.next(), from: model.lines)
         let link = AccessLink(upload: line.upload, download: line.download, now: now)
-        let isHidden = chance(model.natShare)
+        let isHidden = random.chance(model.natShare)
         places.append(Place(region: region, link: link, nat: isHidden ? NATTable() : nil))
     }
 
@@ -73,7 +75,27 @@ package struct VirtualNetwork: Sendable {
 
     package mutating func heal() { deaf = [UInt64](repeating: 0, count: Self.maxSides) }
 
-    package func isBlocked(from: Int, to: Int) -> Bool { deaf[places[from].side] >> UInt64(places[to].side) & 1 == 1 }
+    package func isBlocked(from: Int, to: Int) -> Bool {
+        deaf[places[from].side] >> UInt64(places[to].side) & 1 == 1 || fault(from, to).isCut
+    }
+
+    private func fault(_ from: Int, _ to: Int) -> LinkFault {
+        disruptions.isEmpty ? .sound : disruptions.link(from: from, to: to)
+    }
+
+    private func loss(_ from: Int, _ to: Int) -> Double { max(model.loss, fault(from, to).loss) }
+
+    /// When bytes have left the sender's access link, and the link's bottleneck if it has one.
+    private mutating func leave(_ bytes: Int, _ from: Int, _ to: Int, _ now: Instant) -> Instant {
+        let (left, fault) = (places[from].link.send(bytes, now: now), fault(from, to))
+        return fault.bandwidth == nil
+            ? left : bottlenecks[[from, to], default: Bottleneck()].pass(bytes, fault, now: left)
+    }
+
+    /// When the bottleneck of a link takes packets again; nil if it does now.
+    package func linkFree(from: Int, to: Int, now: Instant) -> Instant? {
+        bottlenecks[SIMD2(from, to)]?.fullUntil(fault(from, to), now: now)
+    }
 
     // MARK: Delays
 
@@ -89,7 +111,9 @@ package struct VirtualNetwork: Sendable {
     }
 
     /// A one-way delay with jitter.
-    package mutating func delay(_ from: Int, _ to: Int) -> Duration { distance(from, to) + jitter() }
+    package mutating func delay(_ from: Int, _ to: Int) -> Duration {
+        distance(from, to) + jitter() + fault(from, to).drawDelay(using: &random)
+    }
 
     /// A random number with an exponential distribution around the model's mean. It is interpolated between powers of
     /// two with integers only, so that all machines get the same numbers.
@@ -108,13 +132,15 @@ package struct VirtualNetwork: Sendable {
     /// When the copies of a datagram reach the far access link: none if it is lost, two if it is duplicated.
     package mutating func sendDatagram(_ bytes: Int, from: Int, to: Int, now: Instant) -> [Instant] {
         places[from].nat?.sent(to: to, now: now, memory: model.natMemory)
-        guard places[from].link.uploadBacklog(now) + bytes <= model.queueBytes else { return [] }
-        let left = places[from].link.send(bytes, now: now)
-        guard !isBlocked(from: from, to: to), !chance(model.loss) else { return [] }
+        guard places[from].link.uploadBacklog(now) + bytes <= model.queueBytes,
+            linkFree(from: from, to: to, now: now) == nil
+        else { return [] }
+        let left = leave(bytes, from, to, now)
+        guard !isBlocked(from: from, to: to), !random.chance(loss(from, to)) else { return [] }
         var arrivals: [Instant] = []
-        for _ in 0..<(chance(model.duplication) ? 2 : 1) {
+        for _ in 0..<(random.chance(model.duplication) ? 2 : 1) {
             var delay = self.delay(from, to)
-            if chance(model.reordering) { delay += random.duration(below: model.reorderingDelay) }
+            if random.chance(model.reordering) { delay += random.duration(below: model.reorderingDelay) }
             arrivals.append(left + delay)
         }
         return arrivals
@@ -147,7 +173,7 @@ package struct VirtualNetwork: Sendable {
         // A lost SYN is retransmitted after one second, then after two, four and so on (RFC 6298).
         var waited = Duration.zero
         var next = Duration.seconds(1)
-        while chance(model.loss) {
+        while random.chance(loss(from, to)) {
             waited += next
             next = next + next
             if waited > model.connectTimeout { return nil }
@@ -164,42 +190,15 @@ package struct VirtualNetwork: Sendable {
 
     /// When the last of a connection's bytes reaches the far access link.
     package mutating func sendStream(_ bytes: Int, from: Int, to: Int, now: Instant) -> Instant {
-        let left = places[from].link.send(bytes, now: now)
+        let left = leave(bytes, from, to, now)
         return left + delay(from, to) + retransmission(bytes, from, to)
     }
 
-    /// The delay of the bytes by retransmissions. If enough segments follow a lost one, duplicate acknowledgements
-    /// report it after one round trip; the last segments wait for a timer (RFC 5681, RFC 6298).
     private mutating func retransmission(_ bytes: Int, _ from: Int, _ to: Int) -> Duration {
-        guard model.loss > 0 else { return .zero }
-        let roundTrip = distance(from, to) + distance(from, to)
-        var segments = (bytes + Self.segmentBytes - 1) / Self.segmentBytes
-        var timer = max(.milliseconds(200), roundTrip + roundTrip)
-        var waited = Duration.zero
-        for _ in 0..<15 {
-            let lost = losses(of: segments)
-            if lost == 0 { break }
-            if segments > 3 {
-                waited += roundTrip
-            } else {
-                waited += timer
-                timer += timer
-            }
-            segments = lost
-        }
-        return waited
-    }
-
-    /// The number of lost segments. For more than a few hundred, the mean is used.
-    private mutating func losses(of segments: Int) -> Int {
-        guard segments <= 256 else { return max(1, Int(Double(segments) * model.loss)) }
-        var lost = 0
-        for _ in 0..<segments where chance(model.loss) { lost += 1 }
-        return lost
-    }
-
-    private mutating func chance(_ share: Double) -> Bool {
-        share > 0 && Double(random.next() >> 11) * 0x1p-53 < share
+        let loss = loss(from, to)
+        guard loss > 0 else { return .zero }
+        let roundTrip = distance(from, to) * 2 + .seconds(fault(from, to).delay + fault(to, from).delay)
+        return TCPModel.retransmission(of: bytes, loss: loss, roundTrip: roundTrip, using: &random)
     }
 }
 

@@ -1,3 +1,4 @@
+import Faults
 import KeyValue
 public import NodeCore
 import SansIO
@@ -33,7 +34,7 @@ extension Simulation {
 
     /// Starts a node again, as a service manager does: after a failure, once more after a while.
     func start(_ node: SimulatedNode) {
-        guard !node.isRunning, let disk = node.store as? SimulatedDisk else { return }
+        guard !node.isRunning, !node.fault.life.isDown, let disk = node.store as? SimulatedDisk else { return }
         do throws(NodeError) {
             try restart(node)
         } catch {

@@ -1,4 +1,5 @@
 import DevP2P
+import Faults
 import Links
 import NodeCore
 import Primitives
@@ -126,8 +127,10 @@ extension Simulation {
         let far = Int(remote.node)
         guard !network.isBlocked(from: node.index, to: far) else { return }
         let isUnheard = network.isBlocked(from: far, to: node.index)
-        guard !isUnheard || connection.unacknowledged < VirtualNetwork.initialWindow else { return }
-        if let free = network.uploadFree(of: node.index, now: now) {
+        guard !isUnheard || connection.unacknowledged < TCPModel.initialWindow else { return }
+        if let free = network.uploadFree(of: node.index, now: now)
+            ?? network.linkFree(from: node.index, to: far, now: now)
+        {
             connection.isWaiting = true
             return schedule(.writable(id), at: max(free, now), node)
         }

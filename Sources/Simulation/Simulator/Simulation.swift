@@ -1,6 +1,7 @@
 import DevP2P
 public import Discovery
 public import EthNode
+import Faults
 public import KeyValue
 public import Links
 public import NodeCore
@@ -116,6 +117,7 @@ public final class Simulation {
         }
         trace.add(now, node: node.index, kind: 5)
         node.connections = [:]
+        node.missed = []
         node.isRunning = false
         node.scheduledDeadline = nil
         node.life += 1
@@ -136,6 +138,7 @@ public final class Simulation {
         lifeObserver?(node)
         scheduleDeeds(of: node)
         handle(.start, at: node)
+        if node.fault.skew != 0 { handle(.clockSet(offset: .seconds(node.fault.skew)), at: node) }
     }
 
     /// Makes the trace keep the events with these numbers, in addition to its hash.
@@ -175,6 +178,7 @@ public final class Simulation {
         let node = nodes[Int(happening.node)]
         let isStart = if case .start = happening.kind { true } else { false }
         guard node.isRunning != isStart, node.life == happening.life else { return }
+        guard !node.isPaused else { return node.missed.append((happening.kind, at)) }
         happen(happening.kind, to: node, at: at)
         endHalted()
     }
@@ -209,9 +213,15 @@ extension Simulation {
     /// Ends all partitions. TCP then sends what it held back.
     public func heal() {
         network.heal()
-        for node in nodes where node.isRunning {
+        releaseStreams()
+    }
+
+    func releaseStreams() {
+        for node in nodes where node.isRunning && !node.isPaused {
             for (id, connection) in node.connections.sorted(by: { $0.key < $1.key }) {
-                connection.unacknowledged = 0
+                if !network.isBlocked(from: Int(connection.remote.node), to: node.index) {
+                    connection.unacknowledged = 0
+                }
                 if connection.machine.hasBytes { flush(id, connection, of: node) }
             }
         }

@@ -1,3 +1,4 @@
+import Faults
 import Links
 import SansIO
 
@@ -135,7 +136,7 @@ struct RelaySwarm<Node: Relay> {
     /// 6928).
     private func slowStart(_ bytes: Int, _ from: Int, _ to: Int) -> Duration {
         var waited = Duration.zero
-        var (sent, window) = (VirtualNetwork.initialWindow, VirtualNetwork.initialWindow)
+        var (sent, window) = (TCPModel.initialWindow, TCPModel.initialWindow)
         while sent < bytes {
             window *= 2
             sent += window

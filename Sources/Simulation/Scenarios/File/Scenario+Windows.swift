@@ -15,36 +15,24 @@ extension Scenario {
 
     /// When another fault ends this one, which has no duration of its own.
     private func undone(_ fault: Fault) -> Double? {
-        let remedy: Fault.Kind
-        switch fault.kind {
-        case .heal, .restart: return fault.at
-        case .partition: remedy = .heal
-        case .crash, .power: remedy = .restart
-        case .loss, .drift, .disk, .writes, .churn: return nil
-        }
+        guard fault.kind != .heal, fault.kind != .restart else { return fault.at }
+        guard let remedy = fault.kind.remedy, fault.kind != .churn else { return nil }
         return faults.filter { $0.kind == remedy && $0.at > fault.at }.map(\.at).min()
     }
 
-    /// Whether peers may have to find each other again during a time: there is a fault, or there was one up to
+    /// The times in which peers may have to find each other again: there is a fault, or there was one up to
     /// `recovery` seconds before. Churn doesn't count.
-    func isDisturbed(_ time: ClosedRange<Double>, recovery: Double) -> Bool {
-        disturbance(of: time, recovery: recovery) != nil
-    }
-
-    private func disturbance(of time: ClosedRange<Double>, recovery: Double) -> Window? {
-        windows.first {
-            $0.fault.kind != .churn && $0.time.lowerBound <= time.upperBound
-                && time.lowerBound <= $0.time.upperBound + recovery
-        }
+    func disturbances(recovery: Double) -> [ClosedRange<Double>] {
+        windows.filter { $0.fault.kind != .churn }.map { $0.time.lowerBound...$0.time.upperBound + recovery }
     }
 
     /// The first moment from `moment` on after which `seconds` seconds are undisturbed; nil if a fault lasts to the
     /// end.
     func quiet(from moment: Double, for seconds: Double, recovery: Double) -> Double? {
         var moment = moment
-        while let window = disturbance(of: moment...moment + seconds, recovery: recovery) {
-            guard window.time.upperBound < .infinity else { return nil }
-            moment = (window.time.upperBound + recovery).nextUp
+        for time in disturbances(recovery: recovery) where time.overlaps(moment...moment + seconds) {
+            guard time.upperBound < .infinity else { return nil }
+            moment = time.upperBound.nextUp
         }
         return moment
     }

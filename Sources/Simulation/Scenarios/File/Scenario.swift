@@ -1,5 +1,6 @@
 public import Consensus
 public import Discovery
+package import Faults
 public import Links
 public import Simulator
 
@@ -43,6 +44,19 @@ public struct Scenario: Sendable {
     public var healAt: Double?
     /// The limits that the checkers apply.
     public var limits: Limits
+    /// What the file says must hold.
+    var expectations: [Expectation] = []
+    /// The consensus that the file names. The program, which knows its plugins, sets `consensus` by it.
+    package var consensusName: String?
+    /// The paths of the values that the file has, such as `network.loss`.
+    package var given: Set<String> = []
+
+    struct Expectation: Sendable {
+        let assertion: Assertion
+        let at: Double
+        /// File and line.
+        let place: String
+    }
 
     /// The transactions of users: from accounts with balance, through nodes that no fault stops.
     public struct Load: Sendable {
@@ -82,6 +96,25 @@ public struct Scenario: Sendable {
             case writes
             /// Nodes leave and come back all the time.
             case churn
+            /// Each of some nodes reaches nobody.
+            case isolate
+            /// Links have a delay, jitter, loss or a limited bandwidth.
+            case link
+            /// The processes of some nodes stand still, and keep their connections.
+            case pause
+            /// The processes of some nodes die, and all but their keys is lost.
+            case wipe
+            /// Clocks show a wrong time of day.
+            case skew
+
+            /// The kind that ends faults of this one.
+            var remedy: Kind? {
+                switch self {
+                case .partition, .isolate: .heal
+                case .crash, .power, .wipe, .churn: .restart
+                case .restart, .heal, .loss, .link, .drift, .skew, .disk, .writes, .pause: nil
+                }
+            }
         }
 
         /// What fails.
@@ -106,6 +139,11 @@ public struct Scenario: Sendable {
         public var room = 0
         /// For `writes`: how often they fail.
         public var writes = DiskFaults()
+        /// The nodes that it names, in place of a share.
+        var groups: [Set<Int>] = []
+        var link = LinkFault.sound
+        /// In seconds.
+        var skew = 0.0
     }
 
     /// Nodes that misbehave in the same way.
@@ -213,10 +251,24 @@ public struct Scenario: Sendable {
         public var progress: Double? = 0.5
         /// The maximum depth of a reorganization, in blocks.
         public var reorganization: Int?
+        /// The number of acknowledged transactions that the chain may lack at the end.
+        var lost: Int?
     }
 
     /// When the phase begins in which the network must make progress.
     public var livesFrom: Double { healAt ?? startWithin }
+
+    package var roster: Roster { Roster(nodes: nodes, signers: signers, regions: links.regions(ofNodes: nodes)) }
+
+    /// Whether the file names nodes, so that it is for this number of them.
+    package var namesNodes: Bool { !expectations.isEmpty || faults.contains { !$0.groups.isEmpty } }
+
+    /// The nodes that users send transactions to; never none. A node that will lose its disk can't keep what it acknowledges.
+    package var gateways: [Int] {
+        let wiped = Set(faults.filter { $0.kind == .wipe }.flatMap { $0.groups.joined() })
+        let kept = (0..<nodes).filter { !wiped.contains($0) }
+        return [kept.filter(isGateway), kept].first { !$0.isEmpty } ?? [0]
+    }
 
     /// The last nodes are newcomers.
     func isNewcomer(_ node: Int) -> Bool { newcomers.map { node >= nodes - $0.nodes } ?? false }
@@ -224,8 +276,8 @@ public struct Scenario: Sendable {
     /// The first nodes are signers.
     func isSigner(_ node: Int) -> Bool { node < signers }
 
-    /// A fifth of the other nodes, up to ten, accept users' transactions. They follow the signers, and no fault stops
-    /// them.
+    /// A fifth of the other nodes, up to ten, accept users' transactions. They follow the signers, and only a fault that names
+    /// them stops them.
     func isGateway(_ node: Int) -> Bool {
         let others = nodes - signers
         guard others > 0 else { return true }

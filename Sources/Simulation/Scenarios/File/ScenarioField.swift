@@ -1,3 +1,4 @@
+import Faults
 import Foundation
 
 /// Any value of a JSON document.
@@ -63,6 +64,20 @@ struct ScenarioField {
         }
         let prefix = place.hasSuffix(":") ? place + " " : place + "."
         return Dictionary(uniqueKeysWithValues: members.map { ($0, ScenarioField(place: prefix + $0, value: $1)) })
+    }
+
+    /// Nodes as `Roster` reads them: a text, a number, or a list of these.
+    func nodes() throws(ScenarioError) -> String {
+        switch value {
+        case .number(let number): Self.short(number)
+        case .list: try list().map { field throws(ScenarioError) in try field.nodes() }.joined(separator: ",")
+        default: try string()
+        }
+    }
+
+    /// Gives an error of `body` this value's position.
+    func checking<Value>(_ body: () throws(Misstatement) -> Value) throws(ScenarioError) -> Value {
+        do { return try body() } catch { throw self.error("is wrong: \(error)") }
     }
 
     private static func short(_ number: Double) -> String {

@@ -1,4 +1,5 @@
 import Discovery
+import Faults
 import Files
 import Foundation
 import Links
@@ -19,17 +20,47 @@ public enum ScenarioFile {
 
     /// Reads a scenario from a document. Errors refer to it as `file`.
     public static func parse(_ document: [UInt8], file: String) throws(ScenarioError) -> Scenario {
-        let value = try ScenarioReader.read(document, file: file)
+        let (value, lines) = try ScenarioReader.read(document, file: file)
         let name = file.split(separator: ".").first.map(String.init) ?? file
-        return try scenario(ScenarioField(place: "\(file):", value: value), name: name)
-    }
-
-    private static func scenario(_ field: ScenarioField, name: String) throws(ScenarioError) -> Scenario {
+        let field = ScenarioField(place: "\(file):", value: value)
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
-            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers",
+            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect",
         ])
-        let blocks = try members["blocks"]?.members(["signers", "period"]) ?? [:]
+        var scenario = try scenario(field, members, name: name)
+        scenario.given = Set(lines.keys)
+        let roster = scenario.roster
+        for field in try members["faults"]?.list() ?? [] {
+            scenario.faults.append(try fault(field, scenario.seconds, roster))
+        }
+        for (index, field) in try (members["expect"]?.list() ?? []).enumerated() {
+            let place = "\(file):\(lines["expect[\(index)].that"] ?? 0)"
+            scenario.expectations.append(try expectation(field, at: place, scenario.seconds, roster))
+        }
+        if members["expect"] != nil { scenario.limits.lost = scenario.limits.lost ?? 0 }
+        return scenario
+    }
+
+    private static func expectation(
+        _ field: ScenarioField, at place: String, _ seconds: Double, _ roster: Roster
+    ) throws(ScenarioError) -> Scenario.Expectation {
+        let members = try field.members(["at", "that"])
+        guard let text = try members["that"]?.string() else {
+            throw field.error("needs 'that', such as \"height >= 10 within 30s\"")
+        }
+        let line = ScenarioField(place: "\(place): the expectation", value: field.value)
+        let assertion = try line.checking { () throws(Misstatement) in try Assertion(text, roster) }
+        let at = try members.number("at", 0...seconds, 0)
+        guard at + assertion.seconds <= seconds else {
+            throw line.error("ends after the run; set 'seconds' to \(Text.short(at + assertion.seconds)) or more")
+        }
+        return Scenario.Expectation(assertion: assertion, at: at, place: place)
+    }
+
+    private static func scenario(
+        _ field: ScenarioField, _ members: [String: ScenarioField], name: String
+    ) throws(ScenarioError) -> Scenario {
+        let blocks = try members["blocks"]?.members(["signers", "period", "consensus"]) ?? [:]
         let seconds = try members.number("seconds", 1...1_000_000, 120)
         let startWithin = try members.number("start_within", 0...seconds, min(10, seconds))
         var scenario = Scenario(
@@ -46,7 +77,7 @@ public enum ScenarioFile {
         scenario.load = try members["transactions"].map { field throws(ScenarioError) in
             try load(field, scenario)
         }
-        for field in try members["faults"]?.list() ?? [] { scenario.faults.append(try fault(field, seconds)) }
+        scenario.consensusName = try blocks["consensus"]?.string()
         for field in try members["adversaries"]?.list() ?? [] {
             let members = try field.members(["behaviour", "share", "at", "ranges"])
             guard let kind = members["behaviour"] else { throw field.error("needs a 'behaviour'") }
@@ -97,7 +128,12 @@ public enum ScenarioFile {
             let bounds = (try delays[0].number(0...60_000), try delays[1].number(0...60_000))
             links.distance = .uniform(.seconds(bounds.0 / 1000), .seconds(max(bounds.0, bounds.1) / 1000))
         }
-        if let regions = members["regions"] { links.distance = .regions(try table(regions)) }
+        if let regions = members["regions"], case .list = regions.value {
+            let names = try regions.list().map { field throws(ScenarioError) in try field.string() }
+            try regions.checking { () throws(Misstatement) in try links.place(in: names) }
+        } else if let regions = members["regions"] {
+            links.distance = .regions(try table(regions))
+        }
         links.jitter = .seconds(try members.number("jitter_ms", 0...10_000, 2) / 1000)
         links.loss = try members.number("loss", 0...0.9, 0)
         links.duplication = try members.number("duplication", 0...1, 0)
@@ -134,10 +170,12 @@ public enum ScenarioFile {
             until: try members.number("until", from...scenario.seconds, max(from, scenario.seconds - 10)))
     }
 
-    private static func fault(_ field: ScenarioField, _ seconds: Double) throws(ScenarioError) -> Scenario.Fault {
+    private static func fault(_ field: ScenarioField, _ seconds: Double, _ roster: Roster) throws(ScenarioError)
+        -> Scenario.Fault
+    {
         let members = try field.members([
             "kind", "at", "for", "share", "one_way", "spare_signers", "ppm", "per_hour", "away", "room", "failures",
-            "breakdowns", "power_cuts",
+            "breakdowns", "power_cuts", "nodes", "between", "delay_ms", "jitter_ms", "loss", "bandwidth", "by",
         ])
         guard let kind = members["kind"], let at = members["at"] else { throw field.error("needs a 'kind' and 'at'") }
         var fault = Scenario.Fault(
@@ -153,7 +191,34 @@ public enum ScenarioFile {
             failedWrite: try members.number("failures", 0...1, 0.05),
             breakdown: try members.number("breakdowns", 0...1, 0.005),
             powerCut: try members.number("power_cuts", 0...1, 0.005), outage: .seconds(fault.away))
+        for key in ["delay_ms", "jitter_ms", "loss", "bandwidth"] where fault.kind != .link {
+            if let value = members[key] { throw value.error("is for the kind 'link'") }
+        }
+        guard (fault.kind == .skew) == (members["by"] != nil) else {
+            throw field.error("needs both the kind 'skew' and 'by', in seconds, or neither")
+        }
+        let delays = 0...LinkFault.delays.upperBound * 1000
+        fault.link = LinkFault(
+            delay: try members.number("delay_ms", delays, 0) / 1000,
+            jitter: try members.number("jitter_ms", delays, 0) / 1000, loss: try members.number("loss", 0...1, 0),
+            bandwidth: try members["bandwidth"]?.number(LinkFault.bandwidths))
+        fault.skew = try members.number("by", NodeFault.skews, 0)
+        fault.groups = try groups(of: fault, members, roster)
         return fault
+    }
+
+    /// The nodes that a fault names: one group by `nodes`, or several by `between`.
+    private static func groups(
+        of fault: Scenario.Fault, _ members: [String: ScenarioField], _ roster: Roster
+    ) throws(ScenarioError) -> [Set<Int>] {
+        guard let field = members["nodes"] ?? members["between"] else { return [] }
+        guard let effect = fault.effect else { throw field.error("isn't for the kind '\(fault.kind)'") }
+        let choices = ["nodes", "between"] + (fault.kind == .loss ? [] : ["share"])
+        guard choices.count(where: { members[$0] != nil }) == 1 else {
+            throw field.error("must be the only one of \(choices.joined(separator: ", "))")
+        }
+        let texts = try (members["between"]?.list() ?? [field]).map { field throws(ScenarioError) in try field.nodes() }
+        return try field.checking { () throws(Misstatement) in try roster.groups(texts, for: effect) }
     }
 
     private static func limits(_ field: ScenarioField?) throws(ScenarioError) -> Scenario.Limits {
@@ -163,7 +228,7 @@ public enum ScenarioFile {
             "reach_share", "reach_seconds", "delivery_share", "delivery_seconds", "recovery_seconds",
             "block_seconds_p95", "block_duplicates", "transaction_duplicates",
             "bytes_per_second", "peak_bytes_per_second", "bans", "lag_blocks", "offline_seconds", "progress",
-            "reorg_blocks", "included_share",
+            "reorg_blocks", "included_share", "lost",
         ])
         limits.reachShare = try members.number("reach_share", 0...1, limits.reachShare)
         limits.reachSeconds = try members["reach_seconds"]?.number(0...1_000_000)
@@ -183,6 +248,7 @@ public enum ScenarioFile {
         limits.lag = try members.whole("lag_blocks", 0...1_000_000, 2)
         limits.offlineSeconds = try members["offline_seconds"]?.number(0...1_000_000)
         limits.progress = try members.number("progress", 0...1, 0.5)
+        limits.lost = try members["lost"]?.whole(0...1_000_000_000)
         limits.reorganization = try members["reorg_blocks"]?.whole(0...1_000_000)
         return limits
     }

@@ -2,7 +2,7 @@ import Files
 import Foundation
 
 /// Finds scenarios by name: in the folder `STARLING_SCENARIOS`, or else in `Testnet/scenarios` at or above the current
-/// folder or the program's folder, or else among those embedded in the program.
+/// folder or the program's folder, or else among the scenarios and playbooks that are embedded in the program.
 public enum ScenarioFolder {
     /// Reads the scenario with a name or a path.
     public static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {
@@ -20,7 +20,7 @@ public enum ScenarioFolder {
         if isFolder(nameOrPath) { throw ScenarioError("\(nameOrPath) is a folder; name a scenario file") }
         throw ScenarioError(
             "there is no file \(nameOrPath), and no scenario of this name; there are "
-                + (try names()).joined(separator: ", "))
+                + (try names() + playbooks).joined(separator: ", "))
     }
 
     /// The names of all scenarios, in the folder and in the program.
@@ -59,13 +59,21 @@ public enum ScenarioFolder {
     }
 
     private static let embeddedFolder = "Testnet/scenarios/"
+    private static let playbookFolder = "Testnet/playbooks/"
 
     /// The names of the embedded scenarios.
-    static var embeddedNames: [String] {
-        EmbeddedFiles.paths.filter { $0.hasPrefix(embeddedFolder) && $0.hasSuffix(".json5") }
-            .map { String($0.dropFirst(embeddedFolder.count).dropLast(6)) }
+    static var embeddedNames: [String] { names(in: embeddedFolder) }
+
+    /// The names of the embedded playbooks: scenarios that run on processes too.
+    package static var playbooks: [String] { names(in: playbookFolder) }
+
+    private static func names(in folder: String) -> [String] {
+        EmbeddedFiles.paths.filter { $0.hasPrefix(folder) && $0.hasSuffix(".json5") }
+            .map { String($0.dropFirst(folder.count).dropLast(6)) }
     }
 
-    /// The document of an embedded scenario; nil if there is none of this name.
-    static func embedded(_ name: String) -> [UInt8]? { EmbeddedFiles.content(of: "\(embeddedFolder)\(name).json5") }
+    /// The document of an embedded scenario or playbook; nil if there is none of this name.
+    static func embedded(_ name: String) -> [UInt8]? {
+        [embeddedFolder, playbookFolder].lazy.compactMap { EmbeddedFiles.content(of: "\($0)\(name).json5") }.first
+    }
 }

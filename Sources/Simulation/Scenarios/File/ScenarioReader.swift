@@ -7,20 +7,26 @@ struct ScenarioReader {
     private let text: [Character]
     private let file: String
     private var offset = 0
+    /// The line of each value by its path, such as `faults[2].at`.
+    private var lines: [String: Int] = [:]
+    /// The line at an earlier offset.
+    private var counted = (offset: 0, line: 1)
 
     /// - Parameter file: the name of the document in errors.
-    static func read(_ document: [UInt8], file: String) throws(ScenarioError) -> ScenarioValue {
+    static func read(_ document: [UInt8], file: String) throws(ScenarioError) -> (
+        value: ScenarioValue, lines: [String: Int]
+    ) {
         guard let text = String(validating: document, as: UTF8.self) else {
             throw ScenarioError("\(file) is no text in UTF-8; save it so, if it is a scenario file")
         }
         var reader = ScenarioReader(text: Array(text.drop { $0 == "\u{feff}" }), file: file)
         try reader.skipSpace()
-        let value = try reader.value(depth: 0)
+        let value = try reader.value("", depth: 0)
         try reader.skipSpace()
         guard reader.offset == reader.text.count else {
             throw reader.error("something follows the end of the document")
         }
-        return value
+        return (value, reader.lines)
     }
 
     private init(text: [Character], file: String) {
@@ -64,11 +70,13 @@ struct ScenarioReader {
         }
     }
 
-    private mutating func value(depth: Int) throws(ScenarioError) -> ScenarioValue {
+    private mutating func value(_ path: String, depth: Int) throws(ScenarioError) -> ScenarioValue {
         guard depth < Self.maxDepth else { throw error("too many brackets inside each other") }
+        counted = (offset, counted.line + text[counted.offset..<offset].count(where: \.isNewline))
+        if depth <= 3 { lines[path] = counted.line }
         switch next {
-        case "{": return try object(depth: depth)
-        case "[": return try list(depth: depth)
+        case "{": return try object(path, depth: depth)
+        case "[": return try list(path, depth: depth)
         case "\"", "'": return .string(try string())
         case let character? where character.isNumber || "+-.".contains(character): return .number(try number())
         case let character? where character.isLetter: return try word()
@@ -76,7 +84,7 @@ struct ScenarioReader {
         }
     }
 
-    private mutating func object(depth: Int) throws(ScenarioError) -> ScenarioValue {
+    private mutating func object(_ path: String, depth: Int) throws(ScenarioError) -> ScenarioValue {
         let start = offset
         offset += 1
         var members: [String: ScenarioValue] = [:]
@@ -94,12 +102,12 @@ struct ScenarioReader {
             guard next == ":" else { throw error("a colon must follow '\(name)'; \(found)") }
             offset += 1
             try skipSpace()
-            members[name] = try value(depth: depth + 1)
+            members[name] = try value((path.isEmpty ? "" : path + ".") + name.prefix(32), depth: depth + 1)
             try expectCommaOr("}", opened: start)
         }
     }
 
-    private mutating func list(depth: Int) throws(ScenarioError) -> ScenarioValue {
+    private mutating func list(_ path: String, depth: Int) throws(ScenarioError) -> ScenarioValue {
         let start = offset
         offset += 1
         var elements: [ScenarioValue] = []
@@ -110,7 +118,7 @@ struct ScenarioReader {
                 return .list(elements)
             }
             guard next != nil else { throw error("this [ has no ]", at: start) }
-            elements.append(try value(depth: depth + 1))
+            elements.append(try value("\(path)[\(elements.count)]", depth: depth + 1))
             try expectCommaOr("]", opened: start)
         }
     }

@@ -10,7 +10,7 @@ extension Report {
             <title>\(scenario.escaped), seed \(seed)</title>
             <style>\(Self.style)\(Plot.style)</style></head><body><main>
             <header><h1>\(scenario.escaped) <small>seed \(seed)</small></h1>
-            <p>\(about.escaped)</p><p class="badge \(Self.badge[exitCode] ?? "bad")">\(summary)</p></header>
+            <p>\(about.escaped)</p><p class="badge \(Self.badge[exitCode] ?? "bad")">\(verdicts.summary.escaped)</p></header>
             \(cards)
             \(verdictTable)
             <section class="plots">\(plots)</section>
@@ -71,7 +71,7 @@ extension Report {
     private var verdictTable: String {
         let rows = verdicts.map { verdict in
             "<tr><td class=\"\(Self.classes[verdict.outcome] ?? "")\">\(verdict.outcome.rawValue)</td>"
-                + "<td>\(verdict.name.escaped)</td><td>\(verdict.kind.rawValue)</td>"
+                + "<td>\(verdict.title.escaped)</td><td>\(verdict.kind.rawValue)</td>"
                 + "<td>\(verdict.found.escaped)</td><td>\(verdict.limit.escaped)</td></tr>"
         }
         return "<div class=\"scroll\"><table><thead><tr><th></th><th>checker</th><th>kind</th><th>found</th>"

@@ -1,3 +1,5 @@
+import Faults
+
 extension Report {
     /// The summary for a terminal.
     ///
@@ -46,21 +48,9 @@ extension Report {
         if deepestReorganization > 0 { line("reorganization depth", "\(deepestReorganization) blocks") }
         line("trace", traceHash)
         lines.append("")
-        for verdict in verdicts {
-            lines.append("  \(verdict.outcome.mark) \(verdict.name): \(verdict.found) (limit \(verdict.limit))")
-        }
-        if exitCode != 0 { lines += ["", "  \(summary); to repeat: \(command)"] }
+        lines += verdicts.map { "  " + $0.line }
+        if exitCode != 0 { lines += ["", "  \(verdicts.summary); to repeat: \(command)"] }
         return lines.joined(separator: "\n") + "\n"
-    }
-
-    /// The overall result in a few words.
-    var summary: String {
-        switch exitCode {
-        case 0: "all holds"
-        case 3: "safety doesn't hold"
-        case 4: "liveness doesn't hold"
-        default: "inconclusive"
-        }
     }
 
     private static func text(_ spread: Spread) -> String {
@@ -78,7 +68,7 @@ extension Report {
 extension Report.Delivery {
     var text: String {
         "\(Text.finePercent(share)) of \(Text.grouped(Double(pairs))), \(Text.finePercent(worst)) at worst"
-            + (worstNode.map { ", \(Text.finePercent(worstNodeShare)) at node \($0)" } ?? "")
+            + (worstNode.map { ", \(Text.finePercent(worstNodeShare)) at \(Roster.name($0))" } ?? "")
     }
 }
 
@@ -95,6 +85,17 @@ extension Report.Recovery {
             ? "not within \(longest) s of \(disruptions) disruptions"
             : "within \(seconds) s of \(disruptions) disruptions"
     }
+}
+
+extension Report.Verdict {
+    /// The name, after the place if there is one.
+    var title: String { (place.map { $0 + ": " } ?? "") + name }
+
+    /// What was judged and found.
+    package var text: String { "\(title): \(found)" + (limit.isEmpty ? "" : " (limit \(limit))") }
+
+    /// The same after the outcome.
+    package var line: String { "\(outcome.mark) \(text)" }
 }
 
 extension Report.Verdict.Outcome {

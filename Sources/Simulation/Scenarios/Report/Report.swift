@@ -227,16 +227,35 @@ public struct Report: Codable, Sendable {
         public var found: String
         /// The limit for it.
         public var limit: String
+        /// The file and line of an expectation; nil for the checkers of every run.
+        public var place: String?
 
         /// Whether the checker's condition holds.
         public var holds: Bool { outcome == .holds }
     }
 
-    /// The exit code of `simulate`: 0 if everything holds, 3 if safety is violated, 4 if only liveness is, 5 if nothing
-    /// is violated but a checker had nothing to judge.
-    public var exitCode: Int32 {
-        if verdicts.contains(where: { $0.kind == .safety && $0.outcome == .fails }) { return 3 }
-        if verdicts.contains(where: { $0.outcome == .fails }) { return 4 }
-        return verdicts.contains { $0.outcome == .inconclusive } ? 5 : 0
+    /// The exit code of `simulate`: 0 if everything holds, 1 if an expectation of the file is broken, 3 if safety is violated, 4 if
+    /// only liveness is, 5 if nothing is violated but a checker had nothing to judge.
+    public var exitCode: Int32 { verdicts.exitCode }
+}
+
+extension [Report.Verdict] {
+    /// See `Report.exitCode`.
+    package var exitCode: Int32 {
+        let failed = filter { $0.outcome == .fails }
+        if failed.contains(where: { $0.place != nil }) { return 1 }
+        if !failed.isEmpty { return failed.contains { $0.kind == .safety } ? 3 : 4 }
+        return contains { $0.outcome == .inconclusive } ? 5 : 0
+    }
+
+    /// The overall result in a few words.
+    package var summary: String {
+        switch exitCode {
+        case 0: "all holds"
+        case 1: "broken: " + filter { $0.outcome == .fails }.compactMap(\.place).joined(separator: ", ")
+        case 3: "safety doesn't hold"
+        case 4: "liveness doesn't hold"
+        default: "inconclusive"
+        }
     }
 }

@@ -42,9 +42,9 @@ extension ScenarioRun {
             bans: tally.bans.map { ban in
                 Report.Ban(by: ban.by, of: ban.of, isOfHonest: isHonest(ban.of) && isHonest(ban.by), second: ban.at)
             },
-            offences: tally.offences, offencesAmongHonest: tally.blame.charges, scores: scores(running),
+            offences: tally.offences, offencesAmongHonest: judge.blame.charges, scores: scores(running),
             regions: regions(),
-            refusedSubmissions: refusals.counts, deepestReorganization: tally.deepestReorganization,
+            refusedSubmissions: users.refusals, deepestReorganization: tally.deepestReorganization,
             failures: tally.failures, samples: samples, faults: windows(), verdicts: [])
         report.delivery = delivery(canonical)
         report.recovery = recovery(canonical)
@@ -90,7 +90,7 @@ extension ScenarioRun {
     }
 
     private func isDisturbed(_ time: ClosedRange<Double>) -> Bool {
-        scenario.isDisturbed(time, recovery: Self.recovery)
+        disturbances.contains { $0.overlaps(time) }
     }
 
     /// The number of transactions that can be judged, and of those that reached enough nodes in time.

@@ -1,6 +1,7 @@
 import Discovery
 import EthCrypto
 import EthNode
+import Faults
 import NodeCore
 import NodeRecord
 import Primitives
@@ -12,31 +13,29 @@ extension ScenarioRun {
     typealias Verdict = Report.Verdict
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
-        safety(report, running) + liveness(report, running)
+        let highest = running.max { $0.chain.status.head.number < $1.chain.status.head.number }
+        let (acknowledged, lost) = highest.map(users.count) ?? (0, 0)
+        return safety(report, running) + liveness(report, running)
+            + judge.inclusion(acknowledged: acknowledged, lost: lost) + judge.expectations
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = [agreement(running), tables(running)] + blame() + [hearsay()]
+        var verdicts = judge.safety + [tables(running), hearsay()]
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
-        verdicts.append(safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
-        if let limit = limits.bans {
-            let count = Set(report.bans.filter(\.isOfHonest).map(\.of)).count
-            verdicts.append(safe("no honest node is banned", count <= limit, "\(count) banned", "\(limit)"))
-        }
+        verdicts.append(.safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
         if let limit = limits.reorganization {
             let depth = report.deepestReorganization
-            verdicts.append(safe("reorganizations are short", depth <= limit, "\(depth) blocks", "\(limit)"))
+            verdicts.append(.safe("reorganizations are short", depth <= limit, "\(depth) blocks", "\(limit)"))
         }
         if scenario.faults.contains(where: { $0.kind == .writes }) {
             verdicts += disks(running)
         } else if !scenario.faults.contains(where: { $0.kind == .disk }) {
-            let found = report.failures.first ?? "none"
-            verdicts.append(safe("no node has failed", report.failures.isEmpty, found, "none"))
+            verdicts.append(.noFailure(report.failures))
         }
         func atMost(_ name: String, _ found: Double, _ limit: Double?, _ text: (Double) -> String) {
             guard let limit else { return }
-            verdicts.append(safe(name, found <= limit, text(found), text(limit)))
+            verdicts.append(.safe(name, found <= limit, text(found), text(limit)))
         }
         atMost("nodes get few duplicate blocks", report.blockDuplicates, limits.blockDuplicates, Text.copies)
         atMost(
@@ -52,41 +51,24 @@ extension ScenarioRun {
     /// Nodes start again from what their disks have kept, and nothing is missing in it.
     private func disks(_ running: [SimulatedNode]) -> [Verdict] {
         let failures = simulation.startFailures.sorted { $0.key < $1.key }
-        let failed = failures.first.map { "\(failures.count) can't, the first: node \($0.key), \($0.value)" }
+        let failed = failures.first.map { "\(failures.count) can't, the first: \(Roster.name($0.key)), \($0.value)" }
         let damaged = running.first { (try? ChainStore($0.store).verifyState()) == nil }
         return [
-            safe("nodes start again from their disks", failures.isEmpty, failed ?? "all", "all"),
-            safe(
+            .safe("nodes start again from their disks", failures.isEmpty, failed ?? "all", "all"),
+            .safe(
                 "the state of every node is whole", damaged == nil,
-                damaged.map { "that of node \($0.index) isn't" } ?? "all", "all"),
+                damaged.map { "that of \(Roster.name($0.index)) isn't" } ?? "all", "all"),
         ]
     }
 
     private func liveness(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts: [Verdict] = []
-        if let limit = limits.progress {
-            let made = Double(report.height) - Double(tally.heightWhenHealed ?? 0)
-            let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
-            verdicts.append(
-                live(
-                    "blocks are produced", least: leastForProgress, found: Text.percent(share) + " of the slots",
-                    limit: Text.percent(limit)
-                ) { share >= limit })
-        }
-        if let limit = limits.lag {
-            let heads = running.map(\.chain.status.head.number)
-            let lag = Int((heads.max() ?? 0) - (heads.min() ?? 0))
-            verdicts.append(
-                live("every node keeps up", least: leastForLag, found: "\(lag) blocks behind", limit: "\(limit)") {
-                    lag <= limit
-                })
-        }
+        var verdicts = judge.liveness
         if let limit = limits.blockSeconds {
             let p95 = report.blocks.p95
             verdicts.append(
-                live(
-                    "blocks spread fast", least: leastForBlocks,
+                judge.live(
+                    "blocks spread fast", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
                 ) { p95 <= limit })
@@ -94,9 +76,9 @@ extension ScenarioRun {
         if let limit = limits.reachSeconds {
             let (judged, reached) = reach()
             verdicts.append(
-                live(
+                judge.live(
                     "transactions reach \(Text.percent(limits.reachShare)) of the nodes in \(Text.short(limit)) s",
-                    least: leastForReach, found: judged > 0 ? "\(reached) of \(judged)" : nil, limit: "all"
+                    least: scenario.leastForReach, found: judged > 0 ? "\(reached) of \(judged)" : nil, limit: "all"
                 ) {
                     reached == judged
                 })
@@ -121,7 +103,7 @@ extension ScenarioRun {
         }
         let least = max(newcomers.at, scenario.livesFrom) + Self.settled
         let found = "\(complete) of \(newcomers.nodes), \(fetched) from peers"
-        let verdict = live("newcomers have the state of the head", least: least, found: found, limit: "all") {
+        let verdict = judge.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }
         return [verdict]
@@ -130,9 +112,11 @@ extension ScenarioRun {
     private func offline() -> [Verdict] {
         guard let limit = scenario.limits.offlineSeconds else { return [] }
         let (seconds, node) = tally.longestOffline
-        let found = seconds > 0 ? "node \(node) for \(seconds) s" : "none"
+        let found = seconds > 0 ? "\(Roster.name(node)) for \(seconds) s" : "none"
         let name = "no node is more than \(scenario.limits.lag ?? 2) blocks behind for long"
-        let verdict = live(name, least: leastForLag + limit, found: found, limit: "\(Text.short(limit)) s") {
+        let verdict = judge.live(
+            name, least: scenario.leastForLag + limit, found: found, limit: "\(Text.short(limit)) s"
+        ) {
             Double(seconds) <= limit
         }
         return [verdict]
@@ -143,23 +127,23 @@ extension ScenarioRun {
         var verdicts: [Verdict] = []
         if let delivery = report.delivery {
             verdicts.append(
-                live(
-                    delivery.checker, least: leastForDelivery, found: delivery.pairs > 0 ? delivery.text : nil,
+                judge.live(
+                    delivery.checker, least: scenario.leastForDelivery, found: delivery.pairs > 0 ? delivery.text : nil,
                     limit: Text.percent(limits.deliveryShare)
                 ) { delivery.share >= limits.deliveryShare })
         }
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
-                live(
-                    "users' transactions get into blocks", least: leastForDelivery,
+                judge.live(
+                    "users' transactions get into blocks", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
                 ) { flood.includedShare >= limit })
         }
         if let recovery = report.recovery, let limit = limits.recoverySeconds {
             let isLong = recovery.pairs > 0 && Double(recovery.longest) >= limit
             verdicts.append(
-                live(
-                    "delivery recovers soon after nodes leave or join", least: leastForRecovery,
+                judge.live(
+                    "delivery recovers soon after nodes leave or join", least: scenario.leastForRecovery,
                     found: isLong || Double(recovery.seconds) > limit ? recovery.text : nil,
                     limit: "\(Text.short(limit)) s"
                 ) { Double(recovery.seconds) <= limit })
@@ -167,62 +151,9 @@ extension ScenarioRun {
         return verdicts
     }
 
-    private func safe(_ name: String, _ holds: Bool, _ found: String, _ limit: String) -> Verdict {
-        Verdict(name: name, kind: .safety, outcome: holds ? .holds : .fails, found: found, limit: limit)
-    }
-
-    /// A verdict that needs a minimum duration.
-    ///
-    /// - Parameters:
-    ///   - least: the minimum duration of the run; nil if no duration would be enough.
-    ///   - found: the measured value; nil if there was nothing to judge.
-    private func live(
-        _ name: String, least: Double?, found: String?, limit: String, _ holds: () -> Bool
-    ) -> Verdict {
-        if let found, elapsed >= least ?? 0 {
-            return Verdict(
-                name: name, kind: .liveness, outcome: holds() ? .holds : .fails, found: found, limit: limit)
-        }
-        if let least, elapsed >= least {
-            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "nothing to judge", limit: limit)
-        }
-        let why = least.map { "too short: needs at least \(Text.short($0.rounded(.up))) s" }
-        return Verdict(
-            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "nothing to judge outside the faults",
-            limit: limit)
-    }
-
-    /// Honest nodes have the same blocks at all final heights; this is compared every second. A node with nothing to
-    /// compare is only counted: another checker tells whether it keeps up.
-    private func agreement(_ running: [SimulatedNode]) -> Verdict {
-        let name = "all chains agree"
-        if let conflict = agreement.conflict { return safe(name, false, "\(conflict)", "no conflict") }
-        let (count, height) = agreement.count(of: running.map(\.index))
-        let found = "\(count) of \(running.count) nodes compared, up to block \(height)"
-        guard count == 0 else { return safe(name, true, found, "no conflict") }
-        let least = Text.short(leastForAgreement.rounded(.up))
-        let why = elapsed < leastForAgreement ? "too short: needs at least \(least) s" : found
-        return Verdict(name: name, kind: .safety, outcome: .inconclusive, found: why, limit: "no conflict")
-    }
-
-    private func blame() -> [Verdict] {
-        let blame = tally.blame
-        func found(_ count: Int, _ first: Blame.Case?, _ what: String) -> String {
-            first.map { "\(count) \(what), the first: \($0)" } ?? "none"
-        }
-        return [
-            safe(
-                "no honest node is charged with a fact by an honest one", blame.facts == 0,
-                found(blame.facts, blame.firstFact, "charges"), "0"),
-            safe(
-                "no honest node ends a session with an honest one for an offence", blame.ended == 0,
-                found(blame.ended, blame.firstEnded, "sessions"), "0"),
-        ]
-    }
-
     private func hearsay() -> Verdict {
         let hearsay = tally.hearsay
-        return safe(
+        return .safe(
             "no hearsay replaces an address where a node was reached", hearsay.count == 0,
             hearsay.first.map { "\(hearsay.count) dials, the first: \($0)" } ?? "none", "0")
     }
@@ -237,7 +168,7 @@ extension ScenarioRun {
             return Set(ids).count != ids.count || ids.contains(table.localID) || ids.count != table.count
                 || buckets.values.contains { $0 > KademliaTable.bucketSize }
         }
-        let first = broken.first.map { ", the first at node \($0.index)" } ?? ""
-        return safe("discovery tables are consistent", broken.isEmpty, "\(broken.count) inconsistent\(first)", "0")
+        let first = broken.first.map { ", the first at \(Roster.name($0.index))" } ?? ""
+        return .safe("discovery tables are consistent", broken.isEmpty, "\(broken.count) inconsistent\(first)", "0")
     }
 }

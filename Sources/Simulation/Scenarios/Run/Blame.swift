@@ -1,15 +1,21 @@
 import DevP2P
-import PeerBook
+import Faults
+package import PeerBook
 import Primitives
 import SansIO
 
 /// The charges of honest nodes against honest nodes. None may be a fact, and none may end a session.
-struct Blame {
-    struct Case: Hashable {
+package struct Blame {
+    package struct Case: Codable, Hashable, Sendable {
+        enum Kind: String, Codable {
+            case fact, endedSession, ban
+        }
+
+        let kind: Kind
         let by: Int
         let of: Int
-        let offence: Offence
-        let at: Double
+        let offence: String
+        package var at: Double
     }
 
     private struct Pair: Hashable {
@@ -24,27 +30,49 @@ struct Blame {
     /// The number of sessions that ended because of an offence.
     private(set) var ended = 0
     private(set) var firstEnded: Case?
+    private(set) var banned: Set<Int> = []
     private var last: [Pair: Offence] = [:]
     /// The peer that is about to be rotated out for another.
     private var rotated: Pair?
 
+    package init() {}
+
     /// Evaluates a decision of an honest node about an honest one.
-    mutating func note(_ event: PeerEvent, by: Int, of: Int, _ table: ReputationTable, at second: Double) {
-        let pair = Pair(by: by, of: of)
+    ///
+    /// - Returns: what is wrong with it.
+    @discardableResult
+    package mutating func note(_ event: PeerEvent, by: Int, of: Int, _ table: ReputationTable, at second: Double)
+        -> Case?
+    {
+        guard let (kind, offence) = fault(in: event, Pair(by: by, of: of), table) else { return nil }
+        let found = Case(kind: kind, by: by, of: of, offence: "\(offence)", at: second)
+        add(found)
+        return found
+    }
+
+    /// Counts a case, which another process may have found.
+    package mutating func add(_ found: Case) {
+        switch found.kind {
+        case .fact: (facts, firstFact) = (facts + 1, firstFact ?? found)
+        case .endedSession: (ended, firstEnded) = (ended + 1, firstEnded ?? found)
+        case .ban: banned.insert(found.of)
+        }
+    }
+
+    private mutating func fault(in event: PeerEvent, _ pair: Pair, _ table: ReputationTable) -> (Case.Kind, Offence)? {
         switch event {
         case .offence(_, let offence, _):
             charges["\(offence)", default: 0] += 1
             last[pair] = offence
-            guard !table[offence].isSubjective else { return }
-            facts += 1
-            firstFact = firstFact ?? Case(by: by, of: of, offence: offence, at: second)
-        case .rotated: rotated = pair
+            return table[offence].isSubjective ? nil : (.fact, offence)
+        case .banned(_, let offence, _): return (.ban, offence)
+        case .rotated:
+            rotated = pair
+            return nil
         case .disconnected(_, let cause):
             defer { rotated = nil }
-            guard rotated != pair, let offence = offence(behind: cause, of: pair) else { return }
-            ended += 1
-            firstEnded = firstEnded ?? Case(by: by, of: of, offence: offence, at: second)
-        default: break
+            return rotated == pair ? nil : offence(behind: cause, of: pair).map { (.endedSession, $0) }
+        default: return nil
         }
     }
 
@@ -62,5 +90,7 @@ struct Blame {
 }
 
 extension Blame.Case: CustomStringConvertible {
-    var description: String { "node \(by) charges node \(of) with \(offence) at \(Text.short(at)) s" }
+    package var description: String {
+        "\(Roster.name(by)) charges \(Roster.name(of)) with \(offence) at \(Text.short(at)) s"
+    }
 }

@@ -1,3 +1,4 @@
+import Faults
 import PeerBook
 import Primitives
 
@@ -40,5 +41,5 @@ struct Hearsay {
 }
 
 extension Hearsay.Case: CustomStringConvertible {
-    var description: String { "node \(by) dials node \(of) at \(endpoint), at \(Text.short(at)) s" }
+    var description: String { "\(Roster.name(by)) dials \(Roster.name(of)) at \(endpoint), at \(Text.short(at)) s" }
 }

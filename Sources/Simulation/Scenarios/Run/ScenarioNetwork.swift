@@ -147,8 +147,9 @@ struct ScenarioNetwork {
     /// The number of transactions that a squatter sends from each account.
     var squatted: Int { (scenario.poolSlots.map(Self.pool) ?? PoolLimits()).maxPerSender }
 
-    func transaction(_ nonce: UInt64, from account: Int, dataBytes: Int) -> Transaction {
-        DynamicFeeTransaction(
+    func transaction(_ nonce: UInt64, from account: Int) -> Transaction {
+        let dataBytes = scenario.load?.dataBytes ?? 0
+        return DynamicFeeTransaction(
             chainID: Self.chainID, nonce: nonce, maxPriorityFeePerGas: 1_000_000_000,
             maxFeePerGas: 1_000_000_000_000, gasLimit: UInt64(21_000 + 16 * dataBytes),
             to: keys[account % keys.count].publicKey.address, value: 1,

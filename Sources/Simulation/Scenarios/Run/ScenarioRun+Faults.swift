@@ -1,4 +1,5 @@
 import EthNode
+import Faults
 import Gossip
 import Links
 import NodeCore
@@ -27,12 +28,8 @@ extension ScenarioRun {
         switch action {
         case .start(let index): try startNode(index)
         case .transaction: sendTransaction()
-        case .fault(let fault): try begin(fault)
-        case .undo(let fault): try undo(fault)
+        case .cue(let cue): try follow(cue)
         case .misbehave(let index): misbehave(index)
-        case .leave(let fault): leave(fault)
-        case .comeBack(let index), .restart(let index): try restartNode(index)
-        case .heal: try heal()
         case .sample: takeSample()
         }
     }
@@ -95,84 +92,29 @@ extension ScenarioRun {
         (0..<scenario.nodes).filter(condition).map(network.contact)
     }
 
-    /// A random share of the honest nodes that may be stopped.
-    private func victims(_ fault: Scenario.Fault) -> [Int] {
-        var candidates = simulation.nodes.map(\.index).filter { index in
-            isHonest(index) && !isGateway(index) && simulation.nodes[index].isRunning
-                && !(fault.sparesSigners && isSigner(index))
+    private func follow(_ cue: Director.Cue) throws(ScenarioError) {
+        for (at, next) in director.follow(cue, at: elapsed, running: simulation.nodes.map(\.isRunning)) {
+            agenda.add(.cue(next), at: at)
         }
-        let honest = simulation.nodes.filter { isHonest($0.index) }.count
-        let count = min(Int((fault.share * Double(honest)).rounded()), candidates.count)
-        return (0..<count).map { _ in candidates.remove(at: Int.random(in: 0..<candidates.count, using: &random)) }
-            .sorted()
-    }
-
-    private func begin(_ fault: Scenario.Fault) throws(ScenarioError) {
-        switch fault.kind {
-        case .crash, .power:
-            for index in victims(fault) {
-                stopNode(index, losingPower: fault.kind == .power)
-                if let lasts = fault.lasts { add(.restart(index), at: elapsed + lasts) }
-            }
-        case .restart: try restartAll()
-        case .partition:
-            // The sides are random, and independent of which nodes may be stopped: signers, gateways and nodes that
-            // haven't started yet are on both.
-            for index in sides.indices { sides[index] = Double.random(in: 0..<1, using: &random) < fault.share ? 1 : 0 }
-            for node in simulation.nodes { simulation.setSide(sides[node.index], of: node) }
-            simulation.block(from: 0, to: 1)
-            if !fault.isOneWay { simulation.block(from: 1, to: 0) }
-        case .heal: simulation.heal()
-        case .loss: simulation.links.loss = max(fault.share, scenario.links.loss)
-        case .drift:
-            for index in victims(fault) {
-                let sign: Int64 = Bool.random(using: &random) ? 1 : -1
-                simulation.setDrift(sign * Int64(fault.partsPerMillion), of: simulation.nodes[index])
-            }
-        case .disk: for index in victims(fault) { disks[index].room = fault.room }
-        case .writes: for index in victims(fault) { disks[index].faults = fault.writes }
-        case .churn: break
+        for (index, disk) in disks.enumerated() { disk.faults = director.writes(of: index) }
+        switch cue {
+        case .heal: try enforce(startingAll: true)
+        case .begin(let index): try enforce(startingAll: scenario.faults[index].kind == .restart)
+        case .end, .comeBack: try enforce()
         }
     }
 
-    private func undo(_ fault: Scenario.Fault) throws(ScenarioError) {
-        switch fault.kind {
-        case .partition: simulation.heal()
-        case .loss: simulation.links.loss = scenario.links.loss
-        case .disk: for disk in disks { disk.room = nil }
-        case .writes: for disk in disks { disk.faults = DiskFaults() }
-        case .drift: for node in simulation.nodes { simulation.setDrift(0, of: node) }
-        case .crash, .power, .restart, .heal, .churn: break
+    /// Puts the director's disruptions in force.
+    ///
+    /// - Parameter startingAll: whether nodes start too that their disks have ended.
+    func enforce(startingAll: Bool = false) throws(ScenarioError) {
+        let stopped = simulation.nodes.filter { !$0.isRunning }
+        do throws(NodeError) {
+            try simulation.disrupt(director.disruptions)
+            for node in stopped where startingAll && !node.isRunning { try simulation.restart(node) }
+        } catch {
+            throw ScenarioError("a node can't start again at \(Text.short(elapsed)) s: \(error)")
         }
-    }
-
-    private func restartAll() throws(ScenarioError) {
-        for node in simulation.nodes where !node.isRunning { try restartNode(node.index) }
-    }
-
-    /// Ends all faults.
-    private func heal() throws(ScenarioError) {
-        simulation.heal()
-        simulation.links.loss = scenario.links.loss
-        for disk in disks {
-            disk.room = nil
-            disk.faults = DiskFaults()
-        }
-        for node in simulation.nodes { simulation.setDrift(0, of: node) }
-        try restartAll()
-    }
-
-    /// One node leaves, and the next one is scheduled: at random intervals with the given average per hour.
-    private func leave(_ fault: Scenario.Fault) {
-        let end = fault.lasts.map { fault.at + $0 } ?? scenario.healAt ?? scenario.seconds
-        guard elapsed < end, fault.perHour > 0 else { return }
-        let perSecond = fault.perHour * Double(scenario.nodes) / 3600
-        // Uniform around the mean: it only matters that the intervals are irregular.
-        add(.leave(fault), at: elapsed + Double.random(in: 0.2..<1.8, using: &random) / perSecond)
-        var one = fault
-        one.share = 1 / Double(max(1, simulation.nodes.count))
-        guard let index = victims(one).first else { return }
-        stopNode(index, losingPower: false)
-        add(.comeBack(index), at: elapsed + Double.random(in: 0.5..<1.5, using: &random) * fault.away)
+        for node in stopped where node.isRunning { users.restore(node, in: simulation) }
     }
 }

@@ -2,6 +2,7 @@ import DevP2P
 import EthCrypto
 import EthNode
 import EthWire
+import Faults
 import NodeCore
 import PeerBook
 import Primitives
@@ -37,7 +38,7 @@ extension ScenarioRun {
     /// A node has started again, on what its disk has kept.
     private func started(_ index: Int) {
         uptimes[index].append(elapsed...Double.infinity)
-        agreement.changed(index)
+        judge.agreement.changed(index)
         tally.hearsay.restarted(index)
     }
 
@@ -63,10 +64,10 @@ extension ScenarioRun {
             blocks.arrived(hash, at: node)
         case .newHead(let head, let dropped):
             blocks.arrived(head.hash, at: node)
-            if dropped > 0 { agreement.changed(node) }
+            if dropped > 0 { judge.agreement.changed(node) }
             if isHonest(node) { tally.deepestReorganization = max(tally.deepestReorganization, dropped) }
         case .failed(let reason):
-            if tally.failures.count < 100 { tally.failures.append("node \(node): \(reason)") }
+            if tally.failures.count < 100 { tally.failures.append("\(Roster.name(node)): \(reason)") }
         default: break
         }
     }
@@ -74,7 +75,7 @@ extension ScenarioRun {
     private func observe(_ event: PeerEvent, by node: Int, of other: Int, at second: Double) {
         if case .banned = event { tally.bans.append(Tally.Ban(by: node, of: other, at: second)) }
         guard isHonest(node), isHonest(other) else { return }
-        tally.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
+        judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
         tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
     }
 
@@ -113,6 +114,23 @@ extension ScenarioRun {
         }
     }
 
+    func survey() -> Survey {
+        var survey = Survey()
+        let nodes = simulation.nodes.filter { $0.isRunning && !$0.isPaused && isHonest($0.index) }
+        for node in nodes {
+            let status = node.chain.status
+            survey.readings[node.index] = Survey.Reading(
+                height: status.head.number, final: try? ChainStore(node.store).newest(.finalized)?.number,
+                peers: node.core.status.peerCount, pool: status.pendingCount + status.queuedCount)
+        }
+        for node in nodes where !scenario.expectations.isEmpty {
+            for height in survey.heads(upTo: node.chain.status.head.number) {
+                survey.readings[node.index]?.hashes[height] = try? ChainStore(node.store).canonicalHash(height)
+            }
+        }
+        return survey
+    }
+
     func takeSample() {
         let running = simulation.nodes.filter { $0.isRunning && isHonest($0.index) }
         var sent = 0.0
@@ -124,11 +142,11 @@ extension ScenarioRun {
         }
         let heights = running.map(\.chain.status.head.number)
         for (node, head) in zip(running, heights) {
-            agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
+            judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
         noteOffline(zip(running, heights).map { ($0.index, $1) })
         let peers = running.map(\.core.status.peerCount)
-        if tally.heightWhenHealed == nil, elapsed >= scenario.livesFrom { tally.heightWhenHealed = heights.max() ?? 0 }
+        judge.observe(survey(), at: elapsed)
         samples.append(
             Report.Sample(
                 second: elapsed, running: simulation.nodes.filter(\.isRunning).count, lowest: heights.min() ?? 0,

@@ -3,6 +3,7 @@ import DevP2P
 import EthCrypto
 import EthNode
 import Execution
+import Faults
 import Gossip
 import NodeCore
 import PeerBook
@@ -25,34 +26,24 @@ public final class ScenarioRun {
     let transactions: Ledger
     let blocks: Ledger
     private let shared = SharedBytes()
-    var random: NodeRandom
+    var director: Director
     var disks: [SimulatedDisk] = []
     /// The times during which each node was up, in seconds; infinity as the end if it is up now.
     var uptimes: [[ClosedRange<Double>]] = []
     var tally: Tally
-    let refusals = Refusals()
-    var agreement: Agreement
-    /// The side of each node in partitions, started or not.
-    var sides: [Int]
-    /// The next nonce of each account.
-    private var nonces: [UInt64]
-    private var sentCount = 0
+    let users: Users
+    var judge: Judge
+    let disturbances: [ClosedRange<Double>]
     var samples: [Report.Sample] = []
     /// The bytes that each node had sent at the last sample.
     var sentBefore: [UInt64]
-    /// The scheduled actions, the next one last.
-    private var agenda: [(at: Double, action: Action)] = []
+    var agenda = Agenda<Action>()
 
     enum Action {
         case start(Int)
         case transaction
-        case fault(Scenario.Fault)
-        case undo(Scenario.Fault)
+        case cue(Director.Cue)
         case misbehave(Int)
-        case leave(Scenario.Fault)
-        case comeBack(Int)
-        case restart(Int)
-        case heal
         case sample
     }
 
@@ -66,17 +57,17 @@ public final class ScenarioRun {
         start = Instant(unixSeconds: 1_760_000_000)
         simulation = Simulation(
             seed: seed, crypto: crypto, discovery: scenario.discovery, links: scenario.links, start: start)
-        var random = NodeRandom(seed: seed, stream: 0x7363_656e)
+        var random = Director.random(seed)
         let roles = Self.roles(scenario, random: &random)
-        self.random = random
+        director = Director(scenario, hostile: Set(roles.map(\.0)), random: random)
         network = try ScenarioNetwork(
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
         transactions = Ledger(nodes: scenario.nodes, now: start)
         blocks = Ledger(nodes: scenario.nodes, now: start, keepsEarly: true)
         tally = Tally(nodes: scenario.nodes)
-        agreement = Agreement(nodes: scenario.nodes, depth: UInt64(scenario.signers / 2 + 1))
-        sides = [Int](repeating: 0, count: scenario.nodes)
-        nonces = [UInt64](repeating: 0, count: network.accounts.count)
+        users = Users(network)
+        judge = Judge(scenario, scenario.roster)
+        disturbances = scenario.disturbances(recovery: Self.recovery)
         sentBefore = [UInt64](repeating: 0, count: scenario.nodes)
         uptimes = [[ClosedRange<Double>]](repeating: [], count: scenario.nodes)
         plan(roles)
@@ -95,23 +86,18 @@ public final class ScenarioRun {
     ///
     /// - Parameter progress: called after every virtual second.
     public func run(progress: (ScenarioRun) -> Void = { _ in }) throws(ScenarioError) {
-        while let (at, action) = agenda.popLast() {
-            advance(to: min(at, scenario.seconds))
-            guard at <= scenario.seconds else { break }
+        while let (at, action) = agenda.next(until: scenario.seconds) {
+            advance(to: at)
             try perform(action)
             if case .sample = action { progress(self) }
         }
         advance(to: scenario.seconds)
+        judge.observe(survey(), at: scenario.seconds)
     }
 
     private func advance(to second: Double) {
         let end = start + .nanoseconds(Int64(second * 1e9))
         if end > simulation.now { simulation.run(for: end - simulation.now) }
-    }
-
-    func add(_ action: Action, at second: Double) {
-        let index = agenda.firstIndex { $0.at <= second } ?? agenda.count
-        agenda.insert((second, action), at: index)
     }
 
     private func plan(_ roles: [(Int, Scenario.Adversary)]) {
@@ -125,14 +111,9 @@ public final class ScenarioRun {
             planned.append((second, .sample))
         }
         if let load = scenario.load { planned.append((load.from, .transaction)) }
-        for fault in scenario.faults {
-            planned.append((fault.at, fault.kind == .churn ? .leave(fault) : .fault(fault)))
-            if let lasts = fault.lasts, fault.kind != .churn { planned.append((fault.at + lasts, .undo(fault))) }
-        }
+        planned += director.cues.map { ($0, .cue($1)) }
         for (index, role) in roles { planned.append((role.at, .misbehave(index))) }
-        if let healAt = scenario.healAt { planned.append((healAt, .heal)) }
-        // Actions at the same moment keep the order in which they were planned.
-        agenda = planned.enumerated().sorted { ($0.element.0, $0.offset) > ($1.element.0, $1.offset) }.map(\.element)
+        agenda = Agenda(planned)
     }
 
     // MARK: Roles
@@ -152,8 +133,6 @@ public final class ScenarioRun {
         return roles
     }
 
-    func isSigner(_ node: Int) -> Bool { scenario.isSigner(node) }
-
     func isGateway(_ node: Int) -> Bool { scenario.isGateway(node) }
 
     func isHonest(_ node: Int) -> Bool { network.roles[node] == nil }
@@ -165,47 +144,20 @@ public final class ScenarioRun {
         let disk = SimulatedDisk(sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index))
         do throws(NodeError) {
             let node = try simulation.add(
-                network.configuration(index, executor: executor), store: disk, side: sides[index])
+                network.configuration(index, executor: executor), store: disk)
             node.eventLimit = 0
         } catch {
-            throw ScenarioError("node \(index) can't start: \(error)")
+            throw ScenarioError("\(Roster.name(index)) can't start: \(error)")
         }
         disks.append(disk)
         uptimes[index].append(elapsed...Double.infinity)
         if let role = network.roles[index], role.at <= elapsed { misbehave(index) }
+        if !director.disruptions.isEmpty { try enforce() }
     }
-
-    func stopNode(_ index: Int, losingPower: Bool) {
-        let node = simulation.nodes[index]
-        guard node.isRunning else { return }
-        losingPower ? simulation.cutPower(of: node) : simulation.crash(node)
-    }
-
-    func restartNode(_ index: Int) throws(ScenarioError) {
-        let node = simulation.nodes[index]
-        guard !node.isRunning else { return }
-        do throws(NodeError) {
-            try simulation.restart(node)
-        } catch {
-            throw ScenarioError("node \(index) can't start again: \(error)")
-        }
-    }
-
-    // MARK: Load
 
     func sendTransaction() {
         guard let load = scenario.load, elapsed <= load.until else { return }
-        let account = sentCount % network.accounts.count
-        // Each account always uses the same node, so that its transactions keep their order.
-        let gateways = simulation.nodes.filter { isGateway($0.index) && $0.isRunning }
-        add(.transaction, at: load.from + Double(sentCount + 1) / load.perSecond)
-        sentCount += 1
-        guard !gateways.isEmpty else { return }
-        let transaction = network.transaction(nonces[account], from: account, dataBytes: load.dataBytes)
-        nonces[account] += 1
-        transactions.setNow(simulation.now)
-        transactions.begin(transaction.hash)
-        let receiver = ReplyTo<Result<Hash32, PoolError>?> { [refusals] in refusals.note($0) }
-        simulation.handle(.submit(transaction, receiver), at: gateways[account % gateways.count])
+        let turns = users.takeTurn(in: simulation, transactions)
+        agenda.add(.transaction, at: load.from + Double(turns) / load.perSecond)
     }
 }

@@ -13,7 +13,6 @@ struct Tally {
     private(set) var disruptions: [Double] = []
     var deepestReorganization = 0
     var offences: [String: Int] = [:]
-    var blame = Blame()
     var hearsay = Hearsay()
     /// The number of transactions that each node has received in messages, duplicates included.
     var transactionBodies: [UInt64]
@@ -21,8 +20,6 @@ struct Tally {
     var failures: [String] = []
     /// The bytes sent in the busiest second of any honest node.
     var peakBytesPerSecond = 0.0
-    /// The highest block at the start of the liveness phase.
-    var heightWhenHealed: UInt64?
 
     /// For how many seconds each node has been far behind, and the longest such time of any node.
     var offline: [Int]

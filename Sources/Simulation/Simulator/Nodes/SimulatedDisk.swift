@@ -86,6 +86,14 @@ public final class SimulatedDisk: KeyValueStore {
         memory.write(batch, durable: true)
     }
 
+    /// Loses everything in these tables.
+    func erase(_ columns: [Column]) {
+        var batch = WriteBatch()
+        for column in columns { batch.delete(column, from: [], to: nil) }
+        memory.write(batch, durable: true)
+        state.withLock { $0.unsynced = [] }
+    }
+
     /// Why the node's process must end now; nil if it may go on.
     var halt: Halt? { state.withLock { $0.halt } }
 

@@ -1,6 +1,7 @@
 import DevP2P
 import Discovery
 public import EthNode
+package import Faults
 public import KeyValue
 public import NodeCore
 public import Primitives
@@ -31,6 +32,9 @@ public final class SimulatedNode {
     /// The misbehaviour of the node; nil for an honest one.
     public internal(set) var behaviour: (any Behaviour)?
 
+    package internal(set) var fault = NodeFault()
+    /// What has happened while it was paused.
+    var missed: [(kind: Happening.Kind, at: Instant)] = []
     let seal: any PacketSealV4
     let hosts: [any HostConfiguration]
     var life: Int32 = 0
@@ -55,6 +59,8 @@ public final class SimulatedNode {
         self.clock = clock
         endpoint = Endpoint(ip: configuration.advertisedIP, port: configuration.tcpPort)
     }
+
+    package var isPaused: Bool { fault.life == .paused }
 
     /// The node's chain. Traps for a node that has none.
     public var chain: EthNode {

@@ -1,0 +1,100 @@
+import SansIO
+
+/// A fault as a person asks for it, on a command line or a page: all values are texts with units.
+package struct FaultOrder: Codable, Hashable, Sendable {
+    package enum Kind: String, Codable, CaseIterable, Sendable {
+        case partition, isolate, link, kill, restart, wipe, pause, skew, disk
+    }
+
+    package var kind: Kind
+    /// Each text names a group.
+    package var nodes: [String]
+    /// Nil for a name that the cluster chooses.
+    package var name: String?
+    package var delay: String?
+    package var jitter: String?
+    package var loss: String?
+    package var bandwidth: String?
+    /// How far clocks are off.
+    package var by: String?
+    package var isOneWay: Bool?
+    /// Nil until it is cleared.
+    package var lasts: String?
+
+    package init(_ kind: Kind, nodes: [String], name: String? = nil) {
+        (self.kind, self.nodes, self.name) = (kind, nodes, name)
+    }
+
+    /// The fault, and its duration in seconds.
+    package func resolved(_ roster: Roster) throws(Misstatement) -> (disruption: Disruption, lasts: Double?) {
+        let given: [(String, Bool, [Kind])] = [
+            ("delay", delay != nil, [.link]), ("jitter", jitter != nil, [.link]), ("loss", loss != nil, [.link]),
+            ("bandwidth", bandwidth != nil, [.link]), ("by", by != nil, [.skew]),
+            ("one-way", isOneWay == true, [.partition, .isolate, .link]),
+        ]
+        for (option, isGiven, kinds) in given where isGiven && !kinds.contains(kind) {
+            throw Misstatement("'\(option)' is for \(kinds.map(\.rawValue).joined(separator: ", ")), not for \(kind)")
+        }
+        let effect = try effect()
+        let disruption = Disruption(
+            name ?? "", effect, try roster.groups(nodes, for: effect), isOneWay: isOneWay ?? false)
+        return (disruption, try Self.seconds(lasts, "for", 0...86_400) ?? (kind == .restart ? 0 : nil))
+    }
+
+    private func effect() throws(Misstatement) -> Disruption.Effect {
+        switch kind {
+        case .partition: return .partition
+        case .isolate: return .isolation
+        case .link:
+            return .link(
+                LinkFault(
+                    delay: try Self.seconds(delay, "delay", LinkFault.delays) ?? 0,
+                    jitter: try Self.seconds(jitter, "jitter", LinkFault.delays) ?? 0,
+                    loss: try loss.map(Self.share) ?? 0, bandwidth: try bandwidth.map(Self.bytesPerSecond)))
+        case .kill, .restart: return .life(.killed)
+        case .wipe: return .life(.wiped)
+        case .pause: return .life(.paused)
+        case .skew:
+            guard let seconds = try Self.seconds(by, "by", NodeFault.skews) else {
+                throw Misstatement("skew needs 'by', such as 30s or -2m")
+            }
+            return .skew(seconds)
+        case .disk: return .fullDisk(room: 0)
+        }
+    }
+
+    private static func seconds(
+        _ text: String?, _ option: String, _ range: ClosedRange<Double>
+    ) throws(Misstatement) -> Double? {
+        guard let text else { return nil }
+        let sign = text.hasPrefix("-") ? -1.0 : 1
+        guard let size = Duration(goText: String(text.dropFirst(sign < 0 ? 1 : 0)))?.inSeconds,
+            range.contains(sign * size)
+        else {
+            throw Misstatement(
+                "\(option) '\(text)': write a time up to \(Int(range.upperBound))s, such as 200ms or 20s")
+        }
+        return sign * size
+    }
+
+    private static func share(_ text: String) throws(Misstatement) -> Double {
+        guard text.hasSuffix("%"), let percent = Double(text.dropLast()), (0...100).contains(percent) else {
+            throw Misstatement("loss '\(text)': write 0% to 100%")
+        }
+        return percent / 100
+    }
+
+    /// The units are those of tc(8), where `bps` means bytes, and those of `--max-upload`.
+    private static func bytesPerSecond(_ text: String) throws(Misstatement) -> Double {
+        let digits = text.prefix { $0.isNumber || $0 == "." }
+        let unit = text.dropFirst(digits.count).lowercased()
+        let prefixes = [("", 1), ("k", 1e3), ("m", 1e6), ("g", 1e9), ("ki", 0x1p10), ("mi", 0x1p20), ("gi", 0x1p30)]
+        for (prefix, scale) in prefixes {
+            for (name, bytes) in [("bit", 0.125), ("bps", 1), ("b/s", 1)] where unit == prefix + name {
+                let rate = (Double(digits) ?? 0) * scale * bytes
+                if LinkFault.bandwidths.contains(rate) { return rate }
+            }
+        }
+        throw Misstatement("bandwidth '\(text)': write a rate of at least 100B/s, such as 1mbit or 500KB/s")
+    }
+}

@@ -1,0 +1,101 @@
+/// The names by which people choose nodes: `node3` or `3`, `2-5`, a group such as `signers` or `europe`, and lists of these with commas.
+package struct Roster: Codable, Hashable, Sendable {
+    /// By index. Other clients follow the network's own nodes.
+    package private(set) var names: [String]
+    /// The number of the network's own nodes.
+    package let ownCount: Int
+    private var groups: [String: Set<Int>]
+
+    /// - Parameter regions: that of each node, if they have any.
+    package init(nodes: Int, signers: Int, regions: [String] = []) {
+        names = (0..<nodes).map(Self.name)
+        ownCount = nodes
+        groups = ["all": Set(0..<nodes), "signers": Set(0..<min(signers, nodes))]
+        for (node, region) in regions.enumerated() { groups[region, default: []].insert(node) }
+    }
+
+    /// The name of the network's own node with this index.
+    package static func name(_ index: Int) -> String { "node\(index + 1)" }
+
+    /// Adds another client.
+    package mutating func add(_ name: String) throws(Misstatement) {
+        guard name.count <= 20, name.first?.isLetter == true, !name.hasPrefix("node"), (try? select(name)) == nil,
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) })
+        else {
+            throw Misstatement(
+                "'\(name)' can't name a client: use a new name of up to 20 letters and digits, such as besu")
+        }
+        groups["all"]?.insert(names.count)
+        names.append(name)
+    }
+
+    /// The nodes that a text names; never none.
+    package func select(_ text: String) throws(Misstatement) -> Set<Int> {
+        var nodes = Set<Int>()
+        let words = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
+        for word in words.isEmpty ? [""] : words {
+            guard let found = groups[word] ?? range(word) ?? names.firstIndex(of: word).map({ [$0] }) else {
+                let others = names.dropFirst(ownCount) + groups.keys.sorted()
+                throw Misstatement(
+                    "there is no node '\(word)'; use node1 to node\(ownCount), \(others.joined(separator: ", "))")
+            }
+            nodes.formUnion(found)
+        }
+        return nodes
+    }
+
+    /// The groups of a fault, of which each text names one.
+    package func groups(_ texts: [String], for effect: Disruption.Effect) throws(Misstatement) -> [Set<Int>] {
+        let groups = try texts.map(select)
+        guard let first = groups.first else { throw Misstatement("name the nodes, such as node1,node2") }
+        switch effect {
+        case .partition:
+            guard Set(groups.joined()).count == groups.joined().count else {
+                throw Misstatement("a node can be on one side of a partition only")
+            }
+            guard first.count < names.count else { throw Misstatement("a partition needs nodes on its other side") }
+            return groups
+        case .link(let fault):
+            guard fault != .sound else { throw Misstatement("a link needs a delay, jitter, loss or bandwidth") }
+            guard groups.count <= 2 else {
+                throw Misstatement("a link has two ends; join the nodes of one with commas")
+            }
+            return groups
+        case .isolation: return [Set(groups.joined())]
+        case .life, .skew, .drift, .fullDisk:
+            let own = Set(groups.joined().filter { $0 < ownCount })
+            guard own.count == Set(groups.joined()).count || texts == ["all"] else {
+                throw Misstatement("of another client, only the links can fail")
+            }
+            return [own]
+        }
+    }
+
+    /// Some nodes as `select` reads them.
+    package func text(_ nodes: Set<Int>) -> String {
+        var runs: [ClosedRange<Int>] = []
+        for node in nodes.sorted() where names.indices.contains(node) {
+            if let last = runs.last, last.upperBound + 1 == node, node < ownCount {
+                runs[runs.count - 1] = last.lowerBound...node
+            } else {
+                runs.append(node...node)
+            }
+        }
+        return runs.map { names[$0.lowerBound] + ($0.count > 1 ? "-\($0.upperBound + 1)" : "") }.joined(separator: ",")
+    }
+
+    private func range(_ word: String) -> Set<Int>? {
+        let ends = word.split(separator: "-", omittingEmptySubsequences: false)
+            .map { Int($0.hasPrefix("node") ? $0.dropFirst(4) : $0) ?? 0 }
+        guard ends.count <= 2, let first = ends.first, let last = ends.last, 1 <= first, first <= last, last <= ownCount
+        else { return nil }
+        return Set(first - 1..<last)
+    }
+}
+
+/// What is wrong with a fault or an assertion as it was written, and what to write instead.
+package struct Misstatement: Error, Hashable, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

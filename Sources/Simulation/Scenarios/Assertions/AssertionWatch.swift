@@ -1,0 +1,34 @@
+package import Faults
+
+/// Follows one assertion through surveys until it is decided.
+package struct AssertionWatch: Sendable {
+    private let assertion: Assertion
+    private let roster: Roster
+    private let start: Double
+    private var base: UInt64?
+    /// Inconclusive until it is decided, with the latest values.
+    package private(set) var verdict: Report.Verdict
+
+    /// - Parameters:
+    ///   - start: when its time begins, on the clock of `observe`.
+    ///   - place: its file and line.
+    package init(_ assertion: Assertion, _ roster: Roster, from start: Double = 0, place: String? = nil) {
+        (self.assertion, self.roster, self.start) = (assertion, roster, start)
+        verdict = Report.Verdict(
+            name: assertion.text, kind: assertion.isLasting ? .safety : .liveness, outcome: .inconclusive,
+            found: "the run ended before", limit: "", place: place)
+    }
+
+    package var isDecided: Bool { verdict.outcome != .inconclusive }
+
+    package mutating func observe(_ survey: Survey, at second: Double) {
+        guard second >= start, !isDecided else { return }
+        let base = base ?? survey.highest
+        if !survey.readings.isEmpty { self.base = base }
+        let finding = assertion.condition.finding(in: survey, base: base, roster)
+        verdict.found = finding.text
+        guard finding.holds == !assertion.isLasting || second >= start + assertion.seconds else { return }
+        verdict.outcome = finding.holds == true ? .holds : .fails
+        if assertion.seconds > 0 { verdict.found += ", after \(Text.short((second - start).rounded())) s" }
+    }
+}

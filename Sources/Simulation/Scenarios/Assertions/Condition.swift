@@ -1,0 +1,115 @@
+import Faults
+import Primitives
+
+/// A statement about a network at one moment.
+indirect enum Condition: Hashable, Sendable {
+    /// It holds at each of the nodes; nil stands for all that should run.
+    case compare(Quantity, of: Set<Int>?, Relation, Int)
+    /// The nodes have the same block at the height of the lowest head among them.
+    case agree(Set<Int>?)
+    case not(Condition)
+    case all([Condition])
+    case any([Condition])
+
+    enum Quantity: String, CaseIterable {
+        case height, final, blocks, lag, peers, pool, up
+    }
+
+    enum Relation: String, CaseIterable {
+        case atLeast = ">="
+        case atMost = "<="
+        case equal = "=="
+        case unequal = "!="
+        case above = ">"
+        case below = "<"
+
+        func holds(_ left: Int, _ right: Int) -> Bool {
+            switch self {
+            case .atLeast: left >= right
+            case .atMost: left <= right
+            case .equal: left == right
+            case .unequal: left != right
+            case .above: left > right
+            case .below: left < right
+            }
+        }
+    }
+
+    struct Finding {
+        /// Nil if a node that it depends on doesn't answer.
+        var holds: Bool?
+        /// The values that decide it.
+        let text: String
+    }
+
+    /// - Parameter base: the highest block when the assertion began.
+    func finding(in survey: Survey, base: UInt64, _ roster: Roster) -> Finding {
+        switch self {
+        case .compare(.up, let nodes, let relation, let bound):
+            let count = survey.readings.keys.count { nodes?.contains($0) ?? true }
+            return Finding(holds: relation.holds(count, bound), text: "\(count) up")
+        case .compare(let quantity, let nodes, let relation, let bound):
+            let highest = survey.highest
+            return Self.judge(nodes, in: survey, roster) { readings in
+                let values = readings.mapValues { Self.value(quantity, $0, base: base, highest: highest) }
+                let wrong = values.filter { !relation.holds($0.value, bound) }
+                let shown = (wrong.isEmpty ? values : wrong).values
+                let (least, most) = (shown.min() ?? 0, shown.max() ?? 0)
+                let place = wrong.isEmpty ? "" : " at " + roster.text(Set(wrong.keys))
+                return Finding(
+                    holds: wrong.isEmpty, text: "\(quantity) \(least)\(most > least ? " to \(most)" : "")\(place)")
+            }
+        case .agree(let nodes): return Self.judge(nodes, in: survey, roster) { Self.agreement($0, roster) }
+        case .not(let inner):
+            var finding = inner.finding(in: survey, base: base, roster)
+            finding.holds?.toggle()
+            return finding
+        case .all(let parts):
+            return Self.join(parts.map { $0.finding(in: survey, base: base, roster) }, decisive: false)
+        case .any(let parts): return Self.join(parts.map { $0.finding(in: survey, base: base, roster) }, decisive: true)
+        }
+    }
+
+    private static func value(_ quantity: Quantity, _ reading: Survey.Reading, base: UInt64, highest: UInt64) -> Int {
+        switch quantity {
+        case .height: Int(clamping: reading.height)
+        case .final: Int(clamping: reading.final ?? 0)
+        case .blocks: Int(clamping: reading.height - min(base, reading.height))
+        case .lag: Int(clamping: highest - reading.height)
+        case .peers: reading.peers
+        case .pool: reading.pool
+        case .up: 1
+        }
+    }
+
+    /// The nodes that answer can refute a condition, but only all together can prove it.
+    private static func judge(
+        _ nodes: Set<Int>?, in survey: Survey, _ roster: Roster, _ test: ([Int: Survey.Reading]) -> Finding
+    ) -> Finding {
+        let readings = survey.readings.filter { nodes?.contains($0.key) ?? true }
+        let missing = nodes?.subtracting(readings.keys) ?? survey.silent
+        if !readings.isEmpty {
+            let finding = test(readings)
+            if finding.holds == false || missing.isEmpty { return finding }
+        }
+        return Finding(holds: nil, text: missing.isEmpty ? "no node runs" : "no answer from " + roster.text(missing))
+    }
+
+    private static func agreement(_ readings: [Int: Survey.Reading], _ roster: Roster) -> Finding {
+        let height = readings.values.map(\.height).min() ?? 0
+        let branches = Dictionary(grouping: readings.keys.sorted()) { readings[$0]?.hashes[height] }
+        if let lacking = branches[nil] {
+            return Finding(holds: nil, text: "no block \(height) from " + roster.text(Set(lacking)))
+        }
+        guard branches.count > 1 else { return Finding(holds: true, text: "the same block \(height)") }
+        let sides = branches.values.sorted { $0[0] < $1[0] }.map { roster.text(Set($0)) }
+        return Finding(holds: false, text: "different blocks \(height) at " + sides.joined(separator: " | "))
+    }
+
+    private static func join(_ findings: [Finding], decisive: Bool) -> Finding {
+        let holds = [decisive, nil].first { value in findings.contains { $0.holds == value } } ?? .some(!decisive)
+        var seen = Set<String>()
+        let texts = findings.filter { $0.holds == holds && seen.insert($0.text).inserted }.map(\.text)
+        return Finding(holds: holds, text: texts.joined(separator: "; "))
+    }
+}

@@ -1,0 +1,32 @@
+package import Primitives
+
+/// What all nodes of a network say at one moment, by their indices.
+package struct Survey: Sendable {
+    package struct Reading: Sendable {
+        package let height: UInt64
+        /// The newest block that the consensus has declared final; nil if it declares none.
+        package let final: UInt64?
+        package let peers: Int
+        package let pool: Int
+        /// Its blocks at the heights of `Survey.heads`.
+        package var hashes: [UInt64: Hash32] = [:]
+
+        package init(height: UInt64, final: UInt64?, peers: Int, pool: Int) {
+            (self.height, self.final, self.peers, self.pool) = (height, final, peers, pool)
+        }
+    }
+
+    package var readings: [Int: Reading] = [:]
+    /// The nodes that should answer and don't. Those that were stopped or paused on purpose are in neither list.
+    package var silent: Set<Int> = []
+
+    package init() {}
+
+    package var highest: UInt64 { readings.values.map(\.height).max() ?? 0 }
+    package var lowest: UInt64 { readings.values.map(\.height).min() ?? 0 }
+
+    /// The heights of all heads up to a height.
+    package func heads(upTo height: UInt64) -> [UInt64] {
+        Set(readings.values.map(\.height)).filter { $0 <= height }.sorted()
+    }
+}

@@ -1,0 +1,136 @@
+package import Faults
+import SansIO
+import Simulator
+
+/// Turns the faults of a scenario into the disruptions that are in force, for the simulator and for processes.
+package struct Director {
+    /// A moment at which faults change. Numbers are places in `Scenario.faults`.
+    package enum Cue {
+        case begin(Int)
+        case end(Int)
+        /// A node returns that has left by churn.
+        case comeBack(Int, node: Int)
+        case heal
+    }
+
+    private let scenario: Scenario
+    private let hostile: Set<Int>
+    private var random: NodeRandom
+    private var active: [(fault: Int, disruption: Disruption)] = []
+    /// The nodes whose writes fail at random, which only simulated disks do.
+    private var failing: [(fault: Int, nodes: Set<Int>)] = []
+
+    init(_ scenario: Scenario, hostile: Set<Int>, random: NodeRandom) {
+        (self.scenario, self.hostile, self.random) = (scenario, hostile, random)
+    }
+
+    /// For a scenario without adversaries. It draws the same nodes as the simulator does with this seed.
+    package init(_ scenario: Scenario, seed: UInt64) { self.init(scenario, hostile: [], random: Self.random(seed)) }
+
+    static func random(_ seed: UInt64) -> NodeRandom { NodeRandom(seed: seed, stream: 0x7363_656e) }
+
+    package var disruptions: [Disruption] { active.map(\.disruption) }
+
+    func writes(of node: Int) -> DiskFaults {
+        failing.last { $0.nodes.contains(node) }.map { scenario.faults[$0.fault].writes } ?? DiskFaults()
+    }
+
+    /// The cues that are known from the start.
+    package var cues: [(Double, Cue)] {
+        var cues: [(Double, Cue)] = []
+        for (index, fault) in scenario.faults.enumerated() {
+            cues.append((fault.at, .begin(index)))
+            if let lasts = fault.lasts, fault.kind != .churn { cues.append((fault.at + lasts, .end(index))) }
+        }
+        return cues + (scenario.healAt.map { [($0, .heal)] } ?? [])
+    }
+
+    /// Changes `disruptions`.
+    ///
+    /// - Parameter running: whether each node runs, of those that have started.
+    /// - Returns: further cues.
+    package mutating func follow(_ cue: Cue, at now: Double, running: [Bool]) -> [(Double, Cue)] {
+        switch cue {
+        case .begin(let index): return begin(index, now, running)
+        case .end(let index):
+            active.removeAll { $0.fault == index }
+            failing.removeAll { $0.fault == index }
+        case .comeBack(let index, let node): active.removeAll { $0.fault == index && $0.disruption.hits(node) }
+        case .heal: (active, failing) = ([], [])
+        }
+        return []
+    }
+
+    private mutating func begin(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
+        let (faults, fault) = (scenario.faults, scenario.faults[index])
+        switch fault.kind {
+        case .restart, .heal: active.removeAll { faults[$0.fault].kind.remedy == fault.kind }
+        case .churn: return leave(index, now, running)
+        case .writes: failing.append((index, victims(fault, running)))
+        case .drift where fault.groups.isEmpty:
+            for node in victims(fault, running).sorted() {
+                add(index, .drift((Bool.random(using: &random) ? 1 : -1) * fault.partsPerMillion), [[node]])
+            }
+        case .partition where fault.groups.isEmpty:
+            // Signers, gateways and nodes that haven't started yet are on both sides.
+            let near = (0..<scenario.nodes).filter { _ in Double.random(in: 0..<1, using: &random) >= fault.share }
+            add(index, .partition, [Set(near)])
+        case .loss, .link: add(index, fault.effect, fault.groups.isEmpty ? [Set(0..<scenario.nodes)] : fault.groups)
+        case .partition: add(index, fault.effect, fault.groups)
+        case .crash, .power, .wipe, .pause, .isolate, .skew, .drift, .disk:
+            add(index, fault.effect, [victims(fault, running)])
+        }
+        return []
+    }
+
+    private mutating func add(_ index: Int, _ effect: Disruption.Effect?, _ groups: [Set<Int>]) {
+        guard let effect, groups.first?.isEmpty == false else { return }
+        let fault = scenario.faults[index]
+        active.append((index, Disruption("\(fault.kind)\(index + 1)", effect, groups, isOneWay: fault.isOneWay)))
+    }
+
+    /// The nodes that a fault names, or a random share of the honest nodes that may be stopped.
+    private mutating func victims(_ fault: Scenario.Fault, _ running: [Bool]) -> Set<Int> {
+        if let named = fault.groups.first { return named }
+        let honest = running.indices.filter { !hostile.contains($0) }
+        var candidates = honest.filter {
+            running[$0] && !scenario.isGateway($0) && !(fault.sparesSigners && scenario.isSigner($0))
+        }
+        let count = min(Int((fault.share * Double(honest.count)).rounded()), candidates.count)
+        return Set((0..<count).map { _ in candidates.remove(at: .random(in: 0..<candidates.count, using: &random)) })
+    }
+
+    /// One node leaves, and the next one is scheduled: at random intervals with the given average per hour.
+    private mutating func leave(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
+        var fault = scenario.faults[index]
+        let end = fault.lasts.map { fault.at + $0 } ?? scenario.healAt ?? scenario.seconds
+        guard now < end, fault.perHour > 0 else { return [] }
+        let perSecond = fault.perHour * Double(scenario.nodes) / 3600
+        // Uniform around the mean: it only matters that the intervals are irregular.
+        let next = (now + Double.random(in: 0.2..<1.8, using: &random) / perSecond, Cue.begin(index))
+        fault.share = 1 / Double(max(1, running.count))
+        guard let node = victims(fault, running).min() else { return [next] }
+        add(index, .life(.killed), [[node]])
+        return [next, (now + Double.random(in: 0.5..<1.5, using: &random) * fault.away, .comeBack(index, node: node))]
+    }
+}
+
+extension Scenario.Fault {
+    /// Nil for the kinds that aren't one state of nodes or links.
+    var effect: Disruption.Effect? {
+        switch kind {
+        case .crash: .life(.killed)
+        case .power: .life(.powerless)
+        case .wipe: .life(.wiped)
+        case .pause: .life(.paused)
+        case .partition: .partition
+        case .isolate: .isolation
+        case .loss: .link(LinkFault(loss: share))
+        case .link: .link(link)
+        case .skew: .skew(skew)
+        case .drift: .drift(partsPerMillion)
+        case .disk: .fullDisk(room: room)
+        case .restart, .heal, .writes, .churn: nil
+        }
+    }
+}

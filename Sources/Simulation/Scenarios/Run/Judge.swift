@@ -1,0 +1,126 @@
+package import Faults
+
+/// The checkers that judge a scenario both in the simulator and on processes: one chain, no false blame, nothing acknowledged is lost,
+/// liveness after healing, and the file's own expectations.
+package struct Judge {
+    package typealias Verdict = Report.Verdict
+
+    private let scenario: Scenario
+    package var agreement: Agreement
+    package var blame = Blame()
+    private var watches: [AssertionWatch]
+    /// The highest block at the start of the liveness phase.
+    private var heightWhenHealed: UInt64?
+    private var last = Survey()
+    private var elapsed = 0.0
+
+    /// - Parameter roster: with other clients, if any take part.
+    package init(_ scenario: Scenario, _ roster: Roster) {
+        self.scenario = scenario
+        agreement = Agreement(roster, depth: UInt64(scenario.signers / 2 + 1))
+        watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
+    }
+
+    /// Takes the state of the honest nodes, about once a second.
+    package mutating func observe(_ survey: Survey, at second: Double) {
+        (last, elapsed) = (survey, second)
+        if heightWhenHealed == nil, second >= scenario.livesFrom, !survey.readings.isEmpty {
+            heightWhenHealed = survey.highest
+        }
+        for index in watches.indices { watches[index].observe(survey, at: second) }
+    }
+
+    package var expectations: [Verdict] { watches.map(\.verdict) }
+
+    package var safety: [Verdict] {
+        func found(_ count: Int, _ first: Blame.Case?, _ what: String) -> String {
+            first.map { "\(count) \(what), the first: \($0)" } ?? "none"
+        }
+        var verdicts = [
+            oneChain,
+            .safe(
+                "no honest node is charged with a fact by an honest one", blame.facts == 0,
+                found(blame.facts, blame.firstFact, "charges"), "0"),
+            .safe(
+                "no honest node ends a session with an honest one for an offence", blame.ended == 0,
+                found(blame.ended, blame.firstEnded, "sessions"), "0"),
+        ]
+        if let limit = scenario.limits.bans {
+            let count = blame.banned.count
+            verdicts.append(.safe("no honest node is banned", count <= limit, "\(count) banned", "\(limit)"))
+        }
+        return verdicts
+    }
+
+    package var liveness: [Verdict] {
+        var verdicts: [Verdict] = []
+        if let limit = scenario.limits.progress {
+            let made = Double(last.highest) - Double(heightWhenHealed ?? 0)
+            let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
+            verdicts.append(
+                live(
+                    "blocks are produced", least: scenario.leastForProgress,
+                    found: Text.percent(share) + " of the slots", limit: Text.percent(limit)
+                ) { share >= limit })
+        }
+        if let limit = scenario.limits.lag {
+            let lag = last.highest - last.lowest
+            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't answer")
+            verdicts.append(
+                live("every node keeps up", least: scenario.leastForLag, found: found, limit: "\(limit)") {
+                    lag <= limit && last.silent.isEmpty
+                })
+        }
+        return verdicts
+    }
+
+    /// - Parameter lost: the acknowledged transactions that aren't in the chain at the end.
+    package func inclusion(acknowledged: Int, lost: Int) -> [Verdict] {
+        guard let limit = scenario.limits.lost, let load = scenario.load else { return [] }
+        let found = acknowledged > 0 ? "\(lost) of \(acknowledged) transactions aren't in the chain" : nil
+        let least = load.until + 2 * Double(scenario.period)
+        return [live("nothing acknowledged is lost", least: least, found: found, limit: "\(limit)") { lost <= limit }]
+    }
+
+    /// A verdict that needs a minimum duration.
+    ///
+    /// - Parameters:
+    ///   - least: the minimum duration of the run; nil if no duration would be enough.
+    ///   - found: the measured value; nil if there was nothing to judge.
+    func live(_ name: String, least: Double?, found: String?, limit: String, _ holds: () -> Bool) -> Verdict {
+        if let found, elapsed >= least ?? 0 {
+            return Verdict(
+                name: name, kind: .liveness, outcome: holds() ? .holds : .fails, found: found, limit: limit)
+        }
+        if let least, elapsed >= least {
+            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "nothing to judge", limit: limit)
+        }
+        let why = least.map { "too short: needs at least \(Text.short($0.rounded(.up))) s" }
+        return Verdict(
+            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "nothing to judge outside the faults",
+            limit: limit)
+    }
+
+    /// Honest nodes have the same blocks at all final heights; this is compared every second. A node with nothing to
+    /// compare is only counted: another checker tells whether it keeps up.
+    private var oneChain: Verdict {
+        let name = "all chains agree"
+        if let conflict = agreement.conflict { return .safe(name, false, "\(conflict)", "no conflict") }
+        let (count, height) = agreement.count(of: last.readings.keys.sorted())
+        let found = "\(count) of \(last.readings.count) nodes compared, up to block \(height)"
+        guard count == 0 else { return .safe(name, true, found, "no conflict") }
+        let least = scenario.leastForAgreement
+        let why = elapsed < least ? "too short: needs at least \(Text.short(least.rounded(.up))) s" : found
+        return Verdict(name: name, kind: .safety, outcome: .inconclusive, found: why, limit: "no conflict")
+    }
+}
+
+extension Report.Verdict {
+    package static func safe(_ name: String, _ holds: Bool, _ found: String, _ limit: String) -> Self {
+        Self(name: name, kind: .safety, outcome: holds ? .holds : .fails, found: found, limit: limit)
+    }
+
+    package static func noFailure(_ failures: [String]) -> Self {
+        safe("no node has failed", failures.isEmpty, failures.first ?? "none", "none")
+    }
+}
