@@ -40,6 +40,8 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     /// Held during each write, so that no write can begin while another one fails.
     private let turn = Mutex(())
     private let obstacle = Mutex<StorageError?>(nil)
+    /// See `limitRoom`.
+    private let room = Mutex<Int?>(nil)
     /// Whether RocksDB has ever failed to write. See `takesFiles`.
     let hasFailed = Atomic(false)
     private let onChange: @Sendable (StorageError?) -> Void
@@ -186,7 +188,15 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         if let after { throw after }
     }
 
+    /// For experiments: batches fail as on a full disk after so many more bytes, until this is called with nil.
+    package func limitRoom(to bytes: Int?) { room.withLock { $0 = bytes } }
+
     private func writeNow(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
+        let left = room.withLock { room in
+            room = room.map { max(0, $0 - batch.byteCount) }
+            return room
+        }
+        guard left != 0 else { throw .diskFull(reason: "the cluster has asked for this fault") }
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
         for change in batch.changes {

@@ -36,12 +36,14 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         var isPaused = false
         /// Whether the owner was told that the peer is congested.
         var isCongested = false
+        /// Whether a `FaultyLine` takes no more output.
+        var isLineFull = false
     }
 
     let id: ConnectionID
     let role: Role
     let eventLoop: any EventLoop
-    private let setup: ConnectionSetup
+    let setup: ConnectionSetup
     private let owner: any ConnectionOwner
     private let gauge: IngressGauge
 
@@ -164,6 +166,12 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         if context.channel.isWritable { settle() }
     }
 
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard let backlog = event as? FaultyLine.Backlog else { return context.fireUserInboundEventTriggered(event) }
+        flow.isLineFull = backlog.isFull
+        if !backlog.isFull { settle() }
+    }
+
     func channelInactive(context: ChannelHandlerContext) {
         connection?.remoteClosed(now: now)
         finish()
@@ -245,7 +253,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// Writes if the socket is writable. Until then the bytes stay in the connection, which limits their size and age.
     private func write() {
-        guard let context, context.channel.isWritable, connection?.hasBytes == true else { return }
+        guard let context, context.channel.isWritable, !flow.isLineFull, connection?.hasBytes == true else { return }
         if let control = connection?.takeControlBytes(), control > 0 { setup.bytes.addControl(control) }
         let allocator = context.channel.allocator
         let buffer = connection?.takeBytes { bytes in

@@ -10,17 +10,27 @@ enum Dialer {
     /// Connects the handler to an endpoint, on the handler's own event loop. The handler reports the result to its
     /// owner.
     static func dial(_ endpoint: Endpoint, for handler: ConnectionHandler) {
-        ClientBootstrap(group: handler.eventLoop)
+        connect(to: endpoint, on: handler.eventLoop, faults: handler.setup.faults) { channel in
+            guard !handler.isAborted else { throw ChannelError.ioOnClosedChannel }
+            try channel.pipeline.syncOperations.addHandler(handler)
+        }.whenFailure { error in handler.connectionFailed(error) }
+    }
+
+    /// - Parameter prepare: adds the handlers, on the event loop.
+    static func connect(
+        to endpoint: Endpoint, on loop: any EventLoop, faults: FaultBoard?,
+        prepare: @escaping @Sendable (any Channel) throws -> Void
+    ) -> EventLoopFuture<any Channel> {
+        ClientBootstrap(group: loop)
             .connectTimeout(connectTimeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    guard !handler.isAborted else { throw ChannelError.ioOnClosedChannel }
-                    try channel.pipeline.syncOperations.addHandler(handler)
+                    if let faults { try FaultyLine.add(to: channel, faults, remote: endpoint) }
+                    try prepare(channel)
                 }
             }
             .connect(to: SocketAddress(endpoint))
-            .whenFailure { error in handler.connectionFailed(error) }
     }
 
     /// Why a dial failed, as a short description.

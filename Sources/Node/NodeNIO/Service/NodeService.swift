@@ -214,7 +214,7 @@ public actor NodeService {
         // Half of the processor is for what peers ask, on threads beside those for the node's own jobs.
         node.maxServing = max(1, System.coreCount / 2)
         let jobThreads = max(1, configuration.jobThreads) + node.maxServing
-        let clock = NodeClock()
+        let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
         var core: NodeCore
         do {
             core = try NodeCore(configuration: node, store: store, random: .system(), now: clock.now)
@@ -225,6 +225,7 @@ public actor NodeService {
         var setup = ConnectionSetup(
             identity: node.key, hello: core.localHello, clock: clock, logger: configuration.logger)
         setup.limits = configuration.connectionLimits
+        setup.faults = configuration.faults
         return NodeDriver(
             core: core, home: home, loops: loops, setup: setup,
             jobs: NIOThreadPool(numberOfThreads: jobThreads),
@@ -233,6 +234,7 @@ public actor NodeService {
 
     private func run(_ running: Running) {
         driver = running.driver
+        running.socket?.faults = configuration.faults
         running.driver.start(socket: running.socket, multicast: running.multicast)
         running.acceptor.hand(to: running.driver)
         running.listener.open()

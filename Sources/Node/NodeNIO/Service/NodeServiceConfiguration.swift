@@ -8,6 +8,8 @@ public struct NodeServiceConfiguration: Sendable {
     public var node: NodeConfiguration
     /// Looks up the host names of bootnodes and static peers.
     public var resolver = HostResolver.system
+    /// The faults of a node in a cluster.
+    package var faults: FaultBoard?
     /// Looks up the entries of node lists.
     public var textResolver = TextResolver.system
     /// The address or host name to listen on. `::` listens on IPv4 and IPv6, and only on IPv4 if the machine has no

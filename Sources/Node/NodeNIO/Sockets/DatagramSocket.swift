@@ -18,6 +18,8 @@ final class DatagramSocket: @unchecked Sendable {
     private let host: String
     private let logger: Logger
     let port: UInt16
+    /// Set before `open`.
+    var faults: FaultBoard?
 
     private var channel: any Channel
     private var isIPv6: Bool
@@ -109,6 +111,7 @@ final class DatagramSocket: @unchecked Sendable {
 
     private func attach() {
         do {
+            if let faults { try channel.pipeline.syncOperations.addHandler(FaultyDatagrams(faults)) }
             try channel.pipeline.syncOperations.addHandler(DatagramHandler(self))
         } catch {
             return lost(error)

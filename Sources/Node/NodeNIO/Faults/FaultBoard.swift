@@ -1,0 +1,48 @@
+package import Faults
+import Primitives
+import Synchronization
+
+/// The faults that a node of a cluster inflicts on its own sockets and clock. Any thread may change them.
+///
+/// A datagram suffers at its sender. A connection suffers in both directions at the end that has dialed, because only that one knows
+/// from the first byte on who is at the other end.
+package final class FaultBoard: Sendable {
+    private struct State {
+        var sheet = FaultSheet()
+        /// The system's time at which the drift began, in nanoseconds.
+        var driftsSince: Int64 = 0
+        var observers: [ObjectIdentifier: @Sendable () -> Void] = [:]
+    }
+
+    private let state = Mutex(State())
+
+    package init() {}
+
+    package func set(_ sheet: FaultSheet) {
+        let observers = state.withLock { state in
+            if sheet.node.drift != state.sheet.node.drift { state.driftsSince = NodeClock.systemTime() }
+            state.sheet = sheet
+            return Array(state.observers.values)
+        }
+        for changed in observers { changed() }
+    }
+
+    func link(to endpoint: Endpoint) -> FaultSheet.Link {
+        state.withLock { endpoint.ip.isLoopback ? $0.sheet.links[Int(endpoint.port)] : nil } ?? FaultSheet.Link()
+    }
+
+    /// The time of day on the faulty clock, in nanoseconds since the Unix epoch.
+    var wallTime: Int64 {
+        let now = NodeClock.systemTime()
+        return state.withLock { state in
+            let node = state.sheet.node
+            return now + Int64(node.skew * 1e9) + (now - state.driftsSince) / 1_000_000 * Int64(node.drift)
+        }
+    }
+
+    /// - Parameter changed: called after each change; nil ends that.
+    func observe(for observer: AnyObject, _ changed: (@Sendable () -> Void)?) {
+        let id = ObjectIdentifier(observer)
+        state.withLock { $0.observers[id] = changed }
+    }
+}
