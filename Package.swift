@@ -228,7 +228,12 @@ let simulation = shelf(
 let program = shelf(
     "Program",
     [
-        room("Cluster", "Primitives SansIO EthCrypto Chain NodeRecord Consensus Files Networks NodeRPC"),
+        room(
+            "Cluster",
+            """
+            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Consensus Files Networks NodeRPC NIOCore NIOPosix \
+            NIOHTTP1
+            """),
         room(
             "Commands",
             """

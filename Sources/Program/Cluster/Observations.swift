@@ -32,8 +32,7 @@ actor Observations {
         for index in clients.indices { Task { await ask(index) } }
     }
 
-    /// Stops polling. Pending requests end by their timeout: Foundation's URLSession can deadlock if a task that waits
-    /// for it is cancelled while the response arrives.
+    /// Stops polling. Pending requests end by their timeout.
     func end() { isOver = true }
 
     /// The latest observation and the node record of each node. An observation is nil if there is none since

@@ -1,10 +1,7 @@
 package import Foundation
+package import NodeRPC
 
-#if canImport(FoundationNetworking)
-    import FoundationNetworking
-#endif
-
-/// A JSON-RPC client for one node.
+/// A JSON-RPC client for one node. Its copies share their connections.
 package struct RPCClient: Sendable {
     /// An error message of the node, or a response that isn't JSON.
     package struct Failure: Error, CustomStringConvertible {
@@ -12,50 +9,77 @@ package struct RPCClient: Sendable {
     }
 
     let url: URL
+    private let http: HTTPClient
 
-    package init(url: URL) { self.url = url }
-
-    private static let session: URLSession = {
-        let configuration = URLSessionConfiguration.ephemeral
-        configuration.timeoutIntervalForRequest = 5
-        return URLSession(configuration: configuration)
-    }()
+    package init(url: URL) {
+        self.url = url
+        http = HTTPClient(url)
+    }
 
     /// Calls a method.
     ///
     /// - Parameter flag: a final boolean parameter, for methods that have one.
-    /// - Throws: `Failure`, or an error of URLSession. A call times out after 5 s.
+    /// - Throws: `Failure`, or another error if there is no response within 5 s.
     package func call(_ method: String, _ parameters: [String] = [], flag: Bool? = nil) async throws -> Reply {
-        var request = URLRequest(url: url)
-        request.httpMethod = "POST"
-        request.setValue("application/json", forHTTPHeaderField: "Content-Type")
-        let body: [String: Any] = [
-            "jsonrpc": "2.0", "id": 1, "method": method, "params": parameters as [Any] + (flag.map { [$0] } ?? []),
-        ]
-        request.httpBody = try JSONSerialization.data(withJSONObject: body)
-        let (data, _) = try await Self.session.data(for: request)
-        guard let answer = try JSONSerialization.jsonObject(with: data) as? [String: Any] else {
-            throw Failure(description: "\(method): no JSON object")
+        try await call(method, json: parameters.map(JSON.string) + (flag.map { [JSON.bool($0)] } ?? []))
+    }
+
+    /// Calls a method with any parameters. Cancelling the task ends the call.
+    ///
+    /// - Parameter headers: further fields of the request, such as `Authorization`.
+    /// - Throws: `Failure`, or another error if there is no response in time.
+    package func call(
+        _ method: String, json parameters: [JSON], headers: [String: String] = [:], timeout: Duration = .seconds(5)
+    ) async throws -> Reply {
+        let request = Self.request(method, parameters, id: 1)
+        let body = try await http.post(request.encoded, headers: headers, timeout: timeout)
+        guard let answer = try? JSONReader.read(body), case .object = answer else {
+            let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
+            throw Failure(description: "\(method): the response is no JSON object: \(start)")
         }
-        if let error = answer["error"] as? [String: Any] {
-            throw Failure(description: "\(method): \(error["message"] ?? "unknown error")")
+        if let message = Self.error(in: answer) { throw Failure(description: "\(method): \(message)") }
+        return Reply(data: Data(body), json: answer["result"] ?? .null)
+    }
+
+    /// Calls a method several times with one request.
+    ///
+    /// - Returns: the result or the node's message for each call; nil for one that the response leaves out.
+    func batch(_ method: String, _ calls: [[JSON]]) async throws -> [Result<JSON, Failure>?] {
+        let request = JSON.array(calls.enumerated().map { Self.request(method, $1, id: $0) })
+        let response = try JSONReader.read(try await http.post(request.encoded))
+        var results = [Result<JSON, Failure>?](
+            repeating: Self.error(in: response).map { .failure(Failure(description: $0)) }, count: calls.count)
+        for answer in response.array ?? [] {
+            guard case .number(let text)? = answer["id"], let id = Int(text), calls.indices.contains(id) else {
+                continue
+            }
+            if let message = Self.error(in: answer) {
+                results[id] = .failure(Failure(description: message))
+            } else if let result = answer["result"] {
+                results[id] = .success(result)
+            }
         }
-        return Reply(data: data)
+        return results
     }
 
     /// Sends the text of a call or batch, and returns the text of the response, whatever it is.
-    func forward(_ body: Data) async throws -> Data {
-        var request = URLRequest(url: url)
-        request.httpMethod = "POST"
-        request.setValue("application/json", forHTTPHeaderField: "Content-Type")
-        request.httpBody = body
-        return try await Self.session.data(for: request).0
+    func forward(_ body: Data) async throws -> Data { Data(try await http.post(Array(body))) }
+
+    private static func request(_ method: String, _ parameters: [JSON], id: Int) -> JSON {
+        ["jsonrpc": "2.0", "id": .number(String(id)), "method": .string(method), "params": .array(parameters)]
     }
 
-    /// A response. It is stored as bytes, because parsed JSON isn't `Sendable`.
+    private static func error(in answer: JSON) -> String? {
+        guard let error = answer["error"], case .object = error else { return nil }
+        return error["message"]?.string ?? "unknown error"
+    }
+
+    /// A response.
     package struct Reply: Sendable {
         /// The whole response.
         package let data: Data
+        /// The result.
+        package let json: JSON
 
         private var result: Any? {
             (try? JSONSerialization.jsonObject(with: data) as? [String: Any])?["result"]
@@ -63,7 +87,7 @@ package struct RPCClient: Sendable {
 
         var object: [String: Any]? { result as? [String: Any] }
         var array: [[String: Any]]? { result as? [[String: Any]] }
-        var string: String? { result as? String }
+        var string: String? { json.string }
     }
 }
 

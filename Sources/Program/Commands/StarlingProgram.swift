@@ -61,7 +61,7 @@ struct RootCommand: AsyncParsableCommand {
         version: Version.full,
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
-            PeersCommand.self,
+            LoadCommand.self, PeersCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self,
         ])

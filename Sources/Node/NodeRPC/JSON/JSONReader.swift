@@ -1,7 +1,7 @@
 import JSONText
 
 /// Reads one JSON document (RFC 8259) from untrusted bytes, with a limit on its depth and on the number of its values.
-struct JSONReader {
+package struct JSONReader {
     /// Requests need a few levels. Without a limit, a request could overflow the stack.
     static let maxDepth = 64
     /// Without a limit, a body of 5 MiB (`0,0,0…`) would need 100 MiB of memory.
@@ -10,7 +10,7 @@ struct JSONReader {
     private var scanner: JSONScanner
     private var count = 0
 
-    static func read(_ text: [UInt8]) throws(JSONError) -> JSON {
+    package static func read(_ text: [UInt8]) throws(JSONError) -> JSON {
         var reader = JSONReader(scanner: JSONScanner(text))
         let value = try reader.value(depth: 0)
         reader.scanner.skipSpace()

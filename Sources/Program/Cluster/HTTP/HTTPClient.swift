@@ -1,0 +1,94 @@
+import Foundation
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import Synchronization
+
+/// Posts JSON to one URL, on connections that stay open.
+///
+/// URLSession would link libcurl and two dozen libraries behind it, which every node would load at its start.
+final class HTTPClient: Sendable {
+    /// Why there is no response.
+    enum Failure: Error {
+        case closed, timedOut, tooLarge
+    }
+
+    static let maxResponseBytes = 64 << 20
+    private static let maxIdle = 16
+
+    private let url: URL
+    private let idle = Mutex<[any Channel]>([])
+
+    init(_ url: URL) { self.url = url }
+
+    deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
+
+    /// Returns the body of the response, whatever its status is. A request is never repeated.
+    func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws -> [UInt8]
+    {
+        try Task.checkCancellation()
+        guard url.scheme == "http" else {
+            return try await Curl.post(body, to: url, headers: headers, timeout: timeout)
+        }
+        let deadline = NIODeadline.now() + TimeAmount(timeout)
+        let channel = try await connection(timeout)
+        let head = head(length: body.count, headers)
+        let response = channel.eventLoop.flatSubmit {
+            do {
+                let exchange = try channel.pipeline.syncOperations.handler(type: HTTPExchange.self)
+                return exchange.send(head, body, on: channel, until: deadline)
+            } catch {
+                return channel.eventLoop.makeFailedFuture(Failure.closed)
+            }
+        }
+        let answer = try await withTaskCancellationHandler {
+            try await response.get()
+        } onCancel: {
+            channel.close(promise: nil)
+        }
+        idle.withLock { idle in
+            if idle.count < Self.maxIdle, !Task.isCancelled {
+                idle.append(channel)
+            } else {
+                channel.close(promise: nil)
+            }
+        }
+        return answer
+    }
+
+    private func connection(_ timeout: Duration) async throws -> any Channel {
+        while let channel = idle.withLock({ $0.popLast() }) {
+            if channel.isActive { return channel }
+        }
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .connectTimeout(TimeAmount(timeout))
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    try channel.pipeline.syncOperations.addHandler(HTTPExchange())
+                }
+            }
+        let (host, port) = (url.host ?? "", url.port ?? 80)
+        guard (1...65_535).contains(port) else { throw Failure.closed }
+        if let address = try? SocketAddress(ipAddress: host, port: port) {
+            return try await bootstrap.connect(to: address).get()
+        }
+        return try await bootstrap.connect(host: host, port: port).get()
+    }
+
+    private func head(length: Int, _ headers: [String: String]) -> HTTPRequestHead {
+        let (host, path) = (url.host ?? "", url.path(percentEncoded: true))
+        let target = (path.isEmpty ? "/" : path) + (url.query(percentEncoded: true).map { "?" + $0 } ?? "")
+        var head = HTTPRequestHead(version: .http1_1, method: .POST, uri: target)
+        head.headers = [
+            "Host": (host.contains(":") ? "[\(host)]" : host) + (url.port.map { ":\($0)" } ?? ""),
+            "Content-Type": "application/json", "Content-Length": "\(length)",
+        ]
+        if let user = url.user(percentEncoded: false) {
+            let pair = Data("\(user):\(url.password(percentEncoded: false) ?? "")".utf8)
+            head.headers.add(name: "Authorization", value: "Basic " + pair.base64EncodedString())
+        }
+        for (name, value) in headers { head.headers.replaceOrAdd(name: name, value: value) }
+        return head
+    }
+}

@@ -1,0 +1,118 @@
+import EthCrypto
+import Foundation
+import NodeRPC
+import Primitives
+
+/// What a load must know of the chain before it signs.
+struct LoadChain: Sendable {
+    var id: UInt64
+    /// Nil before London.
+    var baseFee: UInt256?
+    /// The version of blobs' sidecars: 1 from Osaka on (EIP-7594).
+    var sidecarVersion: UInt8 = 1
+    /// No block up to this number can have a transaction of the load.
+    var floor: UInt64 = 0
+    /// The next nonce of each sender.
+    var nonces: [Address: UInt64] = [:]
+}
+
+extension LoadChain {
+    /// What one node says.
+    private struct Survey: Sendable {
+        let client: RPCClient
+        let id: UInt64
+        let head: JSON
+        let nonces: [UInt64]
+
+        var height: UInt64 { quantity(head["number"]?.string) ?? 0 }
+
+        init(_ client: RPCClient, _ senders: [Address]) async throws {
+            self.client = client
+            id = quantity(try await client.call("eth_chainId").string) ?? 0
+            head = try await client.call("eth_getBlockByNumber", ["latest"], flag: false).json
+            nonces = try await client.batch("eth_getTransactionCount", senders.map { [.data($0), "pending"] })
+                .map { quantity(try $0?.get().string) ?? 0 }
+            guard (1..<1 << 62).contains(id), nonces.allSatisfy({ $0 < 1 << 62 }) else {
+                throw RPCClient.Failure(description: "its chain id or nonces are out of range")
+            }
+        }
+    }
+
+    /// Asks the nodes. One that responds is enough.
+    ///
+    /// - Throws: if none does, if they have different chain ids, or if the chain can't take the plan's transactions.
+    init(_ plan: LoadPlan, _ clients: [RPCClient]) async throws(ClusterError) {
+        let senders = plan.keys.map(\.publicKey.address)
+        let (surveys, failure) = await Self.survey(clients, senders)
+        guard let best = surveys.max(by: { $0.height < $1.height }) else {
+            throw .control(
+                "no node responds at \(plan.nodes[0]): \(failure ?? "check the address, and that the node runs")")
+        }
+        if let other = surveys.first(where: { $0.id != best.id }) {
+            throw .options(
+                "\(best.client.url) has chain id \(best.id), \(other.client.url) has \(other.id); name nodes of one chain"
+            )
+        }
+        self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
+        // The branch of a node that is behind, or away, may win. One that is far behind is only syncing.
+        let lowest: UInt64 = surveys.map(\.height).filter { best.height - $0 < 1_024 }.min() ?? 0
+        floor = lowest - min(lowest, 64)
+        for (index, sender) in senders.enumerated() { nonces[sender] = surveys.map { $0.nonces[index] }.max() }
+        try await check(plan, best, senders)
+        if plan.mix.turns.contains(.blob) {
+            let rules = try? await best.client.call("eth_config").json
+            sidecarVersion = rules?["current"]?["precompiles"]?["P256VERIFY"]?.string == nil ? 0 : 1
+        }
+    }
+
+    /// After the first response the other nodes have a second, so that a paused one doesn't delay the load for long.
+    private static func survey(_ clients: [RPCClient], _ senders: [Address]) async -> ([Survey], failure: String?) {
+        await withTaskGroup(of: Result<Survey, any Error>?.self) { group in
+            for client in clients {
+                group.addTask {
+                    do { return .success(try await Survey(client, senders)) } catch { return .failure(error) }
+                }
+            }
+            var (surveys, failure) = ([Survey](), String?.none)
+            for _ in clients {
+                guard let result = await group.next() ?? nil else { break }
+                switch result {
+                case .failure(let error): failure = (error as? RPCClient.Failure)?.description ?? failure
+                case .success(let survey):
+                    surveys.append(survey)
+                    group.addTask {
+                        try? await Task.sleep(for: .seconds(1))
+                        return nil
+                    }
+                }
+            }
+            group.cancelAll()
+            return (surveys, failure)
+        }
+    }
+
+    private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
+        if plan.mix.turns.contains(.blob),
+            node.head["blobGasUsed"]?.string == nil || node.head["difficulty"]?.string != "0x0"
+        {
+            throw .options(
+                "this chain can't take the kind blob, which needs Cancun and a beacon chain; leave it out of the mix")
+        }
+        if let baseFee, baseFee > UInt256(UInt64(plan.maxFeeGwei) * LoadSigner.gwei) {
+            throw .options(
+                "the base fee of \(baseFee) wei is above the maximum fee; raise that, or wait until it has fallen")
+        }
+        let balances = try? await node.client.batch("eth_getBalance", senders.map { [.data($0), "latest"] })
+        if let poor = balances?.firstIndex(where: { (try? $0?.get())?.string == "0x0" }) {
+            throw .options("the sender \(senders[poor]) has no ether on this chain; fund it, or name other keys")
+        }
+        guard plan.mix.turns.contains(.contract) else { return }
+        do {
+            let creation: JSON = ["from": .data(senders[0]), "data": .data(LoadSigner.creation)]
+            _ = try await node.client.call("eth_estimateGas", json: [creation])
+        } catch {
+            guard error is RPCClient.Failure else { return }
+            throw .options("this chain can't take the kind contract (\(error)); leave it out of the mix")
+        }
+    }
+}

@@ -1,0 +1,145 @@
+import Primitives
+
+/// The transactions of a load, and the blocks of all branches that the nodes have shown. It has no I/O; times are seconds since
+/// the start.
+struct LoadLedger {
+    /// A block as a node tells it.
+    struct Block: Sendable {
+        let hash: Hash32
+        let parent: Hash32
+        let number: UInt64
+        let transactions: [Hash32]
+    }
+
+    private struct Entry {
+        let sent: Double
+        let node: Int
+        var isAcknowledged = false
+        var wasRefused = false
+        var wasUnanswered = false
+    }
+
+    private struct SeenBlock {
+        let parent: Hash32
+        let number: UInt64
+        let seen: Double
+        /// The load's transactions in it, as indices of `entries`.
+        let entries: [Int]
+        /// Their number in the branch up to here, and the last block that has one.
+        let total: Int
+        let lastLoaded: Hash32?
+    }
+
+    /// A node chooses the texts, so their number needs a bound.
+    private static let maxReasons = 32
+
+    private var entries: [Entry] = []
+    private var indices: [Hash32: Int] = [:]
+    private var blocks: [Hash32: SeenBlock] = [:]
+    private var heads: [Int: Hash32] = [:]
+    private var silent: Set<Int> = []
+    private var counts = LoadReport()
+
+    /// Notes transactions before they are sent, because their block may be seen before the response.
+    mutating func sending(_ hashes: [Hash32], to node: Int, at time: Double) {
+        for hash in hashes where indices[hash] == nil {
+            indices[hash] = entries.count
+            entries.append(Entry(sent: time, node: node))
+        }
+    }
+
+    mutating func received(_ outcomes: [LoadOutbox.Outcome], for hashes: [Hash32]) {
+        for (hash, outcome) in zip(hashes, outcomes) {
+            guard let index = indices[hash] else { continue }
+            switch outcome {
+            case .acknowledged:
+                counts.acknowledged += 1
+                entries[index].isAcknowledged = true
+            case .unanswered:
+                if !entries[index].wasUnanswered { counts.unanswered += 1 }
+                entries[index].wasUnanswered = true
+            case .refused(let reason):
+                let fits = counts.refused[reason] != nil || counts.refused.count < Self.maxReasons
+                if !entries[index].wasRefused { counts.refused[fits ? reason : "other", default: 0] += 1 }
+                entries[index].wasRefused = true
+            }
+        }
+    }
+
+    func knows(_ block: Hash32) -> Bool { blocks[block] != nil }
+
+    /// Notes a node's head.
+    ///
+    /// - Parameter branch: the head and its ancestors, back to a known block or to one that is older than the load.
+    mutating func saw(_ branch: [Block], at node: Int, time: Double) {
+        for block in branch.reversed() where !knows(block.hash) {
+            let (own, parent) = (block.transactions.compactMap { indices[$0] }, blocks[block.parent])
+            blocks[block.hash] = SeenBlock(
+                parent: block.parent, number: block.number, seen: time, entries: own,
+                total: (parent?.total ?? 0) + own.count,
+                lastLoaded: own.isEmpty ? parent?.lastLoaded : block.hash)
+        }
+        heads[node] = branch.first?.hash
+        silent.remove(node)
+    }
+
+    mutating func missed(_ node: Int) { silent.insert(node) }
+
+    private var respondingHeads: [Hash32] { heads.filter { !silent.contains($0.key) }.map(\.value) }
+
+    /// The blocks from a head back. Their numbers fall, so no node can lead it in a circle.
+    private func branch(_ head: Hash32?, downTo lowest: UInt64 = 0) -> [(hash: Hash32, block: SeenBlock)] {
+        var (branch, next) = ([(hash: Hash32, block: SeenBlock)](), head)
+        while let hash = next, let block = blocks[hash], block.number >= lowest,
+            block.number < branch.last?.block.number ?? .max
+        {
+            branch.append((hash, block))
+            next = block.parent
+        }
+        return branch
+    }
+
+    /// The head of the chain that most responding nodes are on, of equal ones the longest. If none responds, their last heads count.
+    private var canonicalHead: Hash32? {
+        let votes = respondingHeads.isEmpty ? Array(heads.values) : respondingHeads
+        let lowest = votes.compactMap { blocks[$0]?.number }.min() ?? 0
+        let ranks = Set(votes).map { head -> (Int, UInt64, Hash32) in
+            let chain = Set(branch(head, downTo: lowest).map(\.hash))
+            return (votes.count(where: chain.contains), blocks[head]?.number ?? 0, head)
+        }
+        return ranks.max { $0 < $1 }?.2
+    }
+
+    private var isAgreed: Bool { Set(respondingHeads.map { blocks[$0]?.lastLoaded }).count == 1 }
+    private var included: Int { canonicalHead.flatMap { blocks[$0]?.total } ?? 0 }
+
+    /// Whether all responding nodes have all acknowledged transactions, in the same blocks.
+    var isComplete: Bool { isAgreed && included >= counts.acknowledged && lost.isEmpty }
+
+    /// The acknowledged transactions that aren't in the canonical chain, in the order of sending.
+    var lost: [(hash: Hash32, node: Int)] {
+        var isMissing = entries.map(\.isAcknowledged)
+        for (_, block) in branch(canonicalHead) { for index in block.entries { isMissing[index] = false } }
+        return indices.filter { isMissing[$0.value] }.sorted { $0.value < $1.value }.map {
+            ($0.key, entries[$0.value].node)
+        }
+    }
+
+    func progress(at time: Double) -> LoadProgress {
+        LoadProgress(
+            seconds: time, sent: entries.count, acknowledged: counts.acknowledged,
+            refused: counts.refused.values.reduce(0, +),
+            included: included)
+    }
+
+    var report: LoadReport {
+        let (chain, lost) = (branch(canonicalHead), lost)
+        var report = counts
+        (report.sent, report.included, report.lost, report.agreed) = (entries.count, included, lost.count, isAgreed)
+        report.lostHashes = lost.prefix(10).map(\.hash.description)
+        report.inclusion = LoadReport.Inclusion(
+            chain.flatMap { _, block in block.entries.map { block.seen - entries[$0].sent } })
+        (report.height, report.head) = (chain.first?.block.number, chain.first?.hash.description)
+        return report
+    }
+}

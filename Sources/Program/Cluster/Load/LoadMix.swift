@@ -1,0 +1,36 @@
+/// The kinds of transactions in a load, and their weights.
+package struct LoadMix: Sendable, Equatable {
+    enum Kind: String, CaseIterable {
+        case transfer, contract, blob
+    }
+
+    /// Each kind as often as its weight says, evenly spread.
+    let turns: [Kind]
+
+    package static let transfers = LoadMix(turns: [.transfer])
+
+    /// The turns by who sends them: go-ethereum's pools take either blobs or other transactions from one account.
+    var groups: [[Kind]] { [turns.filter { $0 != .blob }, turns.filter { $0 == .blob }].filter { !$0.isEmpty } }
+}
+
+extension LoadMix {
+    /// Reads a text such as `transfer,contract` or `transfer=9,contract=1`.
+    package init(_ text: String) throws(ClusterError) {
+        var places: [(place: Double, kind: Kind)] = []
+        for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+            let words = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            guard let kind = Kind(rawValue: String(words[0])) else {
+                let known = Kind.allCases.map(\.rawValue).joined(separator: ", ")
+                throw .options("'\(words[0])' is no kind of transaction; use \(known)")
+            }
+            guard !places.contains(where: { $0.kind == kind }) else {
+                throw .options("name \(kind) only once in the mix")
+            }
+            guard let weight = words.count == 1 ? 1 : Int(words[1]), (1...1_000).contains(weight) else {
+                throw .options("the weight of \(kind) must be 1 to 1000")
+            }
+            places += (0..<weight).map { ((Double($0) + 0.5) / Double(weight), kind) }
+        }
+        turns = places.sorted { $0.place < $1.place }.map(\.kind)
+    }
+}

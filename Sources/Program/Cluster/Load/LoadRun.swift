@@ -1,0 +1,168 @@
+import Chain
+import Foundation
+import NodeRPC
+import Primitives
+import Synchronization
+
+extension LoadPlan {
+    /// Sends the transactions, and waits until all nodes have them in their chain, or for `wait`. If the task is cancelled, it
+    /// returns the report of that moment.
+    ///
+    /// - Parameter progress: called twice a second.
+    /// - Throws: only before the first transaction: if the plan is wrong or doesn't suit the chain, or if no node responds.
+    package func run(progress: @Sendable (LoadProgress) -> Void = { _ in }) async throws(ClusterError) -> LoadReport {
+        try check()
+        let clients = nodes.map(RPCClient.init)
+        do {
+            return await LoadRun(self, clients, try await LoadChain(self, clients)).run(progress)
+        } catch {
+            guard Task.isCancelled else { throw error }
+            return LoadReport(planned: count, interrupted: true)
+        }
+    }
+}
+
+/// A running load: a task for each sender and one for each node's chain, so that a silent node delays no other.
+private final class LoadRun: Sendable {
+    private let plan: LoadPlan
+    private let clients: [RPCClient]
+    private let chain: LoadChain
+    private let began = ContinuousClock.now
+    private let ledger = Mutex(LoadLedger())
+    /// The senders that have more to send, unless the time is over and their node doesn't respond.
+    private let busy = Mutex<Set<Int>>([])
+
+    init(_ plan: LoadPlan, _ clients: [RPCClient], _ chain: LoadChain) {
+        (self.plan, self.clients, self.chain) = (plan, clients, chain)
+    }
+
+    private var now: Double { began.duration(to: .now) / .seconds(1) }
+
+    func run(_ progress: @Sendable (LoadProgress) -> Void) async -> LoadReport {
+        let shares = plan.shares
+        busy.withLock { $0 = Set(shares.indices) }
+        let final = await withTaskGroup(of: Void.self, returning: LoadLedger.self) { group in
+            for (index, share) in shares.enumerated() { group.addTask { await self.send(share, index) } }
+            for node in clients.indices { group.addTask { await self.watch(node) } }
+            while !Task.isCancelled, now < (plan.duration + plan.wait) / .seconds(1) {
+                try? await Task.sleep(for: .milliseconds(500))
+                progress(ledger.withLock { $0.progress(at: now) })
+                guard busy.withLock({ $0.isEmpty }) else { continue }
+                let state = ledger.withLock { $0 }
+                if state.isComplete {
+                    group.cancelAll()
+                    return state
+                }
+            }
+            group.cancelAll()
+            return ledger.withLock { $0 }
+        }
+        var report = final.report
+        (report.planned, report.interrupted, report.seconds) = (
+            plan.count, Task.isCancelled, (now * 1000).rounded() / 1000
+        )
+        if report.lost > 0 { report.waiting = await waiting(final.lost) }
+        return report
+    }
+
+    private func send(_ share: LoadPlan.Share, _ index: Int) async {
+        defer { busy.withLock { _ = $0.remove(index) } }
+        var (signer, outbox) = (LoadSigner(plan, share, chain), LoadOutbox())
+        // The last transactions have a second to get out.
+        let end = plan.duration / .seconds(1) + 1
+        while !Task.isCancelled {
+            let time = now
+            while signer.count < share.due(at: time + 1), !outbox.isFull { outbox.add(signer.next()) }
+            let batch = outbox.batch(due: time < end ? share.due(at: time) : nil)
+            guard !batch.isEmpty else {
+                if share.due(at: time) == share.count { return }
+                try? await Task.sleep(for: .milliseconds(25))
+                continue
+            }
+            let hashes = batch.map(\.hash)
+            ledger.withLock { $0.sending(hashes, to: share.node, at: now) }
+            let outcomes = outbox.received(await submit(batch, to: clients[share.node]))
+            guard !Task.isCancelled else { return }
+            ledger.withLock { $0.received(outcomes, for: hashes) }
+            if time >= end, outcomes.contains(.unanswered) { busy.withLock { _ = $0.remove(index) } }
+            if outcomes.contains(where: { $0 != .acknowledged }) {
+                try? await Task.sleep(for: .milliseconds(200))
+            } else if outbox.batch(due: share.due(at: time)).isEmpty {
+                // Without a backlog, let a batch gather.
+                try? await Task.sleep(for: .seconds(max(0, time + 0.025 - now)))
+            }
+        }
+    }
+
+    private func submit(_ batch: [PooledTransaction], to client: RPCClient) async -> [LoadOutbox.Outcome] {
+        let results = try? await client.batch("eth_sendRawTransaction", batch.map { [.data($0.encoded)] })
+        return batch.indices.map { index in
+            switch results?[index] {
+            case .success?: .acknowledged
+            case .failure(let failure)?: .refused(failure.description)
+            case nil: .unanswered
+            }
+        }
+    }
+
+    /// Follows a node's head. Its number is cheap to ask for; a new head of the same number is noticed within a second.
+    private func watch(_ node: Int) async {
+        var last: (number: String?, time: Double)?
+        while !Task.isCancelled {
+            do {
+                let number = try await clients[node].call("eth_blockNumber").string
+                if last.map({ $0.number != number || now - $0.time > 1 }) ?? true {
+                    try await readHead(node)
+                    last = (number, now)
+                }
+            } catch {
+                guard !Task.isCancelled else { return }
+                ledger.withLock { $0.missed(node) }
+                last = nil
+            }
+            try? await Task.sleep(for: .milliseconds(max(100, 10 * clients.count)))
+        }
+    }
+
+    private func readHead(_ node: Int) async throws {
+        var branch = [try await block("eth_getBlockByNumber", "latest", node)]
+        let time = now
+        while let child = branch.last, child.number > chain.floor, !ledger.withLock({ $0.knows(child.parent) }) {
+            let parent = try await block("eth_getBlockByHash", child.parent.description, node)
+            guard parent.number == child.number - 1 else { throw RPCClient.Failure(description: "not the parent") }
+            branch.append(parent)
+        }
+        ledger.withLock { $0.saw(branch, at: node, time: time) }
+    }
+
+    private func block(_ method: String, _ name: String, _ node: Int) async throws -> LoadLedger.Block {
+        func hash(_ value: JSON?) -> Hash32? { value?.string.flatMap { Hash32(hex: $0) } }
+        let json = try await clients[node].call(method, [name], flag: false).json
+        guard let own = hash(json["hash"]), let parent = hash(json["parentHash"]),
+            let number = quantity(json["number"]?.string),
+            let transactions = json["transactions"]?.array
+        else { throw RPCClient.Failure(description: "no block") }
+        let isNew = !ledger.withLock { $0.knows(own) }
+        return LoadLedger.Block(
+            hash: own, parent: parent, number: number, transactions: isNew ? transactions.compactMap(hash) : [])
+    }
+
+    /// How many of the transactions their nodes still have.
+    private func waiting(_ lost: [(hash: Hash32, node: Int)]) async -> Int {
+        await withTaskGroup(of: Int.self) { group in
+            for (node, entries) in Dictionary(grouping: lost, by: \.node) {
+                group.addTask {
+                    var count = 0
+                    for start in stride(from: 0, to: entries.count, by: 64) {
+                        let calls = entries[start...].prefix(64).map { [JSON.data($0.hash)] }
+                        guard let results = try? await self.clients[node].batch("eth_getTransactionByHash", calls)
+                        else { break }
+                        count += results.count { (try? $0?.get())?["hash"]?.string != nil }
+                    }
+                    return count
+                }
+            }
+            return await group.reduce(0, +)
+        }
+    }
+}

@@ -1,0 +1,101 @@
+import Chain
+import Curves
+import EVM
+import EthCrypto
+import Primitives
+
+/// Makes the transactions of one sender, nonce after nonce.
+struct LoadSigner {
+    static let gwei: UInt64 = 1_000_000_000
+    /// Adds 1 to slot 0, and logs the sum: PUSH1 1, PUSH1 0, SLOAD, ADD, DUP1, PUSH1 0, SSTORE, PUSH1 0, DUP1, LOG1, STOP.
+    private static let counter: [UInt8] = [0x60, 1, 0x60, 0, 0x54, 0x01, 0x80, 0x60, 0, 0x55, 0x60, 0, 0x80, 0xa1, 0]
+    /// Returns that code: PUSH15 code, PUSH1 0, MSTORE, PUSH1 15, PUSH1 17, RETURN.
+    static let creation: [UInt8] = [0x6e] + counter + [0x60, 0, 0x52, 0x60, 15, 0x60, 17, 0xf3]
+
+    private let plan: LoadPlan
+    private let share: LoadPlan.Share
+    private let chain: LoadChain
+    private let sender: Address
+    private let recipient: Address
+    /// Each sender creates a contract of its own, so the order of nonces puts the creation before the calls on every branch.
+    private var contract: Address?
+    /// The number of transactions so far.
+    private(set) var count = 0
+
+    init(_ plan: LoadPlan, _ share: LoadPlan.Share, _ chain: LoadChain) {
+        (self.plan, self.share, self.chain) = (plan, share, chain)
+        sender = share.key.publicKey.address
+        recipient = plan.keys[((plan.keys.firstIndex(of: share.key) ?? 0) + 1) % plan.keys.count].publicKey.address
+    }
+
+    private var nonce: UInt64 { chain.nonces[sender, default: 0] + UInt64(count) }
+
+    mutating func next() -> PooledTransaction {
+        defer { count += 1 }
+        // A byte costs at most 40 gas (EIP-7623), and 68 before Istanbul.
+        let gas = 21_000 + UInt64(plan.dataBytes) * (chain.baseFee == nil ? 68 : 40)
+        switch share.kinds[count % share.kinds.count] {
+        case .transfer: return signed(to: recipient, value: .one, data: data, gas: gas)
+        case .blob: return blob(gas: gas)
+        case .contract:
+            if let contract { return signed(to: contract, value: .zero, data: data, gas: gas + 30_000) }
+            contract = Address(ofContractBy: sender, nonce: nonce)
+            return signed(to: nil, value: .zero, data: Self.creation, gas: 90_000)
+        }
+    }
+
+    /// Bytes that compression doesn't shorten.
+    private var data: [UInt8] {
+        guard plan.dataBytes > 0 else { return [] }
+        var (bytes, hash) = ([UInt8](), seed)
+        while bytes.count < plan.dataBytes {
+            bytes += hash.bytes
+            hash = Keccak256.hash(hash)
+        }
+        return Array(bytes.prefix(plan.dataBytes))
+    }
+
+    private var seed: Hash32 { Keccak256.hash(sender.bytes + UInt256(nonce).minimalBytes) }
+
+    /// go-ethereum refuses a transaction whose fee may be above one ether (`--rpc.txfeecap`).
+    private func fees(gas: UInt64) -> (tip: UInt256, max: UInt256) {
+        let fee = min(UInt64(plan.maxFeeGwei) * Self.gwei, Self.gwei * Self.gwei / gas)
+        return (UInt256(min(fee, Self.gwei)), UInt256(fee))
+    }
+
+    private func signed(to: Address?, value: UInt256, data: [UInt8], gas: UInt64) -> PooledTransaction {
+        let fees = fees(gas: gas)
+        guard chain.baseFee != nil else {
+            let legacy = LegacyTransaction(
+                nonce: nonce, gasPrice: fees.tip, gasLimit: gas, to: to, value: value, data: data)
+            return PooledTransaction(legacy.signed(by: share.key, chainID: chain.id))
+        }
+        let unsigned = DynamicFeeTransaction(
+            chainID: chain.id, nonce: nonce, maxPriorityFeePerGas: fees.tip, maxFeePerGas: fees.max, gasLimit: gas,
+            to: to,
+            value: value, data: data)
+        return PooledTransaction(unsigned.signed(by: share.key))
+    }
+
+    /// A blob of one repeated value is a constant polynomial: its commitment is a multiple of the generator, and each proof is
+    /// the point at infinity. So it needs no prover.
+    private func blob(gas: UInt64) -> PooledTransaction {
+        let value = BLS12381.Scalar(reducing: seed.bytes)
+        let commitment = (BLS12381.G1.generator * value).compressed
+        var blob = value.bytes
+        while blob.count < BlobSidecar.bytesPerBlob { blob += blob }
+        let fees = fees(gas: gas)
+        let unsigned = BlobTransaction(
+            chainID: chain.id, nonce: nonce, maxPriorityFeePerGas: fees.tip, maxFeePerGas: fees.max, gasLimit: gas,
+            to: recipient, data: data, maxFeePerBlobGas: fees.max,
+            blobHashes: [BlobSidecar.versionedHash(of: commitment)])
+        let proofs = BlobSidecar.proofCount(version: chain.sidecarVersion, blobs: 1)
+        do {
+            return try PooledTransaction(
+                unsigned.signed(by: share.key), version: chain.sidecarVersion, blobs: [blob], commitments: [commitment],
+                proofs: Array(repeating: BLS12381.G1.zero.compressed, count: proofs))
+        } catch {
+            preconditionFailure("a sidecar of our own can't be read: \(error)")
+        }
+    }
+}
