@@ -232,8 +232,8 @@ let program = shelf(
         room(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Consensus Files Networks NodeRPC NIOCore NIOPosix \
-            NIOHTTP1
+            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Discovery Consensus PeerBook Faults Files \
+            Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1
             """),
         room(
             "Commands",

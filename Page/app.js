@@ -81,7 +81,7 @@ addEventListener("hashchange", async () => {
 });
 
 addEventListener("keydown", (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey || event.target === field) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches?.("input, select")) return;
   if (event.key === "/") {
     event.preventDefault();
     field.focus();

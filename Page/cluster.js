@@ -1,4 +1,4 @@
-// A cluster as the page knows it: one snapshot a second, and requests to stop and start nodes.
+// A cluster as the page knows it: one snapshot a second, and requests to stop, start and disrupt nodes.
 
 const patience = 10000;
 
@@ -23,8 +23,8 @@ export class Cluster {
   async next() {
     const response = await fetch("/cluster", { signal: AbortSignal.timeout(patience) });
     if (!response.ok) throw new Error((await response.text()).trim());
-    const { nodes, blocks } = await response.json();
-    this.state = { nodes: nodes.map((node) => ({ ...silent, ...node })), blocks };
+    const { nodes, blocks, faults } = await response.json();
+    this.state = { nodes: nodes.map((node) => ({ ...silent, ...node })), blocks, faults };
     return this.state;
   }
 
@@ -37,12 +37,12 @@ export class Cluster {
     return this.#key !== null;
   }
 
-  /** Has the cluster `stop`, `start`, `pause` or `resume` a node. Throws its reason if it refuses. */
-  async ask(command, node) {
+  /** Sends a `command` for a `node`, a `fault`, or the name of one to `clear`. Throws the reason of a refusal. */
+  async ask(wish) {
     const response = await fetch("/cluster", {
       method: "POST",
       headers: { "Content-Type": "application/json" },
-      body: JSON.stringify({ command, node, key: this.#key }),
+      body: JSON.stringify({ ...wish, key: this.#key }),
       signal: AbortSignal.timeout(patience),
     });
     if (!response.ok) throw new Error((await response.text()).trim());

@@ -5,6 +5,7 @@ import { milliseconds, number } from "./format.js";
 import { link } from "./links.js";
 import { row, section, table } from "./parts.js";
 import { Cluster } from "./cluster.js";
+import { faults } from "./faults.js";
 import { Graph } from "./graph.js";
 import { exceptions, headline, judge } from "./opinions.js";
 import { spread } from "./spread.js";
@@ -26,7 +27,7 @@ function actions(cluster, refused) {
   const element = make("span");
   element.update = (node) =>
     keep(element, cluster.canControl ? commands[node.state] ?? [] : [], (command) => command, (command) => {
-      const act = () => cluster.ask(command, node.name).then(() => say(refused, ""), (error) => say(refused, error.message));
+      const act = () => cluster.ask({ command, node: node.name }).then(() => say(refused, ""), (error) => say(refused, error.message));
       return make("button", { type: "button", "aria-label": `${command} ${node.name}`, click: act }, command);
     });
   return element;
@@ -57,6 +58,7 @@ export async function open({ cluster }) {
   if (!cluster) throw new Error("This page is a node's. The network is on the page of a cluster.");
   const [title, odd, refused, graph, curve] = [make("h1"), make("ul", { class: "odd", role: "status" }), make("p", { class: "bad", role: "status" }), new Graph(), spread()];
   const { body, element: list } = table("Nodes", columns);
+  const laboratory = faults(cluster);
   const refresh = async () => {
     const { nodes, blocks } = await cluster.next();
     const judged = judge(nodes);
@@ -68,11 +70,12 @@ export async function open({ cluster }) {
       element.update = ({ sentence }) => say(element, sentence);
       return element;
     });
+    laboratory.update(cluster.state.faults);
     graph.update(judged.nodes, block);
     curve.refresh(block, nodes.length);
     keep(body, judged.nodes.map((node, index) => ({ ...node, delay: delays.get(index) ?? null })), (node) => node.name, line(cluster, refused));
     document.title = `${judged.well}/${nodes.length} · ${number(judged.top)} · Starling`;
   };
   await refresh();
-  return { element: make("article", {}, title, odd, make("div", { class: "network" }, graph.element, curve), section("Nodes", refused, list)), refresh };
+  return { element: make("article", {}, title, odd, make("div", { class: "network" }, graph.element, curve), laboratory, section("Nodes", refused, list)), refresh };
 }

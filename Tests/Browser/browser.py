@@ -67,6 +67,12 @@ class Browser:
         # A new fragment alone would keep the page that is there.
         self.ask("Page.navigate", url="about:blank")
         self.ask("Page.navigate", url=url)
+        page = self.see(*wanted)
+        print(f"browser: {url.split('#')[-1]} says {', '.join(wanted)}", flush=True)
+        return page
+
+    def see(self, *wanted):
+        """Waits until the open page says what is wanted."""
         page = Page("")
 
         def found():
@@ -76,11 +82,10 @@ class Browser:
             return all(words in page.text for words in wanted)
 
         try:
-            wait_for(found, f"{url} says {wanted}")
+            wait_for(found, f"the page says {wanted}")
         except AssertionError as error:
             raise AssertionError(f"{error}; it says: {page.text[:1000]}; errors: {self.errors}") from None
         assert not self.errors, self.errors
-        print(f"browser: {url.split('#')[-1]} says {', '.join(wanted)}", flush=True)
         return page
 
     def close(self):

@@ -71,6 +71,14 @@ def check(cluster, browser):
     node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Sent since the start")
     assert "#/chain" in node.links
 
+    assert ask(page, {"fault": {"kind": "kill", "nodes": ["1"]}, "key": "other"}) == 409
+    browser.look(cluster["page"], "Faults", "begin")
+    typed = "document.querySelector('.faults input').value = '4'; document.querySelector('.faults form button').click()"
+    browser.ask("Runtime.evaluate", expression=typed)
+    browser.see("partition: node4 | the others")
+    browser.ask("Runtime.evaluate", expression="document.querySelector('.faults li button').click()")
+    wait_for(lambda: "the others" not in browser.see().text, "the fault ends")
+
     wish = {"command": "stop", "node": "node3", "key": key}
     assert ask(page, wish, Origin="http://evil.example") == 403
     assert ask(page, {**wish, "key": "other"}) == 409

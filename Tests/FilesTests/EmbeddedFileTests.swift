@@ -10,6 +10,7 @@ struct EmbeddedFileTests {
     /// Whoever adds a network, a scenario or a part of the page adds it to EmbeddedFiles.c.
     @Test func theTableIsThatOfTheFolders() throws {
         let walk = try FileManager.default.subpathsOfDirectory(atPath: Self.root.path + "/Genesis")
+        let playbooks = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Testnet/playbooks")
         let scenarios = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Testnet/scenarios")
         let page = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Page")
         let example =
@@ -17,6 +18,7 @@ struct EmbeddedFileTests {
         let onDisk =
             example + ["Testnet/monitoring/starling-alerts.yml"]
             + walk.filter { $0.contains("/") }.map { "Genesis/\($0)" }
+            + playbooks.map { "Testnet/playbooks/\($0)" }
             + scenarios.map { "Testnet/scenarios/\($0)" } + page.map { "Page/\($0)" }
         #expect(EmbeddedFiles.paths == onDisk.sorted())
         for path in EmbeddedFiles.paths {

@@ -82,6 +82,9 @@ static const uint8_t page_cluster_js[] = {
 static const uint8_t page_dom_js[] = {
 #embed "../../../Page/dom.js"
 };
+static const uint8_t page_faults_js[] = {
+#embed "../../../Page/faults.js"
+};
 static const uint8_t page_format_js[] = {
 #embed "../../../Page/format.js"
 };
@@ -150,6 +153,27 @@ static const uint8_t page_watch_js[] = {
 };
 static const uint8_t monitoring_alerts_yml[] = {
 #embed "../../../Testnet/monitoring/starling-alerts.yml"
+};
+static const uint8_t playbook_bad_region_json5[] = {
+#embed "../../../Testnet/playbooks/bad-region.json5"
+};
+static const uint8_t playbook_full_disk_json5[] = {
+#embed "../../../Testnet/playbooks/full-disk.json5"
+};
+static const uint8_t playbook_lost_disks_json5[] = {
+#embed "../../../Testnet/playbooks/lost-disks.json5"
+};
+static const uint8_t playbook_no_quorum_json5[] = {
+#embed "../../../Testnet/playbooks/no-quorum.json5"
+};
+static const uint8_t playbook_rolling_restart_json5[] = {
+#embed "../../../Testnet/playbooks/rolling-restart.json5"
+};
+static const uint8_t playbook_split_validators_json5[] = {
+#embed "../../../Testnet/playbooks/split-validators.json5"
+};
+static const uint8_t playbook_wrong_clock_json5[] = {
+#embed "../../../Testnet/playbooks/wrong-clock.json5"
 };
 static const uint8_t scenario_agreement_json5[] = {
 #embed "../../../Testnet/scenarios/agreement.json5"
@@ -263,6 +287,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/chain.js", page_chain_js),
     FILE_AT("Page/cluster.js", page_cluster_js),
     FILE_AT("Page/dom.js", page_dom_js),
+    FILE_AT("Page/faults.js", page_faults_js),
     FILE_AT("Page/format.js", page_format_js),
     FILE_AT("Page/graph.js", page_graph_js),
     FILE_AT("Page/icon.svg", page_icon_svg),
@@ -286,6 +311,13 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/transaction.js", page_transaction_js),
     FILE_AT("Page/watch.js", page_watch_js),
     FILE_AT("Testnet/monitoring/starling-alerts.yml", monitoring_alerts_yml),
+    FILE_AT("Testnet/playbooks/bad-region.json5", playbook_bad_region_json5),
+    FILE_AT("Testnet/playbooks/full-disk.json5", playbook_full_disk_json5),
+    FILE_AT("Testnet/playbooks/lost-disks.json5", playbook_lost_disks_json5),
+    FILE_AT("Testnet/playbooks/no-quorum.json5", playbook_no_quorum_json5),
+    FILE_AT("Testnet/playbooks/rolling-restart.json5", playbook_rolling_restart_json5),
+    FILE_AT("Testnet/playbooks/split-validators.json5", playbook_split_validators_json5),
+    FILE_AT("Testnet/playbooks/wrong-clock.json5", playbook_wrong_clock_json5),
     FILE_AT("Testnet/scenarios/agreement.json5", scenario_agreement_json5),
     FILE_AT("Testnet/scenarios/ambiguous-forms.json5", scenario_ambiguous_forms_json5),
     FILE_AT("Testnet/scenarios/churn.json5", scenario_churn_json5),

@@ -27,7 +27,9 @@ struct ClusterLayout {
         /// The indices of the nodes that the node is connected to; nil if it chooses its peers by discovery.
         let neighbours: [Int]?
 
-        var enode: String {
+        var enode: String { enode(port: port) }
+
+        func enode(port: UInt16) -> String {
             EnodeURL(publicKey: key.publicKey, host: .address(ip), tcpPort: port).description
         }
 
@@ -71,6 +73,7 @@ struct ClusterLayout {
             let kept = try Self.kept(options, folder)
             var record = if let kept { kept } else { try ClusterRecord(options) }
             try Self.check(options, record, folder)
+            if options.geth != nil { try GethNode.check(record) }
             var random = SystemRandomNumberGenerator()
             let ip = record.address
             standardPorts = (options.baseHTTPPort ?? 0) == 0 ? StandardPorts() : nil

@@ -1,3 +1,4 @@
+import Faults
 import Foundation
 
 /// The state of one node of a running cluster.
@@ -23,6 +24,8 @@ struct ClusterMember {
     private var quickEnds = 0
     /// When a dead node is started again, with `--restart`.
     private var retryAt: Date?
+    /// What faults have done to the process.
+    private var life = NodeFault.Life.running
 
     var isAlive: Bool { process?.ending == nil && process != nil }
     var pid: Int32? { isAlive ? process?.pid : nil }
@@ -51,6 +54,26 @@ struct ClusterMember {
         }
         process?.terminate()
         state = .stopping(since: now)
+    }
+
+    /// Kills, pauses, resumes or starts the process, as its faults have changed.
+    mutating func suffer(_ wanted: NodeFault.Life, datadir: String) async throws(ClusterError) {
+        // A node that starts while it should be paused is paused as soon as it has a process.
+        if wanted == .paused, state == .starting { process?.suspend() }
+        guard wanted != life else { return }
+        defer { life = wanted }
+        guard wanted.isDown else {
+            if life.isDown { return wait() }
+            return (wanted == .paused ? process?.suspend() : process?.resume()) ?? ()
+        }
+        process?.kill()
+        while isAlive { try? await Task.sleep(for: .milliseconds(5)) }
+        (state, retryAt) = (.stopped, nil)
+        for path in [datadir + "/chain", datadir + "/transactions"] where wanted == .wiped && access(path, F_OK) == 0 {
+            do { try FileManager.default.removeItem(atPath: path) } catch {
+                throw .folder("\(path) can't be removed: \(error.localizedDescription)")
+            }
+        }
     }
 
     /// Schedules another start.

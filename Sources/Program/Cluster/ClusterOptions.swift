@@ -1,5 +1,6 @@
 package import Chain
 public import Consensus
+package import Links
 
 /// The options of `starling cluster`. Many are nil by default: then a cluster that is continued from `datadir` keeps
 /// its value, and a new one gets the default.
@@ -58,6 +59,14 @@ public struct ClusterOptions: Sendable {
     public var executable: String
     /// How another terminal starts `starling`, for the commands that the cluster prints.
     package var command = "starling"
+    /// Whether `executable` is this release, whose nodes inflict faults on themselves.
+    package var takesFaults = false
+    /// The delays, jitter and loss between the nodes; nil for none.
+    package var links: LinkModel?
+    /// The executable of a go-ethereum that runs beside the nodes.
+    package var geth: String?
+    /// Whether it prints nothing while it runs.
+    var isQuiet = false
 
     /// Creates the default options.
     public init(executable: String) { self.executable = executable }

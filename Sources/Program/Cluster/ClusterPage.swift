@@ -1,21 +1,30 @@
-import Dispatch
+import Faults
 import Foundation
 import NodeRPC
 import Synchronization
 
 /// The page of a cluster. It shows what the cluster's own loop publishes, passes JSON-RPC on to the nodes, and takes requests
-/// to stop and start them.
+/// to stop, start and disrupt them.
 final class ClusterPage: Sendable {
     private struct State {
         var snapshot: [UInt8]?
         var lastLook = Date.distantPast
     }
 
-    /// The request for a node.
+    /// A command for a node, a fault, or the name of one to end.
     private struct Wish: Decodable {
-        let command: ControlRequest.Command
-        let node: String
+        let command: ControlRequest.Command?
+        let node: String?
+        let fault: FaultOrder?
+        let clear: String?
         let key: String
+
+        var request: ControlRequest? {
+            if let fault { return ControlRequest(.add(fault)) }
+            if let clear { return ControlRequest(.clear(clear)) }
+            guard let command, let node, [.stop, .start, .pause, .resume].contains(command) else { return nil }
+            return ControlRequest(command, nodes: [node])
+        }
     }
 
     /// The port of a page that belongs to the standard ports of JSON-RPC.
@@ -26,12 +35,14 @@ final class ClusterPage: Sendable {
     private let state = Mutex(State())
     private let nodes: [String: RPCClient]
     private let control: ControlServer?
+    private let disruptoor: DisruptoorRoutes?
     /// Who stops nodes must know it: every user of the machine can reach the port, but only this one sees the terminal.
     private let key = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
 
     init(_ layout: ClusterLayout, _ clients: [RPCClient], _ control: ControlServer?) {
         nodes = Dictionary(zip(layout.nodes.map(\.name), clients)) { first, _ in first }
         self.control = control
+        disruptoor = control.map(DisruptoorRoutes.init)
     }
 
     /// Opens a port for the page.
@@ -55,6 +66,12 @@ final class ClusterPage: Sendable {
     }
 
     private func answer(_ request: PageServer.Request) async -> PageServer.Answer {
+        if let disruptoor, request.path.hasPrefix("/\(key)/") {
+            return await disruptoor.answer(request, path: String(request.path.dropFirst(key.count + 1)))
+        }
+        guard !request.path.hasPrefix("/v1/") else {
+            return .refused("the address needs the key: use 'disruptoor' of 'starling cluster info'")
+        }
         switch (request.path, request.body) {
         case ("/cluster", nil): return await look()
         case ("/cluster", let body?): return await carryOut(body)
@@ -84,16 +101,15 @@ final class ClusterPage: Sendable {
 
     private func carryOut(_ body: [UInt8]) async -> PageServer.Answer {
         guard let wish = try? JSONDecoder().decode(Wish.self, from: Data(body)),
-            [.stop, .start, .pause, .resume].contains(wish.command)
+            let request = wish.request
         else { return .refused("a request has a command, a node and the key") }
         guard wish.key == key else { return .refused("open the address that the cluster has printed: it has the key") }
         guard let control else { return .refused("this cluster runs without control") }
-        let request = ControlRequest(wish.command, nodes: [wish.node])
-        // The cluster's loop answers within a moment, and the caller waits for it.
-        let reply = await withCheckedContinuation { continuation in
-            DispatchQueue.global().async { continuation.resume(returning: control.ask(request)) }
+        do throws(ClusterError) {
+            _ = try await control.reply(to: request)
+            return .json(Array("{}".utf8))
+        } catch {
+            return .refused("\(error)")
         }
-        guard let reply else { return .refused("the cluster doesn't answer; it may be ending") }
-        return reply.refusal.map { .refused($0) } ?? .json(Array("{}".utf8))
     }
 }

@@ -35,7 +35,7 @@ struct ClusterRecord: Codable, Equatable {
         topology = (options.topology ?? .discovery).description
         seed = options.seed ?? 1
         isIPv6 = options.isIPv6 ?? false
-        fork = (options.fork ?? .newest).name
+        fork = (options.fork ?? (options.geth == nil ? .newest : .london)).name
     }
 
     /// Reads the record of a folder; nil if there is none.

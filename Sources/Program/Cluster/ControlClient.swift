@@ -33,11 +33,7 @@ package struct ControlClient: Sendable {
     ///
     /// - Throws: `control` if the cluster refuses the request, or doesn't respond.
     package func ask(_ request: ControlRequest) throws(ClusterError) -> ControlReply {
-        guard let reply = Self.ask(request, at: path) else {
-            throw .control("the cluster doesn't answer; it may be ending")
-        }
-        if let refusal = reply.refusal { throw .control(refusal) }
-        return reply
+        try ControlReply.accepted(Self.ask(request, at: path))
     }
 
     private static func running() -> [(path: String, folder: String)] {

@@ -1,19 +1,27 @@
+package import Faults
 import Foundation
 
 /// A request from another terminal to a running cluster.
 package struct ControlRequest: Codable, Sendable {
     /// The command.
     package enum Command: String, Codable, Sendable {
-        case status, info, stop, start, pause, resume
+        case status, info, stop, start, pause, resume, disrupt, join
     }
 
     package var command: Command
-    /// The names of nodes, such as `node3` or `3`; empty for `status` and `info`.
+    /// The names of nodes, such as `node3` or `3`; empty for `status` and `info`. For `join`, the name of the client.
     package var nodes: [String]
+    /// Only for `disrupt`.
+    var change: FaultChange?
 
     package init(_ command: Command, nodes: [String] = []) {
         self.command = command
         self.nodes = nodes
+    }
+
+    package init(_ change: FaultChange) {
+        self.init(.disrupt)
+        self.change = change
     }
 }
 
@@ -30,6 +38,17 @@ package struct ControlReply: Codable, Sendable {
         package var pid: Int32?
         package var height: UInt64?
         package var peers: Int?
+
+        /// Whether it was stopped or paused on purpose.
+        var isAway: Bool { ["paused", "stopping", "stopped"].contains(state) }
+    }
+
+    /// A fault that is in force.
+    package struct Fault: Codable, Sendable {
+        package let name: String
+        package let text: String
+        /// Nil if it lasts until it is cleared.
+        package let secondsLeft: Int?
     }
 
     /// The reason why the request was refused; nil if it was carried out.
@@ -38,4 +57,20 @@ package struct ControlReply: Codable, Sendable {
     package var nodes: [Node]
     /// The manifest as JSON; only for `info`.
     package var manifest: String?
+    /// Only for `join`.
+    package var joinInfo: JoinInfo?
+    /// This and the following are missing in the replies of earlier releases.
+    package var faults: [Fault]?
+    var roster: Roster?
+    var page: String?
+
+    /// - Throws: `control` if there is no reply, or if it is a refusal.
+    static func accepted(_ reply: ControlReply?) throws(ClusterError) -> ControlReply {
+        guard let reply else { throw .control("the cluster doesn't answer; it may be ending") }
+        if let refusal = reply.refusal { throw .control(refusal) }
+        return reply
+    }
+
+    /// The names of the nodes, and of groups of them.
+    package var names: Roster { roster ?? Roster(nodes: nodes.count, signers: 0) }
 }

@@ -1,23 +1,16 @@
 import Dispatch
 import Foundation
+import Synchronization
 
 /// Receives requests from other terminals, one at a time. The cluster's own task answers them.
 ///
-/// `@unchecked Sendable`: `waiting` and `isEnded` are accessed only under `lock`; a request's reply is written before
-/// its semaphore is signalled and read after that.
+/// `@unchecked Sendable`: `waiting` and `isEnded` are accessed only under `lock`.
 final class ControlServer: @unchecked Sendable {
     /// A request whose sender waits for the reply.
-    final class Pending: @unchecked Sendable {
+    struct Pending: Sendable {
         let request: ControlRequest
-        fileprivate var reply: ControlReply?
-        fileprivate let answered = DispatchSemaphore(value: 0)
-
-        fileprivate init(_ request: ControlRequest) { self.request = request }
-
-        func answer(_ reply: ControlReply) {
-            self.reply = reply
-            answered.signal()
-        }
+        /// To be called once; with nil if the cluster is ending.
+        let answer: @Sendable (ControlReply?) -> Void
     }
 
     private let path: String
@@ -26,7 +19,7 @@ final class ControlServer: @unchecked Sendable {
     private var waiting: [Pending] = []
     private var isEnded = false
 
-    private static let maxRequest = 64 * 1024
+    private static let maxRequest = 16 << 20
 
     /// Returns nil if the socket can't be created; the cluster then runs without control.
     init?() {
@@ -46,6 +39,7 @@ final class ControlServer: @unchecked Sendable {
 
     func end() {
         lock.withLock { isEnded = true }
+        for pending in take() { pending.answer(nil) }
         unlink(path)
         shutdown(socket.descriptor, Int32(SHUT_RDWR))
     }
@@ -64,14 +58,34 @@ final class ControlServer: @unchecked Sendable {
         socket.end()
     }
 
-    /// Waits for the cluster's reply; nil if the cluster is ending.
-    func ask(_ request: ControlRequest) -> ControlReply? {
-        let pending = Pending(request)
+    /// Asks the cluster from inside its process.
+    ///
+    /// - Throws: `control` if the cluster refuses the request, or doesn't respond.
+    func reply(to request: ControlRequest) async throws(ClusterError) -> ControlReply {
+        let reply = await withCheckedContinuation { continuation in
+            enter(Pending(request: request) { continuation.resume(returning: $0) })
+        }
+        return try ControlReply.accepted(reply)
+    }
+
+    private func enter(_ pending: Pending) {
         let isOpen = lock.withLock {
             if !isEnded { waiting.append(pending) }
             return !isEnded
         }
-        guard isOpen, pending.answered.wait(timeout: .now() + 5) == .success else { return nil }
-        return pending.reply
+        if !isOpen { pending.answer(nil) }
+    }
+
+    /// Waits for the cluster's reply; nil if the cluster is ending.
+    private func ask(_ request: ControlRequest) -> ControlReply? {
+        let answered = DispatchSemaphore(value: 0)
+        let reply = Mutex<ControlReply?>(nil)
+        enter(
+            Pending(request: request) { answer in
+                reply.withLock { $0 = answer }
+                answered.signal()
+            })
+        _ = answered.wait(timeout: .now() + 5)
+        return reply.withLock { $0 }
     }
 }

@@ -16,6 +16,7 @@ public struct LocalCluster {
     var latest: [Observations.Observation?]
     var enrs: [String]
     var view = StatusView()
+    var laboratory: Laboratory
     private var propagation: Propagation
     private var isIntroduced = false
     private var hasPeered = false
@@ -29,6 +30,7 @@ public struct LocalCluster {
     /// - Throws: if the options, the folder or the ports can't be used, or if there isn't enough memory.
     public init(_ options: ClusterOptions) throws(ClusterError) {
         self.options = options
+        try Laboratory.check(options)
         layout = try ClusterLayout(options)
         let count = layout.nodes.count
         if let lack = Machine.lack(nodes: count) {
@@ -41,16 +43,23 @@ public struct LocalCluster {
         latest = Array(repeating: nil, count: count)
         enrs = Array(repeating: "", count: count)
         propagation = Propagation(nodes: count)
+        laboratory = Laboratory(layout, options)
+        view.isQuiet = options.isQuiet
     }
 
     /// Runs the cluster until the condition of the options is met, `stop` returns true, or an error occurs. All nodes
     /// have ended when it returns.
     public mutating func run(stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
+        try await run(ControlServer(), stop: stop)
+        leave(failed: false)
+    }
+
+    /// The same, for a caller that sends requests itself. The folder stays.
+    mutating func run(_ control: ControlServer?, stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
         // If the reader closes the output, `Console` detects it.
         signal(SIGPIPE, SIG_IGN)
         // The cluster needs a few descriptors per node.
         FileDescriptors.raiseLimit(to: 65_536)
-        let control = ControlServer()
         let page = ClusterPage(layout, clients, control)
         let server = await page.open(isStandard: layout.record.ports?.isStandard == true)
         pageURL = server?.url
@@ -61,13 +70,15 @@ public struct LocalCluster {
         } catch {
             failure = error
         }
-        await server?.server.stop()
         control?.end()
+        await server?.server.stop()
+        await laboratory.close(within: grace)
         let bad = await end()
         await observations.end()
         if failure != nil { bad.forEach(Console.say) } else if !bad.isEmpty { failure = .badEnds(bad) }
-        leave(failed: failure != nil)
-        if let failure { throw failure }
+        guard let failure else { return }
+        leave(failed: true)
+        throw failure
     }
 
     /// The maximum time in seconds until all nodes have started, and until the condition of the options is met.
@@ -87,9 +98,10 @@ public struct LocalCluster {
             view.say("Port \(port) is in use now, so JSON-RPC has moved to other ports.")
         }
         if options.metrics { try introduction.prometheus.write() }
+        if let geth = options.geth { try await laboratory.startGeth(geth) }
         while !stop(), !Console.isGone {
             let now = Date()
-            for pending in control?.take() ?? [] { pending.answer(reply(to: pending.request, at: now)) }
+            for pending in control?.take() ?? [] { pending.answer(await reply(to: pending.request, at: now)) }
             try await advance(now)
             (latest, enrs) = await observations.all()
             for index in members.indices where latest[index] != nil { members[index].answered() }
@@ -98,6 +110,7 @@ public struct LocalCluster {
                 shown = now
                 propagation.add(latest.map { $0?.snapshot })
                 let rows = rows(now)
+                laboratory.leadGeth(rows)
                 view.show(rows, command: options.command)
                 await show(rows, on: page)
                 if isIntroduced, try await isDone(began, now) { return }
@@ -113,7 +126,9 @@ public struct LocalCluster {
         // have time to tell their hash.
         let lowest = rows.compactMap(\.height).min() ?? 0
         await observations.compare(at: lowest < 4 ? 0 : (lowest - 2) / 4 * 4)
-        page.publish(NetworkSnapshot(rows, latest, ids: layout.ids))
+        var snapshot = NetworkSnapshot(rows, latest, ids: layout.ids)
+        snapshot.faults = laboratory.shown(at: Date())
+        page.publish(snapshot)
     }
 
     private var introduction: Introduction {
@@ -126,6 +141,7 @@ public struct LocalCluster {
             let note = members[index].update(node.name, restart: options.restart, grace: grace, at: now)
             if let note { view.say(note) }
         }
+        for line in try await laboratory.enforce(on: &members, at: now) { view.say("Fault " + line) }
         if let first = members.indices.first(where: { members[$0].isDead }),
             members.allSatisfy({ $0.isDead && !$0.isComingBack })
         {
@@ -138,7 +154,8 @@ public struct LocalCluster {
             await observations.forget(index)
             members[index].started(
                 try NodeProcess(
-                    executable: options.executable, arguments: layout.arguments(of: node, options), log: node.log),
+                    executable: options.executable,
+                    arguments: layout.arguments(of: node, options) + laboratory.arguments(of: index), log: node.log),
                 at: now)
         }
         if isIntroduced { try writeManifest() }
@@ -178,7 +195,7 @@ public struct LocalCluster {
 
     /// The rows of the status table, one per node.
     func rows(_ now: Date) -> [StatusTable.Row] {
-        layout.nodes.indices.map { index in
+        let own = layout.nodes.indices.map { index in
             let node = layout.nodes[index]
             var row = StatusTable.Row(name: node.name, level: .up, state: "up", port: node.httpPort)
             let observation = latest[index]
@@ -204,6 +221,7 @@ public struct LocalCluster {
             }
             return row
         }
+        return own + (laboratory.geth.map { [$0.row] } ?? [])
     }
 
     /// Whether the condition of the options is met. Throws at the timeout, for instance if the nodes have different

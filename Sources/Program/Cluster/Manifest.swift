@@ -35,6 +35,8 @@ struct Manifest: Encodable {
     let genesis: String
     /// The address of the cluster's page, with the key to stop and start nodes there; missing if it has none.
     let page: String?
+    /// The address below which `/v1/state` is, with the same key.
+    let disruptoor: String?
     let nodes: [Node]
     let accounts: [Account]
 
@@ -43,6 +45,7 @@ struct Manifest: Encodable {
         networkId = layout.network.networkID
         genesis = layout.genesisPath
         self.page = page
+        disruptoor = page?.replacingOccurrences(of: "#key=", with: "")
         nodes = layout.nodes.indices.map { index in
             let node = layout.nodes[index]
             return Node(

@@ -39,6 +39,7 @@ struct NetworkSnapshot: Encodable {
     let nodes: [Node]
     /// The newest is last.
     let blocks: [Block]
+    var faults: [ControlReply.Fault] = []
 
     private static let maxBlocks = 6
 

@@ -65,7 +65,7 @@ final class NodeProcess: @unchecked Sendable {
 
     func resume() { send(SIGCONT) }
 
-    private func send(_ signal: Int32) {
+    func send(_ signal: Int32) {
         if process.isRunning { Foundation.kill(process.processIdentifier, signal) }
     }
 

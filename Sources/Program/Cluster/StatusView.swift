@@ -2,6 +2,8 @@ import Foundation
 
 /// The live table on a terminal. In a pipe, or with TERM=dumb, it is a line every few seconds.
 struct StatusView {
+    /// Whether it shows nothing.
+    var isQuiet = false
     private var linesDrawn = 0
     private var sizeDrawn: Console.Size?
     private var lastLine = Date.distantPast
@@ -13,6 +15,7 @@ struct StatusView {
 
     /// - Parameter command: how another terminal starts `starling`.
     mutating func show(_ rows: [StatusTable.Row], command: String, now: Date = Date()) {
+        guard !isQuiet else { return }
         guard let size = Console.size else { return log(rows, now) }
         let lines = StatusTable(rows: rows, size: size, command: command).lines
         var text = ""
@@ -30,6 +33,7 @@ struct StatusView {
 
     /// Prints a message above the table.
     mutating func say(_ line: String) {
+        guard !isQuiet else { return }
         if linesDrawn > 0 { Console.write("\u{1b}[\(linesDrawn)A\r\u{1b}[J") }
         linesDrawn = 0
         Console.say(line)

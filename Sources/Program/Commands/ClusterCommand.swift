@@ -24,7 +24,10 @@ struct ClusterCommand: AsyncParsableCommand {
             A cluster that is continued with --datadir keeps its parameters and ports. The defaults below are those of \
             a new cluster.
             """,
-        subcommands: [Status.self, Info.self, Stop.self, Start.self, Pause.self, Resume.self])
+        subcommands: [
+            Status.self, Info.self, Stop.self, Start.self, Pause.self, Resume.self, Disrupt.self, Assert.self, Run.self,
+            Join.self,
+        ])
 
     @Option(help: ArgumentHelp("Number of nodes. Default: 4.", valueName: "count"))
     var nodes: Int?
@@ -57,6 +60,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Seed of a random topology. Default: 1.", valueName: "number"))
     var seed: UInt64?
+
+    @OptionGroup var laboratory: LaboratoryOptions
 
     @Flag(help: "Let the nodes talk over IPv6 only.")
     var ipv6 = false
@@ -152,12 +157,7 @@ struct ClusterCommand: AsyncParsableCommand {
         if let signers, !(1...ClusterOptions.maxSigners).contains(signers) {
             throw ValidationError("--signers must be 1 to \(ClusterOptions.maxSigners)")
         }
-        let known = StarlingProgram.pluginNames
-        if let consensus, !known.contains(consensus) {
-            throw ValidationError(
-                "--consensus \(consensus) is unknown; this program has \(known.joined(separator: ", ")). "
-                    + "README.md shows how to add your own")
-        }
+        if let consensus { try StarlingProgram.validate(consensus: consensus) }
         if let topology, Topology(topology) == nil {
             throw ValidationError("--topology \(topology) is unknown; use \(Topology.forms)")
         }
@@ -216,7 +216,7 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func clusterOptions() throws -> ClusterOptions {
         var options = ClusterOptions(executable: try program)
         options.nodes = nodes
         options.blockTime = try period
@@ -242,6 +242,13 @@ struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity
         options.command = ProgramPath.typed
+        options.takesFaults = executable == nil
+        try laboratory.apply(to: &options)
+        return options
+    }
+
+    func run() async throws {
+        let options = try clusterOptions()
         let signals = SignalTrap(alsoAtHangUp: true)
         do {
             var cluster = try LocalCluster(options)

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Cluster
 import EthNode
 import Files
 import Foundation
@@ -43,6 +44,12 @@ struct NodeCommand: AsyncParsableCommand {
             "Stop when standard input is closed, so that the node doesn't outlive its parent process.",
             visibility: .hidden))
     var untilStandardInputCloses = false
+
+    @Option(
+        name: .customLong(FaultReceiver.option),
+        help: ArgumentHelp(
+            "Take faults from the cluster that runs this node.", valueName: "index/count", visibility: .hidden))
+    var clusterMember: String?
 
     func validate() throws {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Cluster
 import EthNode
 import EthService
 import Files
@@ -20,6 +21,8 @@ struct NodeRun {
     private let setup: NodeSetup
     private let http: HTTPOptions
     private let engine: EngineOptions
+    /// Nil outside a cluster.
+    private let faults: FaultReceiver?
     private let metrics: MetricsOptions
     private let log: NodeLog
     /// The ports without which the node doesn't start.
@@ -29,6 +32,7 @@ struct NodeRun {
         setup = try NodeSetup(command)
         http = command.http
         engine = command.engine
+        faults = command.clusterMember.flatMap { FaultReceiver(place: $0, datadir: command.network.folder) }
         metrics = command.metrics
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
@@ -37,6 +41,7 @@ struct NodeRun {
     /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
     func run(until signals: SignalTrap) async throws {
         var configuration = setup.node
+        configuration.faults = faults?.board
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         let service = NodeService(configuration: configuration, store: store)
@@ -47,6 +52,7 @@ struct NodeRun {
             for capability in StarlingProgram.capabilities { try await service.register(capability) }
             for reservation in setup.reservations { try await service.register(reservation) }
             try await service.start()
+            faults?.attach(disk: store.limitRoom)
             let node = try await RunningNode(
                 service, databaseFolder: setup.chainFolder,
                 journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
@@ -112,6 +118,7 @@ struct NodeRun {
         let start = ContinuousClock.now
         var limit = log.limit
         for await event in events {
+            if case .peerBook(let decision) = event { faults?.witness(decision, setup.node.node.reputation) }
             // The failure of the database gets one line, not one for each write.
             if store.failure != nil, event.isOfStore { continue }
             log.report(event, &limit, now: Instant(nanoseconds: (ContinuousClock.now - start).nanoseconds))

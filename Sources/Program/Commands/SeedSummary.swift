@@ -57,7 +57,7 @@ struct SeedSummary {
             "seed \(report.seed)  \(result)  height \(report.height)\(delivery)\(recovery)"
                 + "  trace \(report.traceHash.prefix(18))"
         ]
-        lines += open.map { "    \($0.name): \($0.found) (limit \($0.limit))" }
+        lines += open.map { "    " + $0.text }
         if !open.isEmpty { lines.append("    to repeat: \(command)") }
         return lines.joined(separator: "\n")
     }

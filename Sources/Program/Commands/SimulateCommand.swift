@@ -17,7 +17,7 @@ struct SimulateCommand: ParsableCommand {
 
             Exit codes:
             0  All checkers hold.
-            1  The run failed, or a comparison found a difference.
+            1  An expectation of the file is broken, the run failed, or a comparison found a difference.
             3  Safety is violated: agreement, charges, bans, limits, discovery tables.
             4  Liveness is violated: progress, propagation, nodes that fall behind.
             5  Nothing is violated, but the run was too short for a checker.
@@ -35,14 +35,16 @@ struct SimulateCommand: ParsableCommand {
             to each other isn't simulated. Exit code 4 means that less than 99 % of the live nodes were found.
             """)
 
-    @Argument(help: "A scenario file, or the name of a scenario in Testnet/scenarios.", completion: .file())
+    @Argument(
+        help: "A scenario file, or the name of one in Testnet/scenarios or Testnet/playbooks.", completion: .file())
     var scenario: String?
 
     @Option(
         help: ArgumentHelp(
-            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")).", valueName: "name"),
+            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: that of the scenario, or clique.",
+            valueName: "name"),
         completion: .list(StarlingProgram.pluginNames))
-    var consensus = Clique.title
+    var consensus: String?
 
     @Option(help: ArgumentHelp("Number of nodes. Default: that of the scenario.", valueName: "count"))
     var nodes: Int?
@@ -110,6 +112,8 @@ struct SimulateCommand: ParsableCommand {
         completion: .file())
     var compare: String?
 
+    @OptionGroup var verdicts: JUnitOption
+
     @Flag(help: "Run twice with the same seed, and find the first difference.")
     var twice = false
 
@@ -127,11 +131,7 @@ struct SimulateCommand: ParsableCommand {
         guard list || scenario != nil else {
             throw ValidationError("the name of a scenario is missing; --list shows all")
         }
-        let known = StarlingProgram.pluginNames
-        guard known.contains(consensus) else {
-            throw ValidationError(
-                "--consensus \(consensus) is unknown; this program has \(known.joined(separator: ", "))")
-        }
+        if let consensus { try StarlingProgram.validate(consensus: consensus) }
         guard seeds == nil || Self.range(seeds ?? "") != nil else {
             throw ValidationError("--seeds must be FROM..TO, such as 1..20")
         }
@@ -144,8 +144,8 @@ struct SimulateCommand: ParsableCommand {
             throw ValidationError("--disk-faults must be 0 to 1")
         }
         guard duration.map({ $0 >= 1 }) ?? true else { throw ValidationError("--duration must be at least 1 second") }
-        guard seeds == nil || (json == nil && html == nil && compare == nil && !twice) else {
-            throw ValidationError("--json, --html, --compare and --twice need a single seed")
+        guard seeds == nil || (json == nil && html == nil && compare == nil && verdicts.junit == nil && !twice) else {
+            throw ValidationError("--junit, --json, --html, --compare and --twice need a single seed")
         }
     }
 
@@ -163,30 +163,34 @@ struct SimulateCommand: ParsableCommand {
         }
     }
 
-    private static func range(_ text: String) -> ClosedRange<UInt64>? {
+    static func range(_ text: String) -> ClosedRange<UInt64>? {
         let ends = text.components(separatedBy: "..").map { UInt64($0) }
         guard ends.count == 2, let from = ends[0], let to = ends[1], from <= to else { return nil }
         return from...to
     }
 
     private func printList() throws {
-        for name in try ScenarioFolder.names() {
-            print(name.padding(to: 22) + (try ScenarioFolder.scenario(name)).about)
-        }
+        try Scenario.list(ScenarioFolder.names() + ScenarioFolder.playbooks)
         print(TwinsOptions.name.padding(to: 22) + TwinsOptions.about)
         print(CrawlOptions.name.padding(to: 22) + CrawlOptions.about)
     }
 
-    private var plugin: (any ConsensusPlugin.Type)? { StarlingProgram.plugins.first { $0.title == consensus } }
+    private var plugin: (any ConsensusPlugin.Type)? {
+        StarlingProgram.plugins.first { $0.title == consensus ?? Clique.title }
+    }
 
     private func chosen() throws -> Scenario {
         var chosen = try ScenarioFolder.scenario(scenario ?? "")
         if let nodes {
+            guard nodes >= chosen.nodes || !chosen.namesNodes else {
+                throw ScenarioError(
+                    "--nodes \(nodes): the faults and expectations of \(chosen.name) are for \(chosen.nodes) nodes")
+            }
             chosen.nodes = nodes
             chosen.signers = min(chosen.signers, nodes)
         }
         if let maxPeers { chosen.maxPeers = maxPeers }
-        if let plugin { chosen.consensus = plugin }
+        try chosen.chooseConsensus(consensus)
         if let duration { chosen.seconds = duration }
         if let diskFaults { chosen.addDiskFaults(diskFaults) }
         return chosen
@@ -199,7 +203,7 @@ struct SimulateCommand: ParsableCommand {
         if let maxPeers { words.append("--max-peers \(maxPeers)") }
         if let duration { words.append("--duration \(duration)") }
         if let diskFaults { words.append("--disk-faults \(diskFaults)") }
-        if consensus != Clique.title { words.append("--consensus \(consensus)") }
+        if let consensus { words.append("--consensus \(consensus)") }
         if crypto != .plain { words.append("--crypto \(crypto.rawValue)") }
         return words.joined(separator: " ")
     }
@@ -218,6 +222,7 @@ struct SimulateCommand: ParsableCommand {
         print(report.text(command: command(seed)), terminator: "")
         if let json { try Self.write(try report.json(), to: json) }
         if let html { try Self.write([UInt8](report.html(command: command(seed)).utf8), to: html) }
+        try verdicts.write(report.verdicts, suite: scenario.name, seconds: took)
         if let compare { try self.compare(report, with: compare, scenario) }
         return report.exitCode
     }

@@ -41,6 +41,14 @@ public enum StarlingProgram {
     /// The names of `plugins`.
     static var pluginNames: [String] { plugins.map { $0.title } }
 
+    /// Checks the value of `--consensus`.
+    static func validate(consensus: String) throws {
+        guard !pluginNames.contains(consensus) else { return }
+        throw ValidationError(
+            "--consensus \(consensus) is unknown; this program has \(pluginNames.joined(separator: ", ")). "
+                + "README.md shows how to add your own")
+    }
+
     /// The namespaces of JSON-RPC, those of `plugins` included.
     static var namespaces: [String] {
         let own = plugins.compactMap { $0.methods.first?.name.prefix { $0 != "_" } }
@@ -63,6 +71,6 @@ struct RootCommand: AsyncParsableCommand {
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             LoadCommand.self, PeersCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
-            GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self,
+            GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self, ChaosCommand.self,
         ])
 }

@@ -41,6 +41,14 @@ public struct EngineSecret: Sendable {
     /// The secret as 64 hexadecimal digits.
     public var hex: String { Hex.encode(bytes) }
 
+    /// The Authorization header of a request that is made at this Unix time.
+    package func authorization(at seconds: Int) -> String {
+        let signed = [#"{"alg":"HS256","typ":"JWT"}"#, #"{"iat":\#(seconds)}"#]
+            .map { BitText.base64URL.encode($0.utf8) }.joined(separator: ".")
+        return
+            "Bearer \(signed).\(BitText.base64URL.encode(HMACSHA256.authenticate(key: bytes, Array(signed.utf8)).bytes))"
+    }
+
     /// Checks the Authorization header of a request.
     ///
     /// - Parameter now: the time of day.

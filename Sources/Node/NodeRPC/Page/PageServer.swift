@@ -10,13 +10,17 @@ package actor PageServer {
     /// A request that isn't for the page itself.
     package struct Request: Sendable {
         package let path: String
-        /// The JSON of a POST; nil for a GET.
+        /// The JSON of a POST or PUT; nil for a GET.
         package let body: [UInt8]?
+        /// The header `If-Match`.
+        package var expectedTag: String?
     }
 
     /// What the program answers.
     package enum Answer: Sendable {
         case json([UInt8])
+        /// With another status than 200, or an `ETag`.
+        case detailed(status: Int, json: [UInt8], tag: String?)
         /// It won't be done, for this reason.
         case refused(String)
         /// There is nothing at this path.
@@ -72,9 +76,11 @@ package actor PageServer {
             }
             if let file = PageFiles.response(for: request.path) { return .refuse(file) }
             return .answer { _ in response(await answer(Request(path: request.path, body: nil))) }
-        case .POST:
+        case .POST, .PUT:
+            // Browsers name the origin in each POST, so one without it and without a type is a script's.
+            let isBare = request["Content-Type"] == nil && request["Origin"] == nil
             // Other origins can't send this type without a preflight (Fetch standard), which is refused below.
-            guard RPCRoutes.isJSON(request["Content-Type"]),
+            guard isBare || RPCRoutes.isJSON(request["Content-Type"]),
                 CrossOrigin(allowedOrigins: []).refusal(of: request) == nil
             else {
                 return .refuse(
@@ -82,15 +88,17 @@ package actor PageServer {
             }
             return .answer { body in
                 guard let body else { return HTTPResponse(.payloadTooLarge, text: "content too large\n") }
-                return response(await answer(Request(path: request.path, body: body)))
+                return response(await answer(Request(path: request.path, body: body, expectedTag: request["If-Match"])))
             }
-        default: return .refuse(HTTPResponse(.methodNotAllowed, text: "only GET, HEAD and POST\n"))
+        default: return .refuse(HTTPResponse(.methodNotAllowed, text: "only GET, HEAD, POST and PUT\n"))
         }
     }
 
     private static func response(_ answer: Answer) -> HTTPResponse {
         switch answer {
         case .json(let text): HTTPResponse(json: text).adding(["Cache-Control": "no-store"])
+        case .detailed(let status, let text, let tag):
+            HTTPResponse(.init(statusCode: status), json: text).adding(tag.map { ["ETag": $0] } ?? [:])
         case .refused(let reason): HTTPResponse(.conflict, text: reason + "\n")
         case .unknown: HTTPResponse(.notFound)
         }

@@ -1,0 +1,70 @@
+package import Faults
+import Foundation
+
+/// A request to change the faults of a cluster.
+package enum FaultChange: Codable, Sendable {
+    /// One more fault. It replaces one of the same name.
+    case add(FaultOrder)
+    /// Ends the fault of this name, or all.
+    case clear(String?)
+    case replace([Disruption])
+}
+
+/// The faults that are in force in a cluster, and when they end by themselves.
+struct FaultList {
+    private var entries: [(disruption: Disruption, end: Date?)] = []
+
+    static let maxCount = 2000
+    private static let maxNameLength = 100
+
+    var disruptions: [Disruption] { entries.map(\.disruption) }
+
+    /// A change that is refused has no effect.
+    mutating func apply(_ change: FaultChange, _ roster: Roster, at now: Date) throws(Misstatement) {
+        var next = entries
+        let names = disruptions.map(\.name)
+        switch change {
+        case .add(let order):
+            var (disruption, lasts) = try order.resolved(roster)
+            if disruption.name.isEmpty {
+                let taken = Set(names)
+                disruption.name = (1...).lazy.map { "\(order.kind)\($0)" }.first { !taken.contains($0) } ?? ""
+            }
+            next.removeAll { $0.disruption.name == disruption.name }
+            next.append((disruption, lasts.map(now.addingTimeInterval)))
+        case .clear(let name?):
+            guard names.contains(name) else {
+                throw Misstatement(
+                    "no fault is named '\(name)'; in force: \(names.isEmpty ? "none" : names.joined(separator: ", "))")
+            }
+            next.removeAll { $0.disruption.name == name }
+        case .clear(nil): next = []
+        case .replace(let disruptions): next = disruptions.map { ($0, nil) }
+        }
+        guard next.count <= Self.maxCount, next.allSatisfy({ $0.disruption.name.count <= Self.maxNameLength }) else {
+            throw Misstatement(
+                "a cluster takes \(Self.maxCount) faults, with names of up to \(Self.maxNameLength) characters")
+        }
+        entries = next
+    }
+
+    /// Removes those whose time is over.
+    mutating func expire(at now: Date) { entries.removeAll { $0.end.map { $0 < now } ?? false } }
+
+    func shown(_ roster: Roster, at now: Date) -> [ControlReply.Fault] {
+        entries.map { disruption, end in
+            ControlReply.Fault(
+                name: disruption.name, text: disruption.text(roster),
+                secondsLeft: end.map { max(0, Int($0.timeIntervalSince(now).rounded())) })
+        }
+    }
+}
+
+extension [Disruption] {
+    /// A line for each fault that has ended or begun since an earlier state.
+    func news(since old: [Disruption], _ roster: Roster) -> [String] {
+        let (before, now) = (Set(old), Set(self))
+        return old.filter { !now.contains($0) }.map { "ends    \($0.text(roster))" }
+            + filter { !before.contains($0) }.map { "begins  \($0.text(roster))" }
+    }
+}

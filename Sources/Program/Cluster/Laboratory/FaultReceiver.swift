@@ -1,0 +1,98 @@
+import Chain
+import Dispatch
+import EthCrypto
+import Faults
+import Files
+import Foundation
+package import NodeNIO
+package import PeerBook
+import Primitives
+import Scenarios
+
+/// The laboratory's end inside a node. The cluster leaves the node's faults in a file and sends a signal, so they hold from a
+/// node's first packet on, and a paused node blocks nobody. In another file the node leaves its charges against other nodes of the
+/// cluster, which outlive a kill.
+///
+/// It is `@unchecked Sendable`: all variables are only used on `queue`.
+package final class FaultReceiver: @unchecked Sendable {
+    /// The option of `starling node`, whose value is `INDEX/COUNT`.
+    package static let option = "cluster-member"
+    /// A process ignores it by default, so it may come before the node is ready.
+    static let signal = SIGURG
+    private static let maxCases = 1000
+
+    package let board = FaultBoard()
+    private let datadir: String
+    private let index: Int
+    private let indices: [NodeID: Int]
+    private let queue = DispatchQueue(label: "starling.faults")
+    private let source: any DispatchSourceSignal
+    private var room: Int?
+    private var limitRoom: (@Sendable (Int?) -> Void)?
+    private var blame = Blame()
+    private var cases: [Blame.Case]
+
+    /// Nil unless `place` is a value of `option`.
+    package init?(place: String, datadir: String) {
+        let numbers = place.split(separator: "/").compactMap { Int($0) }
+        guard numbers.count == 2, (1...ClusterOptions.maxNodes).contains(numbers[1]) else { return nil }
+        (self.datadir, index, cases) = (datadir, numbers[0], Self.cases(in: datadir))
+        indices = Dictionary(
+            uniqueKeysWithValues: (0..<numbers[1]).map { (DevAccounts.nodeKey($0).publicKey.nodeID, $0) })
+        source = DispatchSource.makeSignalSource(signal: Self.signal, queue: queue)
+        read()
+        source.setRegistrationHandler { [weak self] in self?.read() }
+        source.setEventHandler { [weak self] in self?.read() }
+        source.resume()
+    }
+
+    /// - Parameter limitRoom: makes the database's disk full after so many bytes; nil gives it room again.
+    package func attach(disk limitRoom: @escaping @Sendable (Int?) -> Void) {
+        queue.sync {
+            self.limitRoom = limitRoom
+            limitRoom(room)
+        }
+    }
+
+    /// Takes a decision of the node about a peer.
+    package func witness(_ event: PeerEvent, _ table: ReputationTable) {
+        guard let other = event.node.flatMap({ indices[$0] }) else { return }
+        queue.sync {
+            guard let found = blame.note(event, by: index, of: other, table, at: Date().timeIntervalSince1970),
+                cases.count < Self.maxCases
+            else { return }
+            cases.append(found)
+            try? AtomicFile.write(JSONEncoder().encode(cases), to: Self.blamePath(in: datadir))
+        }
+    }
+
+    private func read() {
+        let sheet = Self.decoded(Self.sheetPath(in: datadir)) ?? FaultSheet()
+        board.set(sheet)
+        guard sheet.node.room != room else { return }
+        room = sheet.node.room
+        limitRoom?(room)
+    }
+
+    // MARK: For the cluster
+
+    /// A node without faults has no file.
+    static func leave(_ sheet: FaultSheet, in datadir: String) throws {
+        if sheet == FaultSheet() {
+            unlink(sheetPath(in: datadir))
+        } else {
+            try AtomicFile.write(JSONEncoder().encode(sheet), to: sheetPath(in: datadir))
+        }
+    }
+
+    /// The charges that a node has left, with times since the Unix epoch.
+    static func cases(in datadir: String) -> [Blame.Case] { decoded(blamePath(in: datadir)) ?? [] }
+
+    static func blamePath(in datadir: String) -> String { datadir + "/blame.json" }
+
+    private static func sheetPath(in datadir: String) -> String { datadir + "/faults.json" }
+
+    private static func decoded<Value: Decodable>(_ path: String) -> Value? {
+        FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode(Value.self, from: $0) }
+    }
+}

@@ -1,0 +1,130 @@
+import Chain
+import Consensus
+import Files
+import Foundation
+import Networks
+import NodeRPC
+import Primitives
+import Scenarios
+import Synchronization
+
+/// go-ethereum as a guest of a cluster. It follows no chain by itself, so the cluster acts as its consensus client and names each head by
+/// the Engine API. The blocks it fetches from its peers, through the proxies, and executes them.
+final class GethNode: Sendable {
+    static let name = "geth"
+
+    private struct State {
+        var head: String?
+        var reading: Survey.Reading?
+        var hasAnswered = false
+    }
+
+    private let process: NodeProcess
+    private let httpPort: UInt16
+    private let enginePort: UInt16
+    private let secret = EngineSecret.random()
+    private let state = Mutex(State())
+
+    /// Runs `init`, then the node, which is stopped when the cluster's pipe closes. The shell ends as the node does.
+    private static let script = """
+        "$0" --datadir "$1" init "$1/genesis.json" || exit
+        exec 3<&0
+        (cat <&3; kill $$) >/dev/null 2>&1 &
+        exec "$0" --datadir "$@"
+        """
+
+    static func check(_ record: ClusterRecord) throws(ClusterError) {
+        guard record.consensusName == Clique.title, Fork(name: record.forkName).map({ $0 <= .london }) == true else {
+            throw .options(
+                "--with geth: go-ethereum follows Clique up to the fork london, and this cluster has "
+                    + "\(record.consensusName) with \(record.forkName)")
+        }
+    }
+
+    init(_ executable: String, _ layout: ClusterLayout, peers: [String]) throws(ClusterError) {
+        let folder = "\(layout.root)/\(Self.name)"
+        let taken = Set(layout.nodes.flatMap { [$0.port, $0.httpPort] })
+        var random = SystemRandomNumberGenerator()
+        let ports = try PortPlan(nodes: 1, base: 0, rpcBase: 0, kept: nil, hasStandard: false, random: &random) {
+            taken.contains($0) ? .inUse : FreePorts.probe($0)
+        }
+        (httpPort, enginePort) = (ports.rpc[0], ports.p2p[0])
+        // It wants an end of Clique's time, which changes neither the genesis hash nor the fork id.
+        var genesis = layout.network.genesis
+        genesis.config.terminalTotalDifficulty = UInt256(UInt64(Int64.max))
+        let settings = """
+            [Node.P2P]
+            ListenAddr = ""
+            NoDiscovery = true
+            BootstrapNodes = []
+            BootstrapNodesV5 = []
+            StaticNodes = \(peers)
+
+            """
+        do throws(FileError) {
+            try Folder.make(folder)
+            let network = NetworkDefinition(name: layout.network.name, genesis: genesis)
+            try AtomicFile.write(network.genesisJSON.utf8, to: folder + "/genesis.json")
+            try AtomicFile.write(settings.utf8, to: folder + "/config.toml")
+            try AtomicFile.write(secret.hex.utf8, to: folder + "/jwtsecret", mode: 0o600)
+        } catch {
+            throw .folder("\(error)")
+        }
+        let arguments = [
+            "-c", Self.script, executable, folder, "--config", folder + "/config.toml",
+            "--networkid", "\(layout.network.networkID)", "--syncmode", "full", "--nat", "none", "--nodiscover",
+            "--ipcdisable", "--cache", "128", "--http", "--http.port", "\(httpPort)", "--http.api",
+            "eth,net,web3,txpool,debug",
+            "--authrpc.port", "\(enginePort)", "--authrpc.jwtsecret", folder + "/jwtsecret",
+        ]
+        process = try NodeProcess(executable: "/bin/sh", arguments: arguments, log: folder + ".log")
+        Task { await keepInStep() }
+    }
+
+    /// - Parameter head: the hash of the best block among the nodes that it reaches.
+    func follow(_ head: String?) { state.withLock { $0.head = head } }
+
+    private func keepInStep() async {
+        let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
+        let none = JSON.string("0x" + String(repeating: "0", count: 64))
+        while process.ending == nil {
+            let reading = await clients[0].reading()
+            let head = state.withLock { state in
+                (state.reading, state.hasAnswered) = (reading, state.hasAnswered || reading != nil)
+                return state.head
+            }
+            if let head, reading?.peers ?? 0 > 0 {
+                let choice: JSON = ["headBlockHash": .string(head), "safeBlockHash": none, "finalizedBlockHash": none]
+                _ = try? await clients[1].call(
+                    "engine_forkchoiceUpdatedV1", json: [choice, .null],
+                    headers: ["Authorization": secret.authorization(at: Int(Date().timeIntervalSince1970))])
+            }
+            try? await Task.sleep(for: .milliseconds(300))
+        }
+    }
+
+    var pid: Int32? { process.ending == nil ? process.pid : nil }
+
+    var row: StatusTable.Row {
+        let (reading, hasAnswered) = state.withLock { ($0.reading, $0.hasAnswered) }
+        var row = StatusTable.Row(name: Self.name, level: .up, state: "up", port: httpPort)
+        if let ending = process.ending {
+            (row.level, row.state, row.note) = (.dead, "dead", "\(ending): \(process.lastLine)")
+        } else if let reading {
+            (row.height, row.peers, row.pending) = (reading.height, reading.peers, reading.pool)
+        } else {
+            (row.level, row.state) = hasAnswered ? (.silent, "no answer") : (.starting, "starting")
+        }
+        return row
+    }
+
+    /// Returns when it has ended.
+    func stop(within seconds: Double) async {
+        process.terminate()
+        let limit = Date().addingTimeInterval(seconds)
+        while process.ending == nil {
+            if Date() > limit { process.kill() }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+    }
+}

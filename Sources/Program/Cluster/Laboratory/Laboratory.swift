@@ -1,0 +1,174 @@
+import Faults
+import Files
+import Foundation
+import Links
+import NodeNIO
+import Primitives
+import SansIO
+
+/// The part of a running cluster that breaks it on purpose: it keeps the faults, and tells each node and proxy its share of them.
+struct Laboratory {
+    private(set) var roster: Roster
+    private(set) var geth: GethNode?
+    private var faults = FaultList()
+    private let layout: ClusterLayout
+    private let takesFaults: Bool
+    /// The distances between the nodes; nil if they have none.
+    private let geography: VirtualNetwork?
+    /// What the nodes and proxies were told last; nil if some haven't been told.
+    private var told: [Disruption]?
+    private var sheets: [FaultSheet?]
+    /// Other clients, in the order of the roster.
+    private var guests: [(board: FaultBoard, proxies: [FaultyProxy])] = []
+
+    private static let maxGuests = 16
+    /// Another client gets a way to the first nodes. go-ethereum dials no more than this.
+    private static let maxProxies = 16
+    private static let otherProgram = "the nodes run another program (--executable), which takes no faults or regions"
+
+    static func check(_ options: ClusterOptions) throws(ClusterError) {
+        guard options.takesFaults || options.links == nil else { throw .options(Self.otherProgram) }
+    }
+
+    init(_ layout: ClusterLayout, _ options: ClusterOptions) {
+        let count = layout.nodes.count
+        (self.layout, takesFaults) = (layout, options.takesFaults)
+        roster = Roster(
+            nodes: count, signers: layout.record.signerCount, regions: options.links?.regions(ofNodes: count) ?? [])
+        sheets = Array(repeating: nil, count: count)
+        geography = options.links.map { model in
+            var network = VirtualNetwork(model, seed: layout.record.seed ?? 1)
+            for _ in 0..<count { network.add(now: Instant(nanoseconds: 0)) }
+            return network
+        }
+        for node in layout.nodes { unlink(FaultReceiver.blamePath(in: node.datadir)) }
+    }
+
+    /// What a node needs on its command line to take part.
+    func arguments(of index: Int) -> [String] {
+        takesFaults ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : []
+    }
+
+    mutating func apply(_ change: FaultChange, at now: Date) throws(Misstatement) {
+        guard takesFaults else { throw Misstatement(Self.otherProgram) }
+        try faults.apply(change, roster, at: now)
+    }
+
+    func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
+
+    /// The name of a fault that keeps a node from running.
+    func holder(of index: Int) -> String? {
+        faults.disruptions.first { [$0].fault(of: index).life != .running }?.name
+    }
+
+    /// Brings nodes and proxies in line with the faults.
+    ///
+    /// - Returns: what has changed, for the user.
+    mutating func enforce(on members: inout [ClusterMember], at now: Date) async throws(ClusterError) -> [String] {
+        faults.expire(at: now)
+        let disruptions = faults.disruptions
+        let news = told.map { disruptions.news(since: $0, roster) } ?? []
+        if told != disruptions {
+            told = disruptions
+            for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
+            for index in members.indices { try tell(index, members[index].process) }
+        }
+        for (index, node) in layout.nodes.enumerated() {
+            try await members[index].suffer(sheets[index]?.node.life ?? .running, datadir: node.datadir)
+        }
+        return news
+    }
+
+    private mutating func tell(_ index: Int, _ process: NodeProcess?) throws(ClusterError) {
+        let sheet = sheet(of: index)
+        guard sheet != sheets[index] else { return }
+        sheets[index] = sheet
+        do {
+            try FaultReceiver.leave(sheet, in: layout.nodes[index].datadir)
+        } catch {
+            throw .folder("\(error)")
+        }
+        process?.send(FaultReceiver.signal)
+    }
+
+    private func sheet(of index: Int) -> FaultSheet {
+        let disruptions = faults.disruptions
+        var sheet = FaultSheet()
+        guard geography != nil || !disruptions.isEmpty else { return sheet }
+        sheet.node = disruptions.fault(of: index)
+        for (other, node) in layout.nodes.enumerated() where other != index {
+            let way = way(index, other)
+            let link = FaultSheet.Link(
+                outbound: way.adding(disruptions.link(from: index, to: other)),
+                inbound: way.adding(disruptions.link(from: other, to: index)))
+            if link != FaultSheet.Link() { sheet.links[Int(node.port)] = link }
+        }
+        return sheet
+    }
+
+    /// A link without faults. Its jitter has the mean of the simulator's.
+    private func way(_ index: Int, _ other: Int) -> LinkFault {
+        guard let geography, index < roster.ownCount else { return .sound }
+        let jitter = geography.model.jitter.inSeconds
+        return LinkFault(
+            delay: geography.distance(index, other).inSeconds + jitter, jitter: jitter, loss: geography.model.loss)
+    }
+
+    // MARK: Other clients
+
+    /// Opens the proxies of another client, unless it has them.
+    ///
+    /// - Returns: the enode URLs by which it reaches the nodes.
+    mutating func admit(_ name: String) async throws(Misstatement) -> [String] {
+        guard layout.record.wiring == .discovery else {
+            throw Misstatement("with --topology \(layout.record.wiring) the nodes take no other peers; leave it out")
+        }
+        if !roster.names.dropFirst(roster.ownCount).contains(name) { try await open(name) }
+        let place = (roster.names.firstIndex(of: name) ?? 0) - roster.ownCount
+        return zip(layout.nodes, guests[place].proxies).map { $0.enode(port: $1.port) }
+    }
+
+    private mutating func open(_ name: String) async throws(Misstatement) {
+        guard guests.count < Self.maxGuests else {
+            throw Misstatement("a cluster takes \(Self.maxGuests) other clients")
+        }
+        var grown = roster
+        try grown.add(name)
+        let board = FaultBoard()
+        board.set(sheet(of: roster.names.count))
+        var proxies: [FaultyProxy] = []
+        for node in layout.nodes.prefix(Self.maxProxies) {
+            do throws(BindError) {
+                proxies.append(try await FaultyProxy(to: Endpoint(ip: node.ip, port: node.port), board))
+            } catch {
+                for proxy in proxies { proxy.close() }
+                throw Misstatement("\(error)")
+            }
+        }
+        guests.append((board, proxies))
+        roster = grown
+    }
+
+    /// Starts go-ethereum, as the first of the other clients.
+    mutating func startGeth(_ executable: String) async throws(ClusterError) {
+        let peers: [String]
+        do throws(Misstatement) { peers = try await admit(GethNode.name) } catch { throw .options("--with: \(error)") }
+        geth = try GethNode(executable, layout, peers: peers)
+    }
+
+    /// Names go-ethereum the best head on its side of all partitions.
+    func leadGeth(_ rows: [StatusTable.Row]) {
+        guard let geth else { return }
+        let (guest, disruptions) = (roster.ownCount, faults.disruptions)
+        let reached = layout.nodes.indices.prefix(Self.maxProxies).filter {
+            rows[$0].height != nil && !disruptions.link(from: guest, to: $0).isCut
+                && !disruptions.link(from: $0, to: guest).isCut
+        }
+        geth.follow(reached.map { rows[$0] }.max { $0.height ?? 0 < $1.height ?? 0 }?.hash)
+    }
+
+    func close(within seconds: Double) async {
+        await geth?.stop(within: seconds)
+        for proxy in guests.flatMap(\.proxies) { proxy.close() }
+    }
+}

@@ -1,0 +1,48 @@
+import Consensus
+import Discovery
+import Links
+package import Scenarios
+
+extension ClusterOptions {
+    /// The values of a file that describe what processes can't have.
+    private static let simulatedOnly =
+        ["adversaries", "newcomers", "pool_slots"]
+        + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "job_ms"].map {
+            "network." + $0
+        }
+
+    /// Makes these the options of the network that a scenario describes.
+    ///
+    /// - Throws: if it has something that only the simulator can do.
+    mutating func adopt(_ scenario: Scenario) throws(ClusterError) {
+        let kinds = [Scenario.Fault.Kind.power, .writes].filter { kind in scenario.faults.contains { $0.kind == kind } }
+        let refused = Self.simulatedOnly.filter(scenario.given.contains) + kinds.map { "the fault '\($0)'" }
+        guard refused.isEmpty else {
+            throw .options(
+                "\(scenario.name) has \(refused.joined(separator: ", ")), which only the simulator can do; "
+                    + "remove that, or use '\(command) simulate'")
+        }
+        guard scenario.nodes <= Self.maxNodes, scenario.signers <= min(Self.maxSigners, scenario.nodes) else {
+            throw .options(
+                "\(scenario.name) has \(scenario.nodes) nodes and \(scenario.signers) signers; a cluster has up to "
+                    + "\(Self.maxNodes) nodes, and up to \(Self.maxSigners) of them sign")
+        }
+        (nodes, signers, blockTime) = (scenario.nodes, scenario.signers, UInt64(scenario.period))
+        (consensus, maxPeers, links) = (scenario.consensus.title, scenario.maxPeers, scenario.links)
+        if scenario.given.contains("discovery") {
+            nodeOptions += [
+                "--discovery", scenario.discovery == .both ? "both" : scenario.discovery == .v5 ? "v5" : "v4",
+            ]
+        }
+        baseHTTPPort = baseHTTPPort ?? 0
+        isQuiet = true
+    }
+}
+
+extension Scenario {
+    /// The limits of the file that need a look into every packet.
+    package var limitsOfSimulator: [String] {
+        let judged = ["bans", "lag_blocks", "progress", "lost"].map { "limits." + $0 }
+        return given.filter { $0.hasPrefix("limits.") && !judged.contains($0) }.sorted()
+    }
+}

@@ -1,0 +1,158 @@
+import Faults
+import Foundation
+import SansIO
+package import Scenarios
+import Synchronization
+
+/// One run of a scenario on the processes of a new cluster. Its time begins when all nodes answer.
+package final class PlaybookRun: Sendable {
+    /// What a person who watches wants to know.
+    package enum News: Sendable {
+        case started(folder: String, page: String?)
+        /// A fault begins or ends, or an expectation is decided.
+        case event(String, second: Double)
+        case survey(Survey, second: Double)
+    }
+
+    package struct Outcome: Sendable {
+        package var verdicts: [Report.Verdict]
+        package var load: LoadReport?
+        /// The folder with the logs, if not all holds.
+        package var keptFolder: String?
+    }
+
+    private let scenario: Scenario
+    private let options: ClusterOptions
+    private let tell: @Sendable (News) -> Void
+    private let isOver = Atomic(false)
+
+    /// A node that is far ahead of the comparison is compared over several seconds.
+    private static let maxCompared = 64
+
+    /// - Parameter options: for all that the scenario doesn't say.
+    package init(
+        _ scenario: Scenario, _ options: ClusterOptions, tell: @escaping @Sendable (News) -> Void = { _ in }
+    ) throws(ClusterError) {
+        var options = options
+        try options.adopt(scenario)
+        (self.scenario, self.options, self.tell) = (scenario, options, tell)
+    }
+
+    /// All nodes have ended when it returns.
+    ///
+    /// - Returns: nil if `stop` has ended it.
+    package func run(stop: @escaping @Sendable () -> Bool) async throws -> Outcome? {
+        var cluster = try LocalCluster(options)
+        let (root, isTemporary) = (cluster.layout.root, options.datadir == nil)
+        var outcome: Outcome?
+        guard let control = ControlServer() else {
+            throw ClusterError.control("\(UnixSocket.folder) can't be used; make it a folder that only you may enter")
+        }
+        let playing = Task {
+            defer { isOver.store(true, ordering: .relaxed) }
+            return try await play(control)
+        }
+        do {
+            defer { playing.cancel() }
+            try await cluster.run(control) { [self] in stop() || isOver.load(ordering: .relaxed) }
+        }
+        if !stop() { outcome = try await playing.value }
+        if outcome?.verdicts.exitCode ?? 0 != 0 {
+            outcome?.keptFolder = root
+        } else if isTemporary {
+            cluster.layout.folder.remove()
+        }
+        return outcome
+    }
+
+    private func play(_ control: ControlServer) async throws -> Outcome {
+        let status = try await started(control)
+        let (start, date) = (ContinuousClock.now, Date())
+        async let conducted: Void = conduct(control, status.names, start)
+        async let sent = send(status, start)
+        var (judge, failures) = try await watch(control, status, start)
+        try await conducted
+        let load = try await sent
+        let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
+        for var found in cases.sorted(by: { $0.at < $1.at }) {
+            found.at -= date.timeIntervalSince1970
+            judge.blame.add(found)
+        }
+        let inclusion = judge.inclusion(acknowledged: load?.acknowledged ?? 0, lost: load?.lost ?? 0)
+        return Outcome(
+            verdicts: judge.safety + [.noFailure(failures)] + judge.liveness + inclusion + judge.expectations,
+            load: load)
+    }
+
+    /// Waits until all nodes answer. The cluster itself has a time limit for that.
+    private func started(_ control: ControlServer) async throws -> ControlReply {
+        while true {
+            try await Task.sleep(for: .milliseconds(100))
+            guard let status = try? await control.reply(to: ControlRequest(.status)) else { continue }
+            guard status.obituaries.isEmpty else { throw ClusterError.died(status.obituaries) }
+            guard status.nodes.allSatisfy({ $0.height != nil }) else { continue }
+            tell(.started(folder: status.folder, page: status.page))
+            return status
+        }
+    }
+
+    /// Begins and ends the faults.
+    private func conduct(_ control: ControlServer, _ roster: Roster, _ start: ContinuousClock.Instant) async throws {
+        var director = Director(scenario, seed: options.seed ?? 1)
+        var agenda = Agenda(director.cues)
+        while let (second, cue) = agenda.next(until: scenario.seconds) {
+            try await Task.sleep(until: start + .seconds(second))
+            let before = director.disruptions
+            let running = (0..<scenario.nodes).map { !before.fault(of: $0).life.isDown }
+            for (at, next) in director.follow(cue, at: second, running: running) { agenda.add(next, at: at) }
+            _ = try await control.reply(to: ControlRequest(.replace(director.disruptions)))
+            for line in director.disruptions.news(since: before, roster) { tell(.event(line, second: second)) }
+        }
+    }
+
+    private func send(_ status: ControlReply, _ start: ContinuousClock.Instant) async throws -> LoadReport? {
+        guard let load = scenario.load, load.until > load.from else { return nil }
+        var plan = LoadPlan(
+            nodes: scenario.gateways.compactMap { URL(string: status.nodes[$0].rpc) }, rate: load.perSecond,
+            dataBytes: load.dataBytes, duration: .seconds(load.until - load.from),
+            wait: .seconds(scenario.seconds - load.until))
+        plan.keys = Array(plan.keys.prefix(load.accounts))
+        try await Task.sleep(until: start + .seconds(load.from))
+        return try await plan.run()
+    }
+
+    /// Shows the judge a survey each second.
+    private func watch(
+        _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant
+    ) async throws -> (Judge, failures: [String]) {
+        var judge = Judge(scenario, first.names)
+        let surveyor = Surveyor(first)
+        var (second, failures) = (0.0, [String]())
+        while second < scenario.seconds {
+            try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
+            second = (ContinuousClock.now - start).inSeconds
+            let status = try await control.reply(to: ControlRequest(.status))
+            failures += status.obituaries.filter { !failures.contains($0) }
+            let survey = await surveyor.survey(status)
+            var wanted: [Int: [UInt64]] = [:]
+            for (node, reading) in survey.readings {
+                let heights = judge.agreement.wanted(of: node, head: reading.height, final: reading.final)
+                wanted[node] = Array(heights.prefix(Self.maxCompared))
+            }
+            for (node, blocks) in await surveyor.hashes(at: wanted).sorted(by: { $0.key < $1.key }) {
+                for (height, hash) in blocks { judge.agreement.note(hash, height: height, of: node, at: second) }
+            }
+            let before = judge.expectations
+            judge.observe(survey, at: second)
+            for (old, new) in zip(before, judge.expectations) where old.outcome != new.outcome {
+                tell(.event((new.holds ? "holds   " : "BROKEN  ") + new.name, second: second))
+            }
+            tell(.survey(survey, second: second))
+        }
+        return (judge, failures)
+    }
+}
+
+extension ControlReply {
+    fileprivate var obituaries: [String] { nodes.compactMap { node in node.note.map { "\(node.name) died: \($0)" } } }
+}

@@ -1,0 +1,68 @@
+import Foundation
+import NodeRPC
+import Primitives
+package import Scenarios
+
+/// Asks all nodes of a cluster how they stand, by methods of JSON-RPC that every client has.
+package struct Surveyor: Sendable {
+    private let clients: [RPCClient]
+
+    package init(_ status: ControlReply) {
+        clients = status.nodes.compactMap { URL(string: $0.rpc).map(RPCClient.init) }
+    }
+
+    /// - Parameter status: says which nodes should answer.
+    package func survey(_ status: ControlReply) async -> Survey {
+        let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
+        var survey = Survey()
+        survey.readings = await each(asked) { await clients[$0].reading() }
+        survey.silent = Set(asked).subtracting(survey.readings.keys)
+        let heights = survey.readings.mapValues { survey.heads(upTo: $0.height) }
+        for (node, found) in await hashes(at: heights) {
+            survey.readings[node]?.hashes = Dictionary(uniqueKeysWithValues: found)
+        }
+        return survey
+    }
+
+    /// The blocks of some nodes at some heights, up to the first that a node doesn't tell.
+    func hashes(at heights: [Int: [UInt64]]) async -> [Int: [(UInt64, Hash32)]] {
+        await each(Array(heights.keys)) { node in
+            var found: [(UInt64, Hash32)] = []
+            for height in heights[node] ?? [] {
+                let block = try? await clients[node].block("0x" + String(height, radix: 16))
+                guard let hash = block?["hash"]?.string.flatMap({ Hash32(hex: $0) }) else { break }
+                found.append((height, hash))
+            }
+            return found
+        }
+    }
+
+    private func each<Value: Sendable>(
+        _ nodes: [Int], _ ask: @escaping @Sendable (Int) async -> Value?
+    ) async -> [Int: Value] {
+        await withTaskGroup(of: (Int, Value?).self) { group in
+            for node in nodes { group.addTask { (node, await ask(node)) } }
+            var answers: [Int: Value] = [:]
+            for await (node, answer) in group { answers[node] = answer }
+            return answers
+        }
+    }
+}
+
+extension RPCClient {
+    /// Nil if the node doesn't answer.
+    func reading() async -> Survey.Reading? {
+        guard let pool = try? await call("txpool_status").json,
+            let peers = try? await quantity(call("net_peerCount").string),
+            // Without finality, this is an error.
+            case let final = try? await quantity(block("finalized")["number"]?.string),
+            let height = try? await quantity(call("eth_blockNumber").string)
+        else { return nil }
+        let pooled = ["pending", "queued"].compactMap { quantity(pool[$0]?.string) }.reduce(0, &+)
+        return Survey.Reading(height: height, final: final, peers: Int(clamping: peers), pool: Int(clamping: pooled))
+    }
+
+    fileprivate func block(_ tag: String) async throws -> JSON {
+        try await call("eth_getBlockByNumber", [tag], flag: false).json
+    }
+}

@@ -1,0 +1,104 @@
+import ArgumentParser
+import Cluster
+import Files
+import Scenarios
+import Simulator
+import Synchronization
+
+/// Runs playbooks side by side, and reports each that fails.
+final class ChaosCampaign: Sendable {
+    private struct Tally {
+        let progress = ProgressLine()
+        var holding = 0
+        var failing = 0
+        /// The time that all runs together have covered.
+        var seconds = 0
+    }
+
+    /// Nil for the simulator.
+    private let cluster: ClusterOptions?
+    private let shrinks: Bool
+    private let count: Int
+    /// Only processes need an orderly end.
+    private let signals: SignalTrap?
+    private let tally = Mutex(Tally())
+
+    init(cluster: ClusterOptions?, shrinks: Bool, count: Int) {
+        (self.cluster, self.shrinks, self.count) = (cluster, shrinks, count)
+        signals = cluster.map { _ in SignalTrap(alsoAtHangUp: true) }
+    }
+
+    private var isStopped: Bool { signals?.wasCaught ?? false }
+
+    func run(_ playbooks: some Sequence<ChaosPlaybook>, jobs: Int) async -> ExitCode {
+        await withTaskGroup(of: Void.self) { group in
+            for (index, playbook) in playbooks.enumerated() {
+                if index >= jobs { await group.next() }
+                guard !isStopped else { break }
+                group.addTask { await self.judge(playbook) }
+                // Clusters that start at once would take each other's processor and free ports.
+                if cluster != nil { try? await Task.sleep(for: .seconds(2)) }
+            }
+        }
+        let (holding, failing) = tally.withLock { ($0.holding, $0.failing) }
+        say("\(holding) of \(holding + failing) playbooks hold \(cluster == nil ? "in the simulator" : "on processes")")
+        return ExitCode(failing > 0 ? 1 : isStopped ? 130 : 0)
+    }
+
+    private func judge(_ playbook: ChaosPlaybook) async {
+        guard let broken = await broken(in: playbook) else { return }
+        guard let first = broken.first else { return tally.withLock { $0.holding += 1 } }
+        tally.withLock { $0.failing += 1 }
+        var least = playbook
+        if shrinks {
+            least = await playbook.shrunk { await self.broken(in: $0)?.contains { $0.name == first.name } ?? false }
+        }
+        var lines = ["seed \(playbook.seed) fails with \(least.faults.count) of its \(playbook.faults.count) faults"]
+        lines += least.faults.prefix(10) + broken.prefix(5).map { "\($0.name): \($0.found)" }
+        do throws(FileError) {
+            try AtomicFile.write(least.text.utf8, to: least.fileName)
+            let command = cluster == nil ? "simulate" : "cluster run"
+            lines.append("to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)")
+        } catch {
+            lines.append("\(error)")
+        }
+        say(lines.joined(separator: "\n    "))
+    }
+
+    /// The verdicts that don't hold; nil if the run was stopped.
+    private func broken(in playbook: ChaosPlaybook) async -> [Report.Verdict]? {
+        guard !isStopped else { return nil }
+        do {
+            var scenario = try playbook.scenario()
+            try scenario.chooseConsensus()
+            return try await verdicts(of: scenario, seed: playbook.seed)?.filter { !$0.holds }
+        } catch {
+            return isStopped ? nil : [.safe("the run comes to its end", false, "\(error)", "")]
+        }
+    }
+
+    private func verdicts(of scenario: Scenario, seed: UInt64) async throws -> [Report.Verdict]? {
+        if var cluster {
+            cluster.seed = seed
+            let run = try PlaybookRun(scenario, cluster) { if case .survey = $0 { self.tick() } }
+            return try await run.run { self.isStopped }?.verdicts
+        }
+        let run = try ScenarioRun(scenario, seed: seed, crypto: .plain)
+        try run.run { _ in tick() }
+        return run.report(realSeconds: 0).verdicts
+    }
+
+    private func tick() {
+        tally.withLock {
+            $0.seconds += 1
+            $0.progress.show("\($0.holding) of \(count) hold, \($0.failing) fail; \($0.seconds / 60) minutes played")
+        }
+    }
+
+    private func say(_ text: String) {
+        tally.withLock {
+            $0.progress.end()
+            OutputDescriptor.standardOutput.writeLine(text)
+        }
+    }
+}

@@ -1,0 +1,107 @@
+import ArgumentParser
+import Cluster
+import Files
+import Foundation
+import Scenarios
+import Synchronization
+
+extension ClusterCommand {
+    struct Run: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Run a playbook on a new cluster: faults, load, and what must hold.",
+            discussion: """
+                '\(StarlingProgram.name) simulate' runs the same file in virtual time. Options of the cluster apply, such as \
+                --consensus, --seed, --datadir and --with.
+
+                Exit codes:
+                0  All holds.
+                1  An expectation of the file is broken, or the run failed.
+                3  Safety is violated: two chains, false blame, a node that dies.
+                4  Liveness is violated: no progress, a node behind, a lost transaction.
+                5  Nothing is violated, but the run was too short for a checker.
+                """)
+
+        @Argument(help: "A file, or the name of a playbook. Default: list the playbooks.", completion: .file())
+        var playbook: String?
+
+        @OptionGroup var report: JUnitOption
+        @ParentCommand var parent: ClusterCommand
+
+        func run() async throws {
+            do {
+                guard let playbook else { return try Scenario.list(ScenarioFolder.playbooks) }
+                var scenario = try ScenarioFolder.scenario(playbook)
+                try scenario.chooseConsensus(parent.consensus)
+                try await run(scenario)
+            } catch let error where error is ScenarioError || error is ClusterError {
+                throw CleanExit.failure("cluster: \(error)")
+            }
+        }
+
+        private func run(_ scenario: Scenario) async throws {
+            let decided: [(String, Any?)] = [
+                ("--nodes", parent.nodes), ("--signers", parent.signers), ("--block-time", parent.blockTime),
+                ("--maxpeers", parent.maxpeers), ("--regions", parent.laboratory.regions),
+                ("--until-block", parent.untilBlock), ("--until-peered", parent.untilPeered),
+            ]
+            if let (option, _) = decided.first(where: { $0.1 != nil }) {
+                throw ValidationError("\(option) can't be used with a playbook, whose file decides that")
+            }
+            let view = PlaybookView(scenario)
+            let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
+            view.say("\(scenario.name): \(scenario.about)")
+            let signals = SignalTrap(alsoAtHangUp: true)
+            guard let outcome = try await run.run(stop: { signals.wasCaught }) else {
+                view.say("Stopped before the end; nothing was judged.")
+                throw ExitCode(130)
+            }
+            view.show(outcome)
+            try report.write(outcome.verdicts, suite: scenario.name, seconds: scenario.seconds)
+            throw ExitCode(outcome.verdicts.exitCode)
+        }
+    }
+}
+
+/// A playbook on the terminal: a line for each event, and below them how the nodes stand.
+private final class PlaybookView: Sendable {
+    private let scenario: Scenario
+    private let progress = Mutex(ProgressLine())
+
+    init(_ scenario: Scenario) { self.scenario = scenario }
+
+    func say(_ text: String) {
+        progress.withLock {
+            $0.end()
+            OutputDescriptor.standardOutput.writeLine(text)
+        }
+    }
+
+    func show(_ news: PlaybookRun.News) {
+        func time(_ second: Double) -> String { String(format: "%5.0f s  ", second.rounded(.down)) }
+        switch news {
+        case .started(let folder, let page):
+            say(
+                "\(scenario.nodes) nodes for \(Int(scenario.seconds)) s in \(folder)\n"
+                    + (page.map { "Page: \($0)\n" } ?? ""))
+        case .event(let text, let second): say(time(second) + text)
+        case .survey(let survey, let second):
+            let heights = survey.lowest == survey.highest ? "" : "\(survey.lowest) to "
+            progress.withLock {
+                $0.show(time(second) + "\(survey.readings.count) up, height \(heights)\(survey.highest)")
+            }
+        }
+    }
+
+    func show(_ outcome: PlaybookRun.Outcome) {
+        var lines = [""] + outcome.verdicts.map { "  " + $0.line } + [""]
+        if let times = outcome.load?.inclusion {
+            lines.append(
+                String(format: "  transactions were included after %.1f s (p50), %.1f s (p99)", times.p50, times.p99))
+        }
+        if !scenario.limitsOfSimulator.isEmpty {
+            lines.append("  judged in the simulator only: " + scenario.limitsOfSimulator.joined(separator: ", "))
+        }
+        lines.append("  " + outcome.verdicts.summary + (outcome.keptFolder.map { "; the logs are in \($0)" } ?? ""))
+        say(lines.joined(separator: "\n"))
+    }
+}

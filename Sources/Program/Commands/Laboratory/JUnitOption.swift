@@ -1,0 +1,18 @@
+import ArgumentParser
+import Files
+import Scenarios
+
+struct JUnitOption: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Write the verdicts to this file as JUnit's XML.", valueName: "file"), completion: .file())
+    var junit: String?
+
+    func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {
+        guard let junit else { return }
+        do throws(FileError) {
+            try AtomicFile.write(JUnit.text(verdicts, suite: suite, seconds: seconds).utf8, to: junit)
+        } catch {
+            throw CleanExit.failure("--junit: \(error)")
+        }
+    }
+}

@@ -1,0 +1,51 @@
+import ArgumentParser
+import Cluster
+import Faults
+import Foundation
+import Links
+
+/// The options of a cluster that make it more like a real network.
+struct LaboratoryOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Comma-separated regions that the nodes take in turn; their links get the delays between these. Of: "
+                + RegionTable.world.regions.map(\.name).joined(separator: ", ") + ".", valueName: "names"))
+    var regions: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Run go-ethereum beside the nodes, and tell it each head. The fork is then london.", valueName: "geth=path")
+    )
+    var with: String?
+
+    func validate() throws { _ = try (links, geth) }
+
+    func apply(to options: inout ClusterOptions) throws { (options.links, options.geth) = try (links, geth) }
+
+    private var links: LinkModel? {
+        get throws {
+            guard let regions else { return nil }
+            var links = LinkModel(regions: .world, jitter: .zero)
+            do throws(Misstatement) {
+                try links.place(in: HTTPOptions.list(regions))
+            } catch {
+                throw ValidationError("--regions \(regions): \(error)")
+            }
+            return links
+        }
+    }
+
+    private var geth: String? {
+        get throws {
+            guard let with else { return nil }
+            guard with.hasPrefix("geth=") else {
+                throw ValidationError("--with \(with): write geth=PATH; other clients join by 'cluster join-info'")
+            }
+            let path = URL(fileURLWithPath: NSString(string: String(with.dropFirst(5))).expandingTildeInPath).path
+            guard FileManager.default.isExecutableFile(atPath: path) else {
+                throw ValidationError("--with: \(path) is not an executable file")
+            }
+            return path
+        }
+    }
+}
