@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import NodeRPC
+import SansIO
 
 struct HTTPOptions: ParsableArguments {
     @Flag(name: .customLong("http"), inversion: .prefixedNo, help: "Serve JSON-RPC over HTTP.")

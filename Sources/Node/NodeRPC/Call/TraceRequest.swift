@@ -1,5 +1,6 @@
 import Chain
 import Primitives
+import SansIO
 
 /// The last parameter of the methods debug_trace…: which trace, and what it shows.
 struct TraceRequest: Sendable {

@@ -88,7 +88,7 @@ final class GethNode: Sendable {
         let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
         let none = JSON.string("0x" + String(repeating: "0", count: 64))
         while process.ending == nil {
-            let reading = await clients[0].reading()
+            let reading = await clients[0].reading(withFinal: false)
             let head = state.withLock { state in
                 (state.reading, state.hasAnswered) = (reading, state.hasAnswered || reading != nil)
                 return state.head

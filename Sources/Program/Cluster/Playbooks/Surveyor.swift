@@ -15,7 +15,9 @@ package struct Surveyor: Sendable {
     package func survey(_ status: ControlReply) async -> Survey {
         let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
         var survey = Survey()
-        survey.readings = await each(asked) { await clients[$0].reading() }
+        survey.readings = await each(asked) {
+            await clients[$0].reading(withFinal: status.nodes[$0].name != GethNode.name)
+        }
         survey.silent = Set(asked).subtracting(survey.readings.keys)
         let heights = survey.readings.mapValues { survey.heads(upTo: $0.height) }
         for (node, found) in await hashes(at: heights) {
@@ -51,11 +53,13 @@ package struct Surveyor: Sendable {
 
 extension RPCClient {
     /// Nil if the node doesn't answer.
-    func reading() async -> Survey.Reading? {
+    ///
+    /// - Parameter withFinal: false for go-ethereum, which has no final block here, and logs each question for one.
+    func reading(withFinal: Bool) async -> Survey.Reading? {
         guard let pool = try? await call("txpool_status").json,
             let peers = try? await quantity(call("net_peerCount").string),
             // Without finality, this is an error.
-            case let final = try? await quantity(block("finalized")["number"]?.string),
+            case let final = try? await withFinal ? quantity(block("finalized")["number"]?.string) : nil,
             let height = try? await quantity(call("eth_blockNumber").string)
         else { return nil }
         let pooled = ["pending", "queued"].compactMap { quantity(pool[$0]?.string) }.reduce(0, &+)

@@ -2,7 +2,6 @@ import ArgumentParser
 import Cluster
 import Consensus
 import Foundation
-import NodeRPC
 import SansIO
 import Scenarios
 

@@ -94,9 +94,11 @@ private final class PlaybookView: Sendable {
 
     func show(_ outcome: PlaybookRun.Outcome) {
         var lines = [""] + outcome.verdicts.map { "  " + $0.line } + [""]
-        if let times = outcome.load?.inclusion {
-            lines.append(
-                String(format: "  transactions were included after %.1f s (p50), %.1f s (p99)", times.p50, times.p99))
+        if let load = outcome.load {
+            let times = load.inclusion.map {
+                String(format: ", in a block after %.1f s (p50), %.1f s (p99)", $0.p50, $0.p99)
+            }
+            lines.append("  \(load.acknowledged) of \(load.planned) transactions were taken" + (times ?? ""))
         }
         if !scenario.limitsOfSimulator.isEmpty {
             lines.append("  judged in the simulator only: " + scenario.limitsOfSimulator.joined(separator: ", "))
