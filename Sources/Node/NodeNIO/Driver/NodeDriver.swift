@@ -21,6 +21,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let setup: ConnectionSetup
     let events: EventFeed
     let jobs: NIOThreadPool
+    private let recorder: (any NodeRecorder)?
 
     var core: NodeCore
     var links: [ConnectionID: Link] = [:]
@@ -58,7 +59,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     init(
         core: consuming NodeCore, home: any EventLoop, loops: EventLoops, setup: ConnectionSetup,
-        jobs: NIOThreadPool, resolver: HostResolver, texts: TextResolver, events: EventFeed
+        jobs: NIOThreadPool, resolver: HostResolver, texts: TextResolver, events: EventFeed,
+        recorder: (any NodeRecorder)?
     ) {
         self.core = core
         self.home = home
@@ -68,6 +70,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.resolver = resolver
         self.texts = texts
         self.events = events
+        self.recorder = recorder
     }
 
     var now: Instant { setup.clock.now(on: home) }
@@ -76,8 +79,13 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     /// Passes an input to the node. Its effects follow at the end of this iteration of the loop.
     func handle(_ input: NodeInput) {
-        core.handle(input, now: now)
+        pass(input)
         scheduleFlush()
+    }
+
+    /// The node's only entrance: an input that took another way would be missing in its record.
+    private func pass(_ input: NodeInput) {
+        if let recorder { recorder.handle(input, now: now, by: &core) } else { core.handle(input, now: now) }
     }
 
     func start(socket: DatagramSocket?, multicast: MulticastSocket? = nil) {
@@ -106,7 +114,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
-        if let deadline = core.deadline, deadline <= now { core.handle(.deadlineReached, now: now) }
+        if let deadline = core.deadline, deadline <= now { pass(.deadlineReached) }
         flush()
     }
 
@@ -122,8 +130,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     func flush() {
         isFlushScheduled = false
         let control = setup.bytes.takeControl()
-        if control > 0 { core.handle(.controlSent(control), now: now) }
-        for effect in core.takeEffects() { carryOut(effect) }
+        if control > 0 { pass(.controlSent(control)) }
+        for effect in recorder?.takeEffects(of: &core) ?? core.takeEffects() { carryOut(effect) }
         outgoing.handOver()
         socket?.flush()
         guard !isStopping else { return checkIdle() }
@@ -209,7 +217,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         jobs.submit { state in
             // Jobs that were still waiting when the node stopped are cancelled.
             let isDone = state == .active || job.outlivesStop
-            if isDone { job.work() }
+            if isDone { if let recorder = self.recorder { recorder.run(job, id) } else { job.work() } }
             self.home.execute {
                 self.runningJobs -= 1
                 guard isDone else { return self.checkIdle() }
@@ -230,7 +238,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         multicast?.close()
         timer.cancel()
         clockTimer?.cancel()
-        core.handle(.stop, now: now)
+        pass(.stop)
         flush()
         for link in links.values { outgoing.disconnect(link.handler, .quitting) }
         outgoing.handOver()

@@ -215,10 +215,13 @@ public actor NodeService {
         node.maxServing = max(1, System.coreCount / 2)
         let jobThreads = max(1, configuration.jobThreads) + node.maxServing
         let clock = NodeClock()
-        var core: NodeCore
+        let core: NodeCore
         do {
-            core = try NodeCore(configuration: node, store: store, random: .system(), now: clock.now)
-            for host in hosts { try core.register(host, store: store) }
+            if let recorder = configuration.recorder {
+                core = try recorder.open(node, hosts: hosts, store: store, now: clock.now)
+            } else {
+                core = try NodeCore(node, hosts: hosts, store: store, random: .system(), now: clock.now)
+            }
         } catch {
             throw .node(error)
         }
@@ -228,7 +231,8 @@ public actor NodeService {
         return NodeDriver(
             core: core, home: home, loops: loops, setup: setup,
             jobs: NIOThreadPool(numberOfThreads: jobThreads),
-            resolver: configuration.resolver, texts: configuration.textResolver, events: feed)
+            resolver: configuration.resolver, texts: configuration.textResolver, events: feed,
+            recorder: configuration.recorder)
     }
 
     private func run(_ running: Running) {

@@ -6,6 +6,8 @@ public import NodeCore
 public struct NodeServiceConfiguration: Sendable {
     /// The node itself. Its ports are those that other nodes are told; port 0 is replaced by the port that is bound.
     public var node: NodeConfiguration
+    /// Keeps what the node is told and what it does, for a replay.
+    package var recorder: (any NodeRecorder)?
     /// Looks up the host names of bootnodes and static peers.
     public var resolver = HostResolver.system
     /// Looks up the entries of node lists.
