@@ -196,6 +196,12 @@ let node = shelf(
             NodeCore EthNode NodeNIO NIOCore NIOPosix
             """),
         room(
+            "Recording",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
+            NodeLists Consensus PeerBook Gossip Sync NodeCore EthNode Files Networks NodeNIO
+            """),
+        room(
             "NodeRPC",
             """
             Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution NodeRecord DevP2P \
@@ -234,7 +240,7 @@ let program = shelf(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             NodeLists Sidecar Consensus PeerBook Gossip Sync NodeCore EthNode Files RocksStore BlockFiles Networks \
-            NodeNIO EthService NodeRPC Links Swarm Simulator Scenarios Cluster Logging ArgumentParser
+            NodeNIO EthService Recording NodeRPC Links Swarm Simulator Scenarios Cluster Logging ArgumentParser
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         room(
@@ -296,6 +302,7 @@ let allTests = [
     tests("PrimitivesTests", "Primitives SansIO"),
     tests("RLPTests", "SansIO RLP TestVectors"),
     tests("RLPxTests", "RLPx TestVectors"),
+    tests("RecordingTests", "StarlingMain TestChains"),
     // Programs for earlier releases, which may use what is deprecated.
     tests("ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], isGuest: true),
     tests("ScenarioTests", "Scenarios TestChains"),

@@ -6,7 +6,7 @@ struct HouseRulesTests {
     /// Rooms that may touch sockets, clocks, threads and files.
     static let drivers: Set<String> = [
         "Files", "BlockFiles", "Networks", "NodeNIO", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
-        "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices",
+        "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices",
     ]
 
     static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.room) }

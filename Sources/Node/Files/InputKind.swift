@@ -31,4 +31,6 @@ package struct InputKind: Hashable, Sendable {
     package static let state = InputKind("the state file", maxBytes: 16 << 30, isJSON: true)
     /// Blocks are read one by one, so only each of them has a limit.
     package static let blocks = InputKind("the block file", maxBytes: .max)
+    /// The record of a node, which is read entry by entry.
+    package static let record = InputKind("the record", maxBytes: .max)
 }

@@ -26,6 +26,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "JSON-RPC") var http: HTTPOptions
     @OptionGroup(title: "Metrics") var metrics: MetricsOptions
     @OptionGroup(title: "Sealing") var sealing: SealingOptions
+    @OptionGroup(title: "Recording") var recording: RecordingOptions
     @OptionGroup var config: ConfigOptions
 
     @Option(
@@ -46,6 +47,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
+        try recording.validate(self)
         guard http.isEnabled || !metrics.metrics || metrics.ownPort != nil else {
             throw ValidationError("--metrics needs the JSON-RPC server; remove --no-http, or add --metrics.port")
         }

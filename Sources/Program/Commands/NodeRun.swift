@@ -11,6 +11,7 @@ import NodeCore
 import NodeNIO
 import NodeRPC
 import Primitives
+import Recording
 import RocksStore
 import SansIO
 import Storage
@@ -21,6 +22,7 @@ struct NodeRun {
     private let http: HTTPOptions
     private let engine: EngineOptions
     private let metrics: MetricsOptions
+    private let recording: RecordingOptions
     private let log: NodeLog
     /// The ports without which the node doesn't start.
     private let ports: [ChosenPort]
@@ -30,13 +32,17 @@ struct NodeRun {
         http = command.http
         engine = command.engine
         metrics = command.metrics
+        recording = command.recording
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
     }
 
     /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
     func run(until signals: SignalTrap) async throws {
+        let recorder = recording.recorder(for: setup, logger: log.logger)
+        defer { recorder?.finish() }
         var configuration = setup.node
+        configuration.recorder = recorder
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         let service = NodeService(configuration: configuration, store: store)

@@ -22,6 +22,8 @@ struct NodeSetup {
     let network: NetworkDefinition
     let node: NodeServiceConfiguration
     let chain: EthConfiguration
+    /// The key to make blocks with; nil for a node that makes none.
+    let signer: PrivateKey?
     /// The folder of `--datadir`.
     let folder: String
     let chainFolder: String
@@ -50,9 +52,9 @@ struct NodeSetup {
         transactionFile = folder + "/transactions"
         let peers = command.peers
         let key = try Self.key(peers, folder: folder)
+        signer = try Self.sealingKey(command, network, nodeKey: key)
         let choice = try ConsensusChoice(
-            network, key: try Self.sealingKey(command, network, nodeKey: key),
-            executor: try command.programs.executor(),
+            network, key: signer, executor: try command.programs.executor(),
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
         consensusProgram = command.programs.consensusPath
         isAddressGiven = peers.addr != nil

@@ -62,6 +62,7 @@ struct RootCommand: AsyncParsableCommand {
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             PeersCommand.self,
+            ReplayCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self,
         ])

@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import SansIO
 
 /// Writes the records of swift-log as lines to one output.
 struct LineLog: LogHandler {
@@ -27,7 +28,7 @@ struct LineLog: LogHandler {
     }
 
     func log(event: LogEvent) {
-        let now = Date()
+        let now = output.time.map { Date(timeIntervalSince1970: Double($0.nanoseconds) / 1e9) } ?? Date()
         let details = metadata.merging(event.metadata ?? [:]) { $1 }
         output.write(format.line(event.level, "\(event.message)", label: label, details, at: now)) { lost in
             let text = lost == 1 ? "1 line could not be written" : "\(lost) lines could not be written"

@@ -1,5 +1,6 @@
 import Files
 import Logging
+import SansIO
 import Synchronization
 
 /// The output of a log. If the reader is gone or doesn't read, or the device is full, lines are dropped and counted;
@@ -15,6 +16,7 @@ final class LogOutput: Sendable {
     private let state = Mutex(State())
     /// By itself, because a write may wait for the reader.
     private let minimum = Mutex(LogLevels())
+    private let fixedTime = Mutex<Instant?>(nil)
 
     /// How long a reader may block the node, once. After that, it gets lines only while it reads.
     private static let timeout: Int32 = 100
@@ -25,6 +27,12 @@ final class LogOutput: Sendable {
     var levels: LogLevels {
         get { minimum.withLock { $0 } }
         set { minimum.withLock { $0 = newValue } }
+    }
+
+    /// The time of the next lines, in a replay; nil for that of the system's clock.
+    var time: Instant? {
+        get { fixedTime.withLock { $0 } }
+        set { fixedTime.withLock { $0 = newValue } }
     }
 
     /// - Parameter notice: the line that reports the number of lines that could not be written.

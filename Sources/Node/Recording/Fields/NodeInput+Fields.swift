@@ -1,0 +1,69 @@
+import DevP2P
+import EthNode
+import NodeCore
+import NodeLists
+import NodeRecord
+import Primitives
+
+extension NodeInput {
+    /// Why the input can't be written; nil if it can. A command is a value of any type, and only some have an encoding.
+    var obstacle: String? {
+        guard case .command(let name, let command) = self else { return nil }
+        let kind: Any.Type = type(of: command)
+        guard kind != EthCommand.self, kind != RelayCommand<RawMessage>.self else { return nil }
+        return "a command of the type \(kind) to \(name) can't be recorded"
+    }
+
+    /// Writes an input that has no `obstacle`.
+    func write(to out: FieldWriter) {
+        switch self {
+        case .start: out.byte(0)
+        case .datagram(let bytes, let source): out.byte(1).bytes(bytes).put(source)
+        case .accepted(let id, let source): out.byte(2).put(id).put(source)
+        case .dialFailed(let id): out.byte(3).put(id)
+        case .dialPostponed(let id): out.byte(4).put(id)
+        case .connection(let id, let events): out.byte(5).put(id).put(events)
+        case .congested(let id, let isCongested): out.byte(6).put(id).put(isCongested)
+        case .jobCompleted(let id): out.byte(7).put(id.rawValue)
+        case .resolved(let lookup, let addresses): out.byte(8).put(lookup.number).put(addresses)
+        case .textsResolved(let lookup, let texts): out.byte(9).put(lookup.number).put(lookup.name).put(texts)
+        case .multicast(let bytes, let source): out.byte(10).bytes(bytes).put(source)
+        case .addPeer(let node): out.byte(11).put(node)
+        case .removePeer(let id): out.byte(12).put(id)
+        case .trust(let id, let isTrusted): out.byte(13).put(id).put(isTrusted)
+        case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
+        case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
+        case .command: preconditionFailure("the recorder stops at other commands")
+        case .controlSent(let bytes): out.byte(16).put(bytes)
+        case .clockSet(let offset): out.byte(17).put(offset)
+        case .deadlineReached: out.byte(18)
+        case .stop: out.byte(19)
+        }
+    }
+
+    static func read(from fields: inout FieldReader, answering open: inout OpenEffects) throws(MalformedField) -> Self {
+        switch try fields.byte() {
+        case 0: .start
+        case 1: try .datagram(fields.bytes(), from: fields.take())
+        case 2: try .accepted(fields.take(), from: fields.take())
+        case 3: try .dialFailed(fields.take())
+        case 4: try .dialPostponed(fields.take())
+        case 5: try .connection(fields.take(), fields.take())
+        case 6: try .congested(fields.take(), fields.take())
+        case 7: try .jobCompleted(JobID(rawValue: fields.take()))
+        case 8: try .resolved(open.takeLookup(fields.take()), fields.take())
+        case 9: try .textsResolved(open.takeLookup(fields.take(), name: fields.take()), fields.take([String]?.self))
+        case 10: try .multicast(fields.bytes(), from: fields.take())
+        case 11: try .addPeer(fields.take())
+        case 12: try .removePeer(fields.take())
+        case 13: try .trust(fields.take(), fields.take())
+        case 14: try .command(fields.take(), fields.take(EthCommand.self))
+        case 15: try .command(fields.take(), fields.take(RelayCommand<RawMessage>.self))
+        case 16: try .controlSent(fields.take())
+        case 17: try .clockSet(offset: fields.take())
+        case 18: .deadlineReached
+        case 19: .stop
+        default: throw MalformedField()
+        }
+    }
+}

@@ -1,0 +1,57 @@
+import Files
+import Foundation
+
+/// The records of earlier starts: NAME.1, NAME.2 and so on, the newest with the highest number.
+struct EarlierRecords {
+    let path: String
+
+    /// A node that is restarted again and again must not fill the disk.
+    static let maxCount = 9
+
+    private enum State { case absent, foreign, inUse, closed, crashed }
+
+    /// Gives the record at `path` the next number. Nothing but records is ever renamed or removed.
+    func makeWay() throws(RecordError) {
+        switch Self.state(of: path) {
+        case .absent: return
+        case .foreign: throw .noRecord(path: path)
+        case .inUse: throw .inUse(path: path)
+        case .closed, .crashed: break
+        }
+        let numbers = try numbers()
+        guard rename(path, "\(path).\((numbers.last ?? 0) + 1)") == 0 else {
+            throw .unwritable(path: path, reason: InputError.words(errno))
+        }
+        let older = numbers.map { "\(path).\($0)" }.map { (path: $0, state: Self.state(of: $0)) }.filter {
+            [.closed, .crashed].contains($0.state)
+        }
+        guard older.count >= Self.maxCount else { return }
+        // Of a series of crashes, the first ones have the cause and the last ones the present state.
+        unlink((older.first { $0.state == .closed } ?? older[older.count / 2]).path)
+    }
+
+    private func numbers() throws(RecordError) -> [Int] {
+        let url = URL(fileURLWithPath: path)
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: url.deletingLastPathComponent().path)
+        else {
+            throw .unwritable(path: path, reason: "its folder can't be listed")
+        }
+        let prefix = url.lastPathComponent + "."
+        return names.filter { $0.hasPrefix(prefix) }.compactMap { UInt32($0.dropFirst(prefix.count)) }.map { Int($0) }
+            .sorted()
+    }
+
+    private static func state(of path: String) -> State {
+        var status = stat()
+        guard lstat(path, &status) == 0 else { return .absent }
+        let descriptor = status.st_mode & S_IFMT == S_IFREG ? open(path, O_RDONLY | O_CLOEXEC) : -1
+        guard descriptor >= 0 else { return .foreign }
+        defer { close(descriptor) }
+        if flock(descriptor, LOCK_SH | LOCK_NB) != 0, errno == EWOULDBLOCK { return .inUse }
+        var start = [UInt8](repeating: 0, count: RecordFormat.closedOffset + 1)
+        let count = read(descriptor, &start, RecordFormat.closedOffset + 1)
+        // An empty file is what a death right after its creation leaves.
+        guard count == 0 || start.starts(with: RecordFormat.magic) else { return .foreign }
+        return count > 0 && start[RecordFormat.closedOffset] == 0 ? .crashed : .closed
+    }
+}

@@ -1,0 +1,58 @@
+import Discovery
+import EthCrypto
+import NodeCore
+import NodeLists
+import NodeRecord
+import PeerBook
+import Primitives
+
+extension NodeConfiguration {
+    /// All but the key.
+    var recorded: [UInt8] {
+        let out = FieldWriter()
+        out.put(clientID).put(advertisedIP).put(udpPort).put(tcpPort)
+        out.put(addresses.ipv6).put(addresses.learned).put(addresses.reachable)
+        out.put(discovery).put(hearsay.nodeLists).put(hearsay.localNetwork)
+        out.put(bootnodes).put(staticPeers).put(trustedPeers)
+        out.put(maxPeers).put(uploadLimits).put(maxServing)
+        out.put(reputation).put(minNodeIDWork)
+        return withExtendedLifetime(out) { Array(out.written) }
+    }
+
+    init(recorded: [UInt8], key: PrivateKey) throws(MalformedField) {
+        var fields = FieldReader(recorded[...])
+        try self.init(
+            key: key, clientID: fields.take(), advertisedIP: fields.take(), udpPort: fields.take(),
+            tcpPort: fields.take())
+        addresses.ipv6 = try fields.take(IPAddress?.self)
+        (addresses.learned, addresses.reachable) = try (fields.take(), fields.take())
+        (discovery, hearsay.nodeLists, hearsay.localNetwork) = try (fields.take(), fields.take(), fields.take())
+        (bootnodes, staticPeers, trustedPeers) = try (fields.take(), fields.take(), fields.take())
+        (maxPeers, uploadLimits, maxServing) = try (fields.take(), fields.take(), fields.take())
+        (reputation, minNodeIDWork) = try (fields.take(), fields.take())
+    }
+}
+
+extension DiscoveryVersions: Field {}
+
+extension NodeListURL: Field {
+    func write(to out: FieldWriter) { out.put(publicKey).put(domain) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try required(try? Self(publicKey: fields.take(), domain: fields.take(String.self)))
+    }
+}
+
+extension UploadLimit: Field {
+    func write(to out: FieldWriter) { out.put(period == .seconds(1)).put(bytes) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        let (isPerSecond, bytes): (Bool, Int64) = try (fields.take(), fields.take())
+        return try required(isPerSecond ? Self(bytesPerSecond: bytes) : Self(bytesPerDay: bytes))
+    }
+}
+
+extension ReputationTable: Field {
+    func write(to out: FieldWriter) { out.put(description) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try required(try? Self(text: fields.take()))
+    }
+}

@@ -1,0 +1,120 @@
+import Chain
+import Consensus
+import EthNode
+import Execution
+import Gossip
+import Networks
+import Primitives
+
+/// An `EthConfiguration` without its consensus, which the program makes of the genesis and the signer's key.
+struct RecordedChain {
+    let genesis: Genesis
+    private let networkID: UInt64
+    private let executes: Bool
+    /// Whether the executor looks at the clock while it makes a block.
+    private let isTimed: Bool
+    private let takesBlobs: Bool
+    private let trust: TrustSource?
+    private let sync: SyncMode
+    private let history: UInt64?
+    private let stateHistory: UInt64
+    private let newestEth: UInt64?
+    private let targetGasLimit: UInt64
+    private let pool: PoolLimits
+
+    /// - Parameter isLate: says whether the time for a new block is over.
+    func configuration(_ consensus: any ConsensusDriver, isLate: @escaping @Sendable () -> Bool) -> EthConfiguration {
+        var executor = EVMExecutor()
+        if isTimed { executor.timer = { _ in isLate } }
+        var chain = EthConfiguration(
+            genesis: genesis, networkID: networkID, consensus: consensus, executor: executes ? executor : nil)
+        if !takesBlobs { chain.blobVerifier = nil }
+        (chain.trust, chain.sync, chain.history, chain.stateHistory) = (trust, sync, history, stateHistory)
+        (chain.newestEth, chain.targetGasLimit, chain.pool) = (newestEth, targetGasLimit, pool)
+        return chain
+    }
+}
+
+extension RecordedChain: Field {
+    /// - Throws: if a replay couldn't make the same chain.
+    init(_ chain: EthConfiguration) throws(RecordError) {
+        if let executor = chain.executor, !(executor is EVMExecutor) {
+            throw .unrecordable("the executor \(type(of: executor))")
+        }
+        if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
+            throw .unrecordable("the verifier of blobs \(type(of: verifier))")
+        }
+        guard Self.parse(GenesisFile.json(chain.genesis)) == chain.genesis else {
+            throw .unrecordable("a genesis that no genesis file can express")
+        }
+        self.init(
+            genesis: chain.genesis, networkID: chain.networkID, executes: chain.executor != nil,
+            isTimed: (chain.executor as? EVMExecutor)?.timer != nil, takesBlobs: chain.blobVerifier != nil,
+            trust: chain.trust,
+            sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
+            targetGasLimit: chain.targetGasLimit, pool: chain.pool)
+    }
+
+    private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }
+
+    func write(to out: FieldWriter) {
+        out.put(GenesisFile.json(genesis)).put(networkID).put(executes).put(isTimed).put(takesBlobs).put(trust)
+        out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool)
+    }
+
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try Self(
+            genesis: required(parse(fields.take())), networkID: fields.take(), executes: fields.take(),
+            isTimed: fields.take(), takesBlobs: fields.take(), trust: fields.take(TrustSource?.self),
+            sync: fields.take(), history: fields.take(UInt64?.self), stateHistory: fields.take(),
+            newestEth: fields.take(UInt64?.self), targetGasLimit: fields.take(), pool: fields.take())
+    }
+}
+
+extension SyncMode: Field {}
+
+extension TrustSource: Field {
+    func write(to out: FieldWriter) {
+        switch self {
+        case .nobody: out.byte(0)
+        case .block(let hash): out.byte(1).put(hash)
+        case .peers: out.byte(2)
+        }
+    }
+
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        switch try fields.byte() {
+        case 0: .nobody
+        case 1: try .block(fields.take())
+        case 2: .peers
+        default: throw MalformedField()
+        }
+    }
+}
+
+extension PoolLimits: Field {
+    private static var counts: [WritableKeyPath<Self, Int>] {
+        [
+            \.maxCount, \.maxBytes, \.maxBlobBytes, \.maxBlobTransactionsPerSender, \.maxPerSender, \.maxBytesPerSender,
+            \.slotsPerSender, \.slotBytesPerSender, \.maxEvictions, \.maxQueued, \.maxQueuedPerSender,
+            \.unchecked.maxCount,
+            \.unchecked.maxBytes, \.unchecked.burstBytes, \.unchecked.bytesPerSecond,
+        ]
+    }
+
+    func write(to out: FieldWriter) {
+        for count in Self.counts { out.put(self[keyPath: count]) }
+        out.put(priceBump).put(blobPriceBump).put(minTip)
+        out.put(queuedLifetime).put(blockedLifetime).put(unchecked.lifetime)
+    }
+
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        var pool = Self()
+        for count in counts { pool[keyPath: count] = try fields.take(Int.self) }
+        (pool.priceBump, pool.blobPriceBump, pool.minTip) = try (fields.take(), fields.take(), fields.take())
+        (pool.queuedLifetime, pool.blockedLifetime, pool.unchecked.lifetime) = try (
+            fields.take(), fields.take(), fields.take()
+        )
+        return pool
+    }
+}

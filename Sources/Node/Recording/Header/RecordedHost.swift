@@ -1,0 +1,38 @@
+import DevP2P
+import EthNode
+import NodeCore
+
+/// A host of the recorded node.
+enum RecordedHost: Field {
+    case chain(RecordedChain)
+    /// A capability that a program outside the node serves. What it did is among the inputs.
+    case sidecar(CapabilityName, messageCount: UInt8)
+    /// A host whose code and settings the replaying program must have.
+    case own([CapabilityName])
+
+    init(_ host: any HostConfiguration) throws(RecordError) {
+        switch host {
+        case let chain as EthConfiguration: self = .chain(try RecordedChain(chain))
+        case let relay as CapabilityConfiguration<Relay<RawMessage>> where relay.capability.attachment == nil:
+            self = .sidecar(relay.capability.descriptor.name, messageCount: relay.capability.descriptor.messageCount)
+        default: self = .own(host.capabilities)
+        }
+    }
+
+    func write(to out: FieldWriter) {
+        switch self {
+        case .chain(let chain): out.byte(0).put(chain)
+        case .sidecar(let name, let count): out.byte(1).put(name).byte(count)
+        case .own(let names): out.byte(2).put(names)
+        }
+    }
+
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        switch try fields.byte() {
+        case 0: try .chain(fields.take())
+        case 1: try .sidecar(fields.take(), messageCount: fields.byte())
+        case 2: try .own(fields.take())
+        default: throw MalformedField()
+        }
+    }
+}

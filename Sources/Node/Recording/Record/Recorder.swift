@@ -1,0 +1,121 @@
+package import DevP2P
+package import EthCrypto
+import EthNode
+import Execution
+package import KeyValue
+package import NodeCore
+import NodeNIO
+import Primitives
+package import SansIO
+
+/// Writes the record of one node, from its opening on.
+///
+/// It is `@unchecked Sendable`: its variables and `scratch` are only used on the node's home loop.
+package final class Recorder: NodeRecorder, @unchecked Sendable {
+    package struct Options: Sendable {
+        package let path: String
+        /// Recording stops when the file has this size.
+        package let maxBytes: Int
+        /// Name and version of this program.
+        package let program: String
+        /// The key with which the node's consensus was made.
+        package var signer: PrivateKey?
+        /// Whether the private keys of node and signer are written.
+        package var includesKeys = false
+
+        package init(path: String, maxBytes: Int, program: String) {
+            (self.path, self.maxBytes, self.program) = (path, maxBytes, program)
+        }
+    }
+
+    private let options: Options
+    private let entries: EntryWriter
+    private let scratch = FieldWriter()
+    private var start = Instant(nanoseconds: 0)
+    private var effects: [NodeEffect] = []
+
+    /// - Parameter onStop: gets the reason, on any thread, if recording stops. The node goes on.
+    package init(_ options: Options, onStop: @escaping @Sendable (String) -> Void) {
+        self.options = options
+        entries = EntryWriter(onStop: onStop)
+    }
+
+    package func open(_ node: NodeConfiguration, hosts: [any HostConfiguration], store: any KeyValueStore, now: Instant)
+        throws(NodeError) -> NodeCore
+    {
+        let header: RecordHeader
+        do throws(RecordError) {
+            header = RecordHeader(
+                program: options.program, start: now, node: node.key.publicKey, signer: options.signer?.publicKey,
+                keys: options.includesKeys ? [node.key, options.signer].compactMap(\.self) : [],
+                salt: Hash32(filledBy: { for index in $0.indices { $0[index] = .random(in: 0 ... .max) } }),
+                configuration: node.recorded, hosts: try hosts.map(RecordedHost.init))
+            entries.begin(try RecordFile(path: options.path, maxBytes: options.maxBytes))
+        } catch {
+            throw .storage("\(error)")
+        }
+        start = now
+        entries.append(.header) { $0.put(header) }
+        entries.asker = RecordFormat.home
+        defer { handled([], deadline: nil) }
+        return try NodeCore(
+            node, hosts: hosts.map(recordingClock), store: RecordingStore(store, to: entries),
+            random: header.random(node.key), now: now)
+    }
+
+    /// The maker of a block asks before each transaction whether its time is over: the only clock that a job reads.
+    private func recordingClock(of host: any HostConfiguration) -> any HostConfiguration {
+        guard var chain = host as? EthConfiguration, var executor = chain.executor as? EVMExecutor,
+            let timer = executor.timer
+        else { return host }
+        executor.timer = { [entries] time in
+            let isLate = timer(time)
+            return {
+                let answer = isLate()
+                if let asker = entries.asker { entries.answer(Question.isLate.digest, of: asker) { $0.put(answer) } }
+                return answer
+            }
+        }
+        chain.executor = executor
+        return chain
+    }
+
+    package func handle(_ input: NodeInput, now: Instant, by core: inout NodeCore) {
+        if entries.isRecording, let obstacle = input.obstacle { entries.end(obstacle) }
+        guard entries.isRecording else { return core.handle(input, now: now) }
+        entries.append(.input) { input.write(to: $0.put(now.nanoseconds &- start.nanoseconds)) }
+        entries.asker = RecordFormat.home
+        core.handle(input, now: now)
+        let new = core.takeEffects()
+        handled(new, deadline: core.deadline)
+        if effects.isEmpty { effects = new } else { effects += new }
+    }
+
+    private func handled(_ effects: [NodeEffect], deadline: Instant?) {
+        entries.asker = nil
+        entries.append(.handled) { out in
+            out.put(effects.count)
+            for effect in effects { EffectMark(effect, using: scratch).write(to: out) }
+            (deadline ?? .distantFuture).write(to: out)
+        }
+    }
+
+    package func takeEffects(of core: inout NodeCore) -> [NodeEffect] {
+        defer { effects = [] }
+        // The node has some only after recording has stopped.
+        let later = core.takeEffects()
+        return later.isEmpty ? effects : effects + later
+    }
+
+    package func run(_ job: Job, _ id: JobID) {
+        guard entries.isRecording else { return job.work() }
+        entries.append(.jobBegan) { $0.number(id.rawValue) }
+        entries.asker = id.rawValue
+        job.work()
+        entries.asker = nil
+        entries.append(.jobEnded) { $0.number(id.rawValue) }
+    }
+
+    /// Ends the record, after the node has stopped.
+    package func finish() { entries.end(nil) }
+}

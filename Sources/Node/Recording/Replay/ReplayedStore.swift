@@ -1,0 +1,95 @@
+import KeyValue
+import Synchronization
+
+/// The world of a replayed node. It has no tables, only the recorded answers to the step that runs.
+///
+/// To a question without an answer it is a closed store, which every step must be able to meet.
+final class ReplayedStore: KeyValueStore {
+    private struct State {
+        var answers = Answers()
+        /// The first question that the recorded step didn't ask.
+        var unanswered: Question?
+    }
+
+    private let state = Mutex(State())
+
+    func begin(_ answers: Answers) { state.withLock { $0 = State(answers: answers) } }
+
+    /// How the step's questions differ from the recorded ones; nil if they don't.
+    var difference: String? {
+        state.withLock { state in
+            if let question = state.unanswered { return "it \(question), which the recorded step didn't" }
+            return state.answers.count > 0
+                ? "it leaves out \(state.answers.count) of the recorded reads and writes" : nil
+        }
+    }
+
+    var isLate: Bool { (try? answer(.isLate) { try $0.take(Bool.self) }) ?? true }
+
+    func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
+        try answer(.get(column, key: key)) { try $0.optionalBytes() }
+    }
+
+    func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool)
+        throws(StorageError)
+    {
+        var wantsMore = true
+        func row(_ fields: inout FieldReader) throws -> (key: [UInt8], value: [UInt8])? {
+            let kind: ScanAnswer = try fields.take()
+            guard wantsMore == (kind != .enough) else { throw MalformedField() }
+            return kind == .row ? try (fields.bytes(), fields.bytes()) : nil
+        }
+        while let row = try answer(.scan(column, start: start, reverse: reverse, limit: limit), row) {
+            wantsMore = body(row.key, row.value)
+        }
+    }
+
+    func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) { try expect(.write(batch, durable: durable)) }
+
+    func snapshot() throws(StorageError) -> any KeyValueReader {
+        try expect(.snapshot)
+        return self
+    }
+
+    func loader(for column: Column) throws(StorageError) -> any SortedLoader {
+        try expect(.loader(column))
+        return Loader(self, column)
+    }
+
+    func compact(_ column: Column) throws(StorageError) { try expect(.compact(column)) }
+
+    var failure: StorageError? {
+        do throws(StorageError) { try expect(.failure) } catch { return error }
+        return nil
+    }
+
+    private func expect(_ question: Question) throws(StorageError) { try answer(question) { _ in } }
+
+    /// - Throws: the recorded error; `closed` if there is no answer, or `read` refuses it.
+    private func answer<Value>(_ question: Question, _ read: (inout FieldReader) throws -> Value) throws(StorageError)
+        -> Value
+    {
+        var failure: StorageError?
+        do {
+            var fields = try required(state.withLock { $0.answers.take(question.digest) })
+            failure = try fields.take(StorageError?.self)
+            if failure == nil { return try read(&fields) }
+        } catch {
+            state.withLock { $0.unanswered = $0.unanswered ?? question }
+        }
+        throw failure ?? .closed
+    }
+
+    private final class Loader: SortedLoader {
+        private let store: ReplayedStore
+        private let column: Column
+
+        init(_ store: ReplayedStore, _ column: Column) { (self.store, self.column) = (store, column) }
+
+        func add(_ key: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>) throws(StorageError) {
+            try store.expect(.load(column, key: key, value: value))
+        }
+
+        func finish() throws(StorageError) { try store.expect(.finishLoading(column)) }
+    }
+}

@@ -1,0 +1,78 @@
+import KeyValue
+import Primitives
+
+/// What a step asks of the world outside the machine: the store, and the clock of a block's maker. A record has the digest of each
+/// question, and its answer.
+enum Question: CustomStringConvertible {
+    case get(Column, key: [UInt8])
+    /// It has an answer for each row, and one for its end.
+    case scan(Column, start: [UInt8]?, reverse: Bool, limit: Int)
+    case write(WriteBatch, durable: Bool)
+    case snapshot
+    case loader(Column)
+    case load(Column, key: ArraySlice<UInt8>, value: ArraySlice<UInt8>)
+    case finishLoading(Column)
+    case compact(Column)
+    case failure
+    case isLate
+
+    var digest: UInt64 {
+        let digest =
+            switch self {
+            case .get(let column, let key): Self.begin(0, column).adding(key)
+            case .scan(let column, let start, let reverse, let limit):
+                Self.begin(1, column).adding(start == nil ? 0 : 1).adding(start ?? []).adding(reverse ? 1 : 0).adding(
+                    UInt64(truncatingIfNeeded: limit))
+            case .write(let batch, let durable): Digest().adding(2).adding(durable ? 1 : 0).adding(Self.sum(batch))
+            case .snapshot: Digest().adding(3)
+            case .loader(let column): Self.begin(4, column)
+            case .load(let column, let key, let value):
+                Self.begin(5, column).adding(key.withUnsafeBytes(Digest.of)).adding(value.withUnsafeBytes(Digest.of))
+            case .finishLoading(let column): Self.begin(6, column)
+            case .compact(let column): Self.begin(7, column)
+            case .failure: Digest().adding(8)
+            case .isLate: Digest().adding(9)
+            }
+        return digest.value
+    }
+
+    private static func begin(_ tag: UInt64, _ column: Column) -> Digest { Digest().adding(tag).adding(column.name) }
+
+    /// A sum, because batches are filled from dictionaries, whose order differs from process to process.
+    private static func sum(_ batch: WriteBatch) -> UInt64 {
+        var sum: UInt64 = 0
+        for change in batch.changes {
+            switch change {
+            case .put(let column, let key, let value): sum &+= begin(0, column).adding(key).adding(value).value
+            case .delete(let column, let key): sum &+= begin(1, column).adding(key).value
+            case .deleteRange(let column, let start, let end):
+                sum &+= begin(end == nil ? 2 : 3, column).adding(start).adding(end ?? []).value
+            }
+        }
+        return sum
+    }
+
+    /// What the step does, after its subject.
+    var description: String {
+        switch self {
+        case .get(let column, let key): "reads the key \(Hex.encode(key)) of the table \(column.name)"
+        case .scan(let column, _, _, _): "scans rows of the table \(column.name)"
+        case .write(let batch, _): "writes a batch (changes: \(batch.changes.count), bytes: \(batch.byteCount))"
+        case .snapshot: "takes a snapshot of the store"
+        case .loader(let column), .load(let column, _, _), .finishLoading(let column):
+            "loads rows into the table \(column.name)"
+        case .compact(let column): "compacts the table \(column.name)"
+        case .failure: "asks whether the store can be written"
+        case .isLate: "asks whether the time for a block is over"
+        }
+    }
+}
+
+/// How an answer to `Question.scan` begins.
+enum ScanAnswer: UInt8, Field {
+    case row
+    /// There are no more rows.
+    case end
+    /// The step wanted no more rows.
+    case enough
+}

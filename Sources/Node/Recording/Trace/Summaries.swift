@@ -1,0 +1,69 @@
+import Chain
+import Consensus
+import DevP2P
+import EthNode
+import NodeCore
+import NodeLists
+import NodeRecord
+import Primitives
+
+// Inputs and effects in one line each. `names` are the node's capabilities, to which messages refer by index.
+
+extension NodeInput {
+    func summary(_ names: [CapabilityName]) -> String {
+        switch self {
+        case .datagram(let bytes, let source): "datagram from \(source), \(bytes.count) bytes"
+        case .multicast(let bytes, let source): "multicast from \(source), \(bytes.count) bytes"
+        case .connection(let id, let events):
+            "connection \(id): " + events.map { $0.summary(names) }.joined(separator: "; ")
+        case .jobCompleted(let id): "job \(id.rawValue) completed"
+        case .command(_, EthCommand.submit(let transaction, _)): "submit \(transaction.hash)"
+        case .command(_, EthCommand.call(let call)): "call \(call.method)"
+        case .command(let name, _): "command to \(name)"
+        case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
+            .removePeer, .trust,
+            .controlSent, .clockSet, .deadlineReached, .stop:
+            "\(self)"
+        }
+    }
+}
+
+extension ConnectionEvent {
+    fileprivate func summary(_ names: [CapabilityName]) -> String {
+        switch self {
+        case .identified(let key): "identified as \(key.hex.prefix(16))"
+        case .ready(let hello): "ready, \(hello.clientID)"
+        case .message(let capability, let id, let payload): names.message(capability, id, bytes: payload.count)
+        case .closed(let cause): "closed, \(cause)"
+        }
+    }
+}
+
+extension NodeEffect {
+    func summary(_ names: [CapabilityName]) -> String {
+        switch self {
+        case .sendDatagram(let bytes, let endpoint): "sendDatagram to \(endpoint), \(bytes.count) bytes"
+        case .sendMulticast(let bytes): "sendMulticast, \(bytes.count) bytes"
+        case .dial(let id, let endpoint, _): "dial \(id) to \(endpoint)"
+        case .send(let id, let messages):
+            "send to \(id): "
+                + messages.map { names.message($0.capability, $0.id, bytes: $0.byteCount) }.joined(separator: "; ")
+        case .run(let id, let job): "run job \(id.rawValue), \(job.name)"
+        case .reply: "reply"
+        case .event(.capability(let name, let event)): "event of \(name): \(caseName(event))"
+        case .event(let event): "event \(caseName(event))"
+        case .disconnect, .demandAnswer, .pause, .resume, .resolve, .resolveTexts: "\(self)"
+        }
+    }
+}
+
+private func caseName(_ value: Any) -> String {
+    let mirror = Mirror(reflecting: value)
+    return mirror.displayStyle == .enum ? mirror.children.first?.label ?? "\(value)" : "\(mirror.subjectType)"
+}
+
+extension [CapabilityName] {
+    fileprivate func message(_ capability: Int, _ id: UInt8, bytes: Int) -> String {
+        "\(indices.contains(capability) ? self[capability].description : "unknown") message \(id), \(bytes) bytes"
+    }
+}

@@ -1,0 +1,61 @@
+import ArgumentParser
+import EthCrypto
+import Foundation
+import Logging
+import Recording
+
+/// The options of `starling node` about its record (docs/REPLAY.md).
+struct RecordingOptions: ParsableArguments {
+    @Option(
+        name: .customLong("record"),
+        help: ArgumentHelp(
+            "Record all inputs of the node, for the subcommand replay. A relative name is in --datadir. The record of an earlier start "
+                + "is renamed to FILE.1, FILE.2 and so on.", valueName: "file"), completion: .file())
+    var file: String?
+
+    @Option(
+        name: .customLong("record-limit"),
+        help: ArgumentHelp("Size in MiB at which recording stops. The node goes on.", valueName: "size"))
+    var limit = 1024
+
+    @Flag(
+        name: .customLong("record-keys"),
+        help:
+            "Put the private keys of node and signer into the record, so that anybody can replay it. For test networks."
+    )
+    var includesKeys = false
+
+    private static let limits = 1...1 << 20
+
+    /// The name and version of this program in a record.
+    static var program: String { "\(StarlingProgram.name) \(Version.full)" }
+
+    /// Refuses what a node with a record can't have.
+    func validate(_ node: NodeCommand) throws {
+        guard Self.limits.contains(limit) else {
+            throw ValidationError("--record-limit must be 1 to \(Self.limits.upperBound) (MiB)")
+        }
+        guard let file else {
+            if includesKeys { throw ValidationError("--record-keys needs --record FILE") }
+            return
+        }
+        guard !["", "-"].contains(file) else { throw ValidationError("--record needs the name of a file") }
+        for (option, path) in [("--executor", node.programs.executorPath), ("--blob-verifier", node.pool.blobVerifier)]
+        where path != nil {
+            throw ValidationError("--record can't keep what the program of \(option) answers; leave out one of the two")
+        }
+    }
+
+    /// Nil without `--record`. The file is created when the node opens.
+    func recorder(for setup: NodeSetup, logger: Logger) -> Recorder? {
+        guard let file else { return nil }
+        let name = NSString(string: file).expandingTildeInPath
+        let path = name.hasPrefix("/") ? name : "\(setup.folder)/\(name)"
+        var options = Recorder.Options(path: path, maxBytes: limit << 20, program: Self.program)
+        (options.signer, options.includesKeys) = (setup.signer, includesKeys)
+        logger.info("recording to \(path), up to \(limit) MiB, \(includesKeys ? "with" : "without") private keys")
+        return Recorder(options) {
+            logger.warning("recording has stopped: \($0); the node goes on, and a restart begins a new record")
+        }
+    }
+}

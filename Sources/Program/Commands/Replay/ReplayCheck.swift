@@ -1,0 +1,27 @@
+import ArgumentParser
+import DevP2P
+import EthNode
+import NodeCore
+import Storage
+
+/// What must hold at each step of a replay, as far as one node can tell.
+enum ReplayCheck: String, CaseIterable, ExpressibleByArgument {
+    case noOffence = "no-offence"
+    case noReorganization = "no-reorg"
+    case noRefusedBlock = "no-refused-block"
+    case noFailure = "no-failure"
+
+    /// How the event breaks it; nil if it doesn't.
+    func breach(by event: NodeEvent) -> String? {
+        switch (self, event, event.event(of: EthNode.self)) {
+        case (.noOffence, .offence(let peer, let offence), _): "peer \(peer) is blamed for \(offence.rawValue)"
+        case (.noReorganization, _, .newHead(let head, let dropped)?) where dropped > 0:
+            "head \(head.number) undoes \(dropped) of the chain's blocks"
+        case (.noRefusedBlock, _, .blockRejected(let number, _, let why)?): "block \(number) is refused: \(why)"
+        case (.noFailure, _, .failed(let why)?), (.noFailure, _, .sealingFailed(let why)?),
+            (.noFailure, _, .stateStopped(let why)?):
+            why
+        default: nil
+        }
+    }
+}

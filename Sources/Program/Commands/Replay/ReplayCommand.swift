@@ -1,0 +1,115 @@
+import ArgumentParser
+import Chain
+import Consensus
+import DevP2P
+import EthCrypto
+import Foundation
+import Networks
+import NodeCore
+import Primitives
+import Recording
+
+struct ReplayCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "replay",
+        abstract: "Run a recorded node again, and compare what it does with the record.",
+        discussion: """
+            The record is the file of a node's --record. The replay opens no socket and no database, and crashes where the node has \
+            crashed. Exit status: 0 if all steps are equal; 1 at the first difference or failed check; 2 if all are equal, but recording \
+            has stopped before the node did.
+            """)
+
+    @Argument(help: "The record, packed or not.", completion: .file())
+    var file: String
+
+    @Option(
+        help: ArgumentHelp(
+            "File with the node's private key. Default: the key in the record, or nodekey beside it.", valueName: "file"
+        ), completion: .file())
+    var nodekey: String?
+
+    @Option(
+        name: .customLong("miner.key"),
+        help: ArgumentHelp(
+            "File with the signer's private key. Default: the key in the record, or signerkey beside it.",
+            valueName: "file"), completion: .file())
+    var signerKey: String?
+
+    @Flag(help: "Print each step with its effects.")
+    var trace = false
+
+    @Option(help: ArgumentHelp("Stop at the first step that breaks this check. Can be repeated.", valueName: "name"))
+    var check: [ReplayCheck] = []
+
+    @Option(help: ArgumentHelp("Stop after this step.", valueName: "step"))
+    var until: Int?
+
+    @Option(name: .customLong("break"), help: ArgumentHelp("In a debugger, halt before this step.", valueName: "step"))
+    var breakStep: Int?
+
+    @Option(help: ArgumentHelp("Log level: 0=none, 1=error, 2=warning, 3=info, 4=debug, 5=trace.", valueName: "level"))
+    var verbosity = 3
+
+    @Option(
+        name: .customLong("log-format"),
+        help: ArgumentHelp("Log format. json writes one object per line.", valueName: "format"))
+    var logFormat = LogFormat.text
+
+    func validate() throws {
+        guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
+        guard until ?? 1 > 0, breakStep ?? 1 > 0 else {
+            throw ValidationError("--until and --break take a step from 1 on")
+        }
+    }
+
+    func run() throws {
+        do {
+            var run = ReplayRun(try open(), self)
+            try run.run()
+        } catch let status as ExitCode {
+            throw status
+        } catch {
+            throw CleanExit.failure("starling: \("\(error)".visible)")
+        }
+    }
+
+    private func open() throws -> NodeReplay {
+        let steps = try StepReader(path: file)
+        let header = steps.header
+        let node = try key(of: header.node, given: nodekey, by: "--nodekey", beside: "nodekey", among: header.keys)
+        let known = header.keys + [node, DevAccounts.signerKey(0)]
+        let signer = try header.signer.map {
+            try key(of: $0, given: signerKey, by: "--miner.key", beside: "signerkey", among: known)
+        }
+        let choice = try header.genesis.map {
+            try ConsensusChoice(NetworkDefinition(name: file, genesis: $0), key: signer)
+        }
+        return try NodeReplay(
+            steps, key: node, consensus: choice?.consensus, own: StarlingProgram.capabilities.map { Self.host($0) })
+    }
+
+    private static func host(_ capability: some Capability) -> any HostConfiguration {
+        CapabilityConfiguration(capability)
+    }
+
+    /// A record names no paths: a stranger's must not choose which files are read.
+    private func key(
+        of wanted: PublicKey, given path: String?, by option: String, beside name: String, among known: [PrivateKey]
+    ) throws -> PrivateKey {
+        let whose = "the key of \(wanted.address.checksummed) (public key \(wanted.hex.prefix(16))…)"
+        if let path {
+            let key = try KeyFile.read(path)
+            guard key.publicKey == wanted else {
+                throw SetupError("\(option) \(path) is another key than the recorded one; give \(whose)")
+            }
+            return key
+        }
+        let neighbour = URL(fileURLWithPath: file).deletingLastPathComponent().appendingPathComponent(name).path
+        guard let key = known.first(where: { $0.publicKey == wanted }) ?? (try? KeyFile.read(neighbour)),
+            key.publicKey == wanted
+        else {
+            throw SetupError("the record has no private keys; give \(whose) with \(option) FILE")
+        }
+        return key
+    }
+}

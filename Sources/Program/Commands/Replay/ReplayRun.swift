@@ -1,0 +1,97 @@
+import ArgumentParser
+import Files
+import Foundation
+import Logging
+import NodeCore
+import NodeNIO
+import Primitives
+import Recording
+import SansIO
+
+/// A replay with its log, its trace and its checks. Nothing is buffered, because any step may end the process.
+struct ReplayRun {
+    private var replay: NodeReplay
+    private let command: ReplayCommand
+    private let log: NodeLog
+    private let progress = ProgressLine()
+    private var nextProgress = ContinuousClock.now + .seconds(2)
+    private var equalSteps = 0
+    private var elapsed = Duration.zero
+
+    init(_ replay: NodeReplay, _ command: ReplayCommand) {
+        (self.replay, self.command) = (replay, command)
+        log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
+    }
+
+    mutating func run() throws {
+        defer { progress.end() }
+        let program = replay.steps.header.program
+        if program != RecordingOptions.program {
+            log.logger.warning(
+                "the record is of \(program), and this is \(RecordingOptions.program); other code may act differently")
+        }
+        while let step = try replay.next() {
+            try run(step)
+            if step.number == command.until { return say("\(result) Stopped by --until.") }
+            showProgress()
+        }
+        switch replay.steps.ending {
+        case .stopped: say("\(result) The node was stopped in order.")
+        case .open, nil:
+            say("\(result) The node was killed, is still running, or has crashed in code that this replay didn't run.")
+        case .abandoned(let why):
+            say("\(result) The node went on without a record: \(why).")
+            throw ExitCode.partial
+        }
+    }
+
+    private var result: String {
+        "\(equalSteps) steps with \(replay.effectCount) effects in \(seconds) s equal the record (trace \(String(replay.trace, radix: 16)))."
+    }
+
+    private var seconds: String { String(format: "%.3f", elapsed / .seconds(1)) }
+
+    private mutating func run(_ step: RecordedStep) throws {
+        elapsed = step.time - replay.steps.header.start
+        if !step.isFinished {
+            say("\(result) The record ends within step \(step.number), which runs now: \(replay.summary(of: step))")
+        } else if command.trace {
+            say("\(step.number) +\(seconds) \(replay.summary(of: step))")
+        }
+        if step.number == command.breakStep {
+            // A debugger sees a signal even if the process ignores it.
+            let former = signal(SIGTRAP, SIG_IGN)
+            raise(SIGTRAP)
+            signal(SIGTRAP, former)
+        }
+        let effects = try replay.run(step)
+        if step.isFinished { equalSteps += 1 }
+        for effect in effects {
+            if command.trace { say("    \(replay.summary(of: effect))") }
+            if case .event(let event) = effect { try report(event, of: step) }
+        }
+    }
+
+    private func report(_ event: NodeEvent, of step: RecordedStep) throws(SetupError) {
+        progress.end()
+        log.output.time = step.time
+        // A new limit for each line: at the desk none is suppressed.
+        var limit = log.limit
+        log.report(event, &limit, now: step.time)
+        for check in command.check {
+            guard let breach = check.breach(by: event) else { continue }
+            throw SetupError("step \(step.number) (\(replay.summary(of: step))) breaks \(check.rawValue): \(breach)")
+        }
+    }
+
+    private mutating func showProgress() {
+        guard command.logFormat == .text, ContinuousClock.now >= nextProgress else { return }
+        nextProgress = .now + .milliseconds(200)
+        progress.show("replaying: step \(equalSteps)" + (replay.steps.progress.map { ", \(Int($0 * 100)) %" } ?? ""))
+    }
+
+    private func say(_ text: String) {
+        progress.end()
+        OutputDescriptor.standardOutput.writeLine(text.visible)
+    }
+}

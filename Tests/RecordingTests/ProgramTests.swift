@@ -1,0 +1,114 @@
+import ArgumentParser
+import Chain
+import DevP2P
+import EthCrypto
+import EthNode
+import Foundation
+import NodeCore
+import Primitives
+import Storage
+import TestChains
+import Testing
+
+@testable import Cluster
+@testable import Commands
+
+@Suite("Whole nodes in processes, on RocksDB", .timeLimit(.minutes(3)))
+final class ProgramTests: Sendable {
+    private let desk: Desk
+    private static let program =
+        URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/starling"
+
+    init() throws { desk = try Desk() }
+
+    deinit { desk.remove() }
+
+    private func start(_ arguments: [String]) throws -> (process: Process, output: () throws -> String) {
+        let (process, path) = (Process(), "\(desk.folder)/\(UUID()).log")
+        try Data().write(to: URL(fileURLWithPath: path))
+        let output = FileHandle(forWritingAtPath: path)
+        (process.executableURL, process.arguments) = (URL(fileURLWithPath: Self.program), arguments)
+        (process.standardOutput, process.standardError) = (output, output)
+        try process.run()
+        return (process, { try String(contentsOfFile: path, encoding: .utf8) })
+    }
+
+    private func expect(_ arguments: [String], _ status: Int32, _ words: String...) async throws {
+        let (process, output) = try start(arguments)
+        while process.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+        let text = try output()
+        #expect(
+            process.terminationStatus == status && words.allSatisfy { text.contains($0) },
+            "\(arguments): \(text.suffix(1000))")
+    }
+
+    /// Runs a signer until it has put a transaction from JSON-RPC into a block.
+    private func seal(_ nonce: UInt64, _ options: [String], endingBy signal: Int32) async throws -> String {
+        let ports = try FreePorts.find(2)
+        let place = [
+            "--datadir", desk.folder, "--addr", "127.0.0.1", "--port", "\(ports[0])", "--http.port", "\(ports[1])",
+        ]
+        let (node, log) = try start(["node", "--record", "record"] + place + options)
+        defer { if node.isRunning { kill(node.processIdentifier, SIGKILL) } }
+        func line(with text: String) async throws -> Substring {
+            while true {
+                let log = try log()
+                if let line = log.split(separator: "\n").first(where: { $0.contains(text) }) { return line }
+                try #require(node.isRunning, "\(log)")
+                try await Task.sleep(for: .milliseconds(50))
+            }
+        }
+        _ = try await line(with: "JSON-RPC http")
+        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(ports[1])")))
+        _ = try await client.call(
+            "eth_sendRawTransaction", ["0x" + Hex.encode(PooledTransaction(Fixture.transfer(nonce)).encoded)])
+        let head = try await line(with: "gas 21000")
+        kill(node.processIdentifier, signal)
+        while node.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+        return String(head.drop { $0 != " " })
+    }
+
+    @Test(arguments: ["clique", "qbft"])
+    func aSignerThatIsKilledAndStartedAgain(consensus: String) async throws {
+        let (genesis, key, other) = (desk.folder + "/genesis.json", desk.folder + "/key", desk.folder + "/other")
+        try KeyFile.write(Desk.key, to: key)
+        try KeyFile.write(DevAccounts.nodeKey(1), to: other)
+        try await expect(
+            [
+                "genesis", "new", "--consensus", consensus, "--period", "1", "--signers",
+                "\(Desk.key.publicKey.address)",
+                "--alloc", "\(Fixture.address(0))=1000000000000000000", "--output", genesis,
+            ], 0)
+        let options = ["--genesis", genesis, "--nodekey", key, "--mine"]
+        let first = try await seal(0, options, endingBy: SIGKILL)
+        let second = try await seal(1, options + ["--record-keys"], endingBy: SIGTERM)
+        for path in [genesis, desk.folder + "/chain"] { try FileManager.default.removeItem(atPath: path) }
+        try await expect(["replay", desk.path, "--check", "no-reorg", "--break", "2"], 0, second, "stopped in order")
+        try await expect(["replay", desk.path, "--trace", "--until", "2"], 0, "1 +0.000 opening", "\n2 steps")
+        try await expect(["replay", desk.path + ".1"], 1, "with --nodekey FILE")
+        try await expect(["replay", desk.path + ".1", "--nodekey", other], 1, "another key")
+        try await expect(["replay", desk.path + ".1", "--nodekey", key], 0, first, "was killed")
+    }
+
+    @Test(arguments: [
+        (["--record", "a", "--executor", "b"], "--executor"),
+        (["--record", "a", "--blob-verifier", "b"], "--blob-verifier"),
+        (["--record-keys"], "needs --record"), (["--record-limit", "0"], "must be 1"),
+        (["--record", ""], "name of a file"),
+    ])
+    func optionsAreRefusedByName(options: [String], words: String) throws {
+        let error = try #require(throws: (any Error).self) { try NodeCommand.parse(options) }
+        #expect(NodeCommand.message(for: error).contains(words))
+    }
+
+    @Test func eachCheckHasItsEvents() {
+        func broken(_ event: EthNodeEvent) -> [ReplayCheck] {
+            ReplayCheck.allCases.filter { $0.breach(by: .capability(EthNode.eventName, event)) != nil }
+        }
+        let head = ChainHead(hash: .zero, header: Genesis.devnet().header(stateRoot: .zero), totalDifficulty: 1)
+        #expect(broken(.newHead(head, dropped: 0)).isEmpty)
+        #expect(broken(.newHead(head, dropped: 1)) == [.noReorganization])
+        #expect(broken(.blockRejected(number: 1, hash: .zero, why: "")) == [.noRefusedBlock])
+        #expect(broken(.failed("")) == [.noFailure])
+    }
+}
