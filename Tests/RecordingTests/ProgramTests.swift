@@ -110,5 +110,10 @@ final class ProgramTests: Sendable {
         #expect(broken(.newHead(head, dropped: 1)) == [.noReorganization])
         #expect(broken(.blockRejected(number: 1, hash: .zero, why: "")) == [.noRefusedBlock])
         #expect(broken(.failed("")) == [.noFailure])
+        let key = Desk.key.publicKey
+        let peer = Peer(
+            connection: ConnectionID(rawValue: 1), id: key.nodeID, publicKey: key, isInbound: true, clientID: "",
+            endpoint: Endpoint(ip: .loopback, port: 1))
+        #expect(ReplayCheck.allCases.filter { $0.breach(by: .offence(peer, .spam)) != nil } == [.noOffence])
     }
 }

@@ -52,6 +52,12 @@ final class RecordFileTests {
         }
     }
 
+    @Test func aHoleInAClosedRecordIsNoCrash() throws {
+        try write([[1], [2]])
+        try replace(desk.bytes.prefix(27) + Data(count: 18))
+        #expect(throws: RecordError.damaged(path: desk.path, offset: 27)) { try self.firstBytes() }
+    }
+
     @Test func aCrashOutlivesManyRestarts() throws {
         for start in 1...20 { try write(crashes: start == 7) }
         #expect(try numbers() == [7] + Array(12...19))

@@ -70,6 +70,42 @@ final class ReplayTests: Sendable {
         #expect(try desk.replay().sums == Array(repeating: -1, count: Adder.count))
     }
 
+    /// Loads rows when it opens, scans some of them, and refuses to open with what it has seen.
+    private struct Scanning: HostConfiguration {
+        let rows: Int
+        let capabilities = [Adder.name]
+        let columns: [Column] = []
+
+        func open(_: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant)
+            throws(NodeError) -> CapabilityHost<Adder>
+        {
+            let loader = try? store.loader(for: .capabilities)
+            for key in 1...5 as ClosedRange<UInt8> { try? loader?.add([key], [2 * key]) }
+            try? loader?.finish()
+            try? store.compact(.capabilities)
+            var seen: [UInt8] = []
+            try? store.snapshot().scan(.capabilities) { _, value in
+                seen += value
+                return seen.count < rows
+            }
+            throw .storage("\(seen) \(store.failure == nil)")
+        }
+    }
+
+    @Test(arguments: [2, 3, 4])
+    func aScanMustEndWhereItEnded(rows: Int) async throws {
+        let recorder = desk.recorder()
+        await #expect(throws: NodeServiceError.self) { try await Desk.service(Scanning(rows: 3), recorder).start() }
+        recorder.finish()
+        var replay = try NodeReplay(
+            StepReader(path: desk.path), key: Desk.key, consensus: nil, own: [Scanning(rows: rows)])
+        let step = try #require(try replay.next())
+        let how = "it scans rows of the table capabilities, which the recorded step didn't"
+        let expected: RecordError =
+            rows == 3 ? .notOpened("[2, 4, 6] true") : .differs(step: 1, what: "opening", how: how)
+        #expect(throws: expected) { try replay.run(step) }
+    }
+
     @Test func aBlockEndsWhereItsTimeWasOver() async throws {
         let genesis = Fixture.genesis(signers: [DevAccounts.signer(0)])
         let clique = try #require(Clique(genesis.config, key: DevAccounts.signerKey(0)))

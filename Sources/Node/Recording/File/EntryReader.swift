@@ -8,12 +8,14 @@ struct EntryReader {
     private var position = 0
     /// Where the last entry begins.
     private var offset = 0
+    private var isClosed = false
 
     init(path: String) throws(RecordError) {
         self.path = path
         do throws(InputError) { file = try FileReader(path, .record) } catch { throw .unreadable("\(error)") }
         guard try read(RecordFormat.magic.count) == RecordFormat.magic else { throw .noRecord(path: path) }
-        guard try read(2).first == RecordFormat.version else { throw .otherFormat(path: path) }
+        guard try read(1) == [RecordFormat.version] else { throw .otherFormat(path: path) }
+        isClosed = try read(1) != [0]
     }
 
     /// The share of the file that was read; nil for a pipe.
@@ -29,8 +31,8 @@ struct EntryReader {
         guard prefix.count == RecordFormat.prefixBytes else { throw damage }
         let word = UInt64(littleEndian: prefix.withUnsafeBytes { $0.loadUnaligned(as: UInt64.self) })
         let count = Int(word & 0xffff_ffff)
-        guard count > 0 else { return nil }
-        guard count <= RecordFormat.maxBodyBytes else { throw damage }
+        if count == 0, !isClosed { return nil }
+        guard count > 0, count <= RecordFormat.maxBodyBytes else { throw damage }
         let body = try read(count)
         guard body.count == count, body.withUnsafeBytes(RecordFormat.checksum) == word >> 32 else { throw damage }
         return FieldReader(body[...])

@@ -38,7 +38,7 @@ struct ReplayRun {
         switch replay.steps.ending {
         case .stopped: say("\(result) The node was stopped in order.")
         case .open, nil:
-            say("\(result) The node was killed, is still running, or has crashed in code that this replay didn't run.")
+            say("\(result) The node was killed, is still running, or had a crash that this replay doesn't repeat.")
         case .abandoned(let why):
             say("\(result) The node went on without a record: \(why).")
             throw ExitCode.partial
