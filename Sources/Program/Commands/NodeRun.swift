@@ -12,6 +12,7 @@ import NodeCore
 import NodeNIO
 import NodeRPC
 import Primitives
+import Recording
 import RocksStore
 import SansIO
 import Storage
@@ -24,6 +25,7 @@ struct NodeRun {
     /// Nil outside a cluster.
     private let faults: FaultReceiver?
     private let metrics: MetricsOptions
+    private let recording: RecordingOptions
     private let log: NodeLog
     /// The ports without which the node doesn't start.
     private let ports: [ChosenPort]
@@ -34,14 +36,18 @@ struct NodeRun {
         engine = command.engine
         faults = command.clusterMember.flatMap { FaultReceiver(place: $0, datadir: command.network.folder) }
         metrics = command.metrics
+        recording = command.recording
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
     }
 
     /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
     func run(until signals: SignalTrap) async throws {
+        let recorder = recording.recorder(for: setup, logger: log.logger)
+        defer { recorder?.finish() }
         var configuration = setup.node
         configuration.faults = faults?.board
+        configuration.recorder = recorder
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         let service = NodeService(configuration: configuration, store: store)

@@ -69,7 +69,7 @@ struct RootCommand: AsyncParsableCommand {
         version: Version.full,
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
-            LoadCommand.self, PeersCommand.self,
+            LoadCommand.self, PeersCommand.self, ReplayCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self, ChaosCommand.self,
         ])
