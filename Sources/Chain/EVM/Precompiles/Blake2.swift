@@ -40,23 +40,23 @@ enum Blake2 {
         var (v12, v13) = (0x510e_527f_ade6_82d1 ^ word(196), 0x9b05_688c_2b3e_6c1f ^ word(204))
         var v14: UInt64 = last == 1 ? ~0x1f83_d9ab_fb41_bd6b : 0x1f83_d9ab_fb41_bd6b
         var v15: UInt64 = 0x5be0_cd19_137e_2179
-        schedule.withUnsafeBufferPointer { schedule in
-            var next = 0
-            func m() -> UInt64 {
-                defer { next += 1 }
-                return word(68 + 8 * Int(schedule[next]))
-            }
+        // The message in the order in which the rounds read it, so that they look nothing up.
+        withUnsafeTemporaryAllocation(of: UInt64.self, capacity: schedule.count) { words in
+            guard let first = words.baseAddress else { return }
+            for (place, index) in schedule.enumerated() { first[place] = word(68 + 8 * Int(index)) }
+            let end = first + schedule.count
+            var m = first
             for _ in 0..<rounds(input) {
-                if next == schedule.count { next = 0 }
+                defer { m = m + 16 == end ? first : m + 16 }
                 // The columns, then the diagonals.
-                mix(&v0, &v4, &v8, &v12, m(), m())
-                mix(&v1, &v5, &v9, &v13, m(), m())
-                mix(&v2, &v6, &v10, &v14, m(), m())
-                mix(&v3, &v7, &v11, &v15, m(), m())
-                mix(&v0, &v5, &v10, &v15, m(), m())
-                mix(&v1, &v6, &v11, &v12, m(), m())
-                mix(&v2, &v7, &v8, &v13, m(), m())
-                mix(&v3, &v4, &v9, &v14, m(), m())
+                mix(&v0, &v4, &v8, &v12, m[0], m[1])
+                mix(&v1, &v5, &v9, &v13, m[2], m[3])
+                mix(&v2, &v6, &v10, &v14, m[4], m[5])
+                mix(&v3, &v7, &v11, &v15, m[6], m[7])
+                mix(&v0, &v5, &v10, &v15, m[8], m[9])
+                mix(&v1, &v6, &v11, &v12, m[10], m[11])
+                mix(&v2, &v7, &v8, &v13, m[12], m[13])
+                mix(&v3, &v4, &v9, &v14, m[14], m[15])
             }
         }
         return bytes(
