@@ -78,9 +78,18 @@ import Testing
         }
     }
 
+    /// What go-ethereum's `evm` says of ADD, CALL, SWAP16, DUPN twice, SWAPN and EXCHANGE.
+    @Test(arguments: [
+        ("01", "0 <=> 2"), ("5f5f5f f1", "3 <=> 7"), ("5f 9f", "1 <=> 17"), ("e680", "0 <=> 1"),
+        ("5f e680", "1 <=> 17"), ("5f5f e780", "2 <=> 18"), ("5f5f e88e", "2 <=> 3"),
+    ])
+    func underflowNamesTheSizes(code: String, sizes: String) throws {
+        #expect(try TestRun(code, at: .amsterdam).halt?.description == "stack underflow (\(sizes))")
+    }
+
     @Test func haltsForEachReason() throws {
         let cases: [(String, Halt)] = [
-            ("01", .stackUnderflow), ("5f 56", .invalidJump), ("6004 56 60 5b", .invalidJump),
+            ("01", .stackUnderflow(size: 0, required: 2)), ("5f 56", .invalidJump), ("6004 56 60 5b", .invalidJump),
             ("fe", .invalidInstruction(0xfe)),
             ("5b 5f 6000 56", .stackOverflow), ("60ff 5f 5f 3e", .returnDataOutOfBounds),
             ("7f\(Self.ones) 51", .outOfGas),

@@ -12,6 +12,14 @@ struct Instruction {
 
     /// The number of words that a stack holds (Yellow Paper, section 9.1).
     static let stackLimit = 1024
+
+    /// Why the stack doesn't fit. It isn't inlined, so that the loop stays small.
+    ///
+    /// - Parameter below: the bytes on the stack beyond those that are `taken`; negative if some lack.
+    @inline(never)
+    func stackFault(below: Int) -> Halt {
+        below < 0 ? .stackUnderflow(size: UInt16((below + Int(taken)) / 32), required: taken / 32) : .stackOverflow
+    }
 }
 
 /// The cost of an instruction in each fork: one number, or one from each fork on that changed it. The first fork is the one that

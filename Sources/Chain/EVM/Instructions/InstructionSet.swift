@@ -100,7 +100,7 @@ enum InstructionSet {
 
     /// Calls, creations, and the ends of both.
     private static let system: [InstructionRow] = [
-        .init(0xe6, .dupn, 0, 1, [.amsterdam: 3]),  // EIP-8024; they check the stack further
+        .init(0xe6, .dupn, 1, 2, [.amsterdam: 3]),  // EIP-8024; they check the stack further
         .init(0xe7, .swapn, 2, 2, [.amsterdam: 3]),
         .init(0xe8, .exchange, 2, 2, [.amsterdam: 3]),
 

@@ -43,7 +43,7 @@ extension Halt: CustomStringConvertible {
         switch self {
         case .outOfGas: "out of gas"
         case .invalidInstruction(let instruction): "invalid opcode: \(InstructionNames[instruction])"
-        case .stackUnderflow: "stack underflow"
+        case .stackUnderflow(let size, let required): "stack underflow (\(size) <=> \(required))"
         case .stackOverflow: "stack limit reached 1024 (1023)"
         case .invalidJump: "invalid jump destination"
         case .writeProtection: "write protection"

@@ -28,7 +28,7 @@ extension Interpreter {
             let instruction = instructions[Int(code)]
             let below = UnsafeRawPointer(now.top) - UnsafeRawPointer(floor) &- Int(instruction.taken)
             guard UInt(bitPattern: below) <= UInt(instruction.room) else {
-                throw .halted(below < 0 ? .stackUnderflow : .stackOverflow)
+                throw .halted(instructions[Int(code)].stackFault(below: below))
             }
             let (gas, isShort) = now.gas.subtractingReportingOverflow(UInt64(instruction.gas))
             guard !isShort else { throw .halted(.outOfGas) }

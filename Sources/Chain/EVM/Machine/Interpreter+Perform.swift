@@ -138,7 +138,8 @@ extension Interpreter {
             (first, second) = row < column ? (row + 1, column + 1) : (column + 1, 29 - row)
         }
         let top = frame.pointee.registers.top
-        guard top - frame.pointee.floor > max(first, second) else { throw .halted(.stackUnderflow) }
+        let (size, required) = (UInt16(top - frame.pointee.floor), UInt16(max(first, second) + 1))
+        guard size >= required else { throw .halted(.stackUnderflow(size: size, required: required)) }
         if operation == .dupn { return frame.push(top[-second]) }
         (top[-first], top[-second]) = (top[-second], top[-first])
     }

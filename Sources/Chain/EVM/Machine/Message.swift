@@ -55,7 +55,8 @@ package struct Outcome: Sendable {
 package enum Halt: Error, Hashable, Sendable {
     case outOfGas
     case invalidInstruction(UInt8)
-    case stackUnderflow
+    /// The stack has fewer words than the instruction needs.
+    case stackUnderflow(size: UInt16, required: UInt16)
     case stackOverflow
     case invalidJump
     /// An instruction that changes the state, in a call that mustn't (EIP-214).
