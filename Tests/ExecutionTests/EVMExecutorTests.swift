@@ -91,6 +91,18 @@ struct EVMExecutorTests {
         #expect(try net.balance(Devnet.author) == (reward &* 33).dividedBy(32)?.quotient)
     }
 
+    @Test("the first block of its fork takes the ether of The DAO (EIP-779)", arguments: [true, false])
+    func daoFork(isFollowed: Bool) throws {
+        let dao = try #require(Address(hex: "bb9bc244d798123fde783fcc1c72d3bb8c189413"))
+        let refund = try #require(Address(hex: "bf4ed7b27f1d666546e30d74d50d173d20bca754"))
+        var net = try Devnet(at: .homestead, baseFee: nil)
+        (net.config.daoForkBlock, net.config.daoForkSupport) = (1, isFollowed)
+        try net.state.setAccount(Account(balance: 5), at: dao)
+        _ = try EVMExecutor().execute([], on: &net.state, in: net.context, config: net.config)
+        #expect(try net.balance(dao) == (isFollowed ? 0 : 5))
+        #expect(try net.balance(refund) == (isFollowed ? 5 : nil))
+    }
+
     @Test("an account runs the code that it has authorized")
     func delegation() throws {
         var net = try Devnet(at: .prague)
