@@ -3,11 +3,13 @@ import Foundation
 /// `conformance evm`: runs tests, prints each failure, and at the end how many have passed at each fork.
 public final class Scoreboard {
     private static let usage = """
-        usage: conformance evm --tests FOLDER [--only NAME] [--fork FORK] [--trace] [--threads N]
+        usage: conformance evm --tests FOLDER [--only NAME] [--fork FORK] [--quick] [--trace] [--threads N]
 
         Runs the state tests and chains of https://github.com/ethereum/tests that are below FOLDER.
           --only NAME    only tests with this in their name, which a failure's line begins with
           --fork FORK    only this fork, such as Cancun
+          --quick        without the loops of billions of gas, which take most of the time:
+                         \(TestRun.longFiles.joined(separator: ", "))
           --trace        print each instruction (EIP-3155)
           --threads N    as many tests at the same time; by default one for each core
         """
@@ -16,7 +18,6 @@ public final class Scoreboard {
     private var counted: [String: Int] = [:]
     private var reasons: [String: Int] = [:]
     private var failures = 0
-    private let showsProgress = isatty(2) == 1
 
     private init() {}
 
@@ -29,6 +30,7 @@ public final class Scoreboard {
             case "--tests": run.folder = rest.popFirst() ?? ""
             case "--only": run.only = rest.popFirst()
             case "--fork": run.fork = rest.popFirst()
+            case "--quick": run.isQuick = true
             case "--trace": (run.traces, run.threads) = (true, 1)
             case "--threads": run.threads = rest.popFirst().flatMap { Int($0) } ?? run.threads
             case "--help", "-h":
@@ -44,13 +46,20 @@ public final class Scoreboard {
             return 2
         }
         nonisolated(unsafe) let scoreboard = Scoreboard()
-        // The run calls this from one thread at a time.
-        run.run { results, progress in scoreboard.add(results, progress) }
+        let line = ProgressLine()
+        if !run.traces { line.start() }
+        run.run(begin: { line.begin($0) }) { file, results, progress in
+            line.end(file) { scoreboard.add(results, progress) }
+        }
+        line.stop()
+        if run.isQuick { print("left out: \(TestRun.longFiles.joined(separator: ", "))") }
         return scoreboard.finish()
     }
 
-    private func add(_ results: [TestResult], _ progress: Double) {
-        if showsProgress { FileHandle.standardError.write(Data("\r\u{1b}[K".utf8)) }
+    /// Counts the results of a file. The run calls this from one thread at a time.
+    ///
+    /// - Returns: how far the run is.
+    private func add(_ results: [TestResult], _ progress: Double) -> String {
         for result in results {
             switch result.verdict {
             case .passed:
@@ -64,14 +73,11 @@ public final class Scoreboard {
             case .uncounted(let reason): reasons[reason, default: 0] += 1
             }
         }
-        guard showsProgress else { return }
         let total = counted.values.reduce(0, +)
-        FileHandle.standardError.write(
-            Data("\(Int(progress * 100)) % of the files, \(total) tests, \(failures) failed".utf8))
+        return "\(Int(progress * 100)) % of the files, \(total) tests, \(failures) failed"
     }
 
     private func finish() -> Int32 {
-        if showsProgress { FileHandle.standardError.write(Data("\r\u{1b}[K".utf8)) }
         for (reason, count) in reasons.sorted(by: { $0.key < $1.key }) { print("not counted: \(count): \(reason)") }
         for (fork, count) in counted.sorted(by: { $0.key < $1.key }) { print("\(fork): \(passed[fork] ?? 0)/\(count)") }
         let total = counted.values.reduce(0, +)

@@ -15,6 +15,9 @@ package struct TestRun: Sendable {
     package var traces = false
     package var threads = max(1, ProcessInfo.processInfo.activeProcessorCount)
 
+    /// Whether to leave out the long files.
+    package var isQuick = false
+
     /// Only one of so many files.
     package var sliceWidth = 1
 
@@ -32,12 +35,17 @@ package struct TestRun: Sendable {
     /// The results of all tests.
     package func results() -> [TestResult] {
         let found = Mutex([TestResult]())
-        run { results, _ in found.withLock { $0 += results } }
+        run { _, results, _ in found.withLock { $0 += results } }
         return found.withLock { $0 }
     }
 
     /// Runs the tests, and gives the results of each file to `report` on some thread, one file after the other.
-    package func run(_ report: @escaping @Sendable (_ results: [TestResult], _ progress: Double) -> Void) {
+    ///
+    /// - Parameter begin: gets each file before its tests run, on any thread.
+    package func run(
+        begin: @escaping @Sendable (_ file: String) -> Void = { _ in },
+        report: @escaping @Sendable (_ file: String, _ results: [TestResult], _ progress: Double) -> Void
+    ) {
         let files = self.files
         let next = Atomic(0)
         let reporting = Mutex(0)
@@ -45,25 +53,34 @@ package struct TestRun: Sendable {
         DispatchQueue.concurrentPerform(iterations: threads) { worker in
             while case let index = next.add(1, ordering: .relaxed).oldValue, index < files.count {
                 workers.set(worker, files[index])
+                begin(files[index])
                 let results = self.results(of: files[index])
                 reporting.withLock { done in
                     done += 1
-                    report(results, Double(done) / Double(files.count))
+                    report(files[index], results, Double(done) / Double(files.count))
                 }
             }
             workers.set(worker, "")
         }
     }
 
-    /// The files by descending size, so that no thread begins a long one at the end. Paths are relative to the folder.
-    private var files: [String] {
+    /// Small files that take far longer than all others together: loops of billions of gas, once for each fork.
+    static let longFiles = ["CALLBlake2f_MaxRounds", "static_Call50000_sha256", "loopMul", "loopExp"]
+
+    /// The long files, then the others by descending size, so that no thread begins a long one at the end. Paths are relative to the
+    /// folder.
+    package var files: [String] {
         var files: [(path: String, size: Int)] = []
         guard let enumerator = FileManager.default.enumerator(atPath: folder) else { return [] }
         // What comes before the choice or the test's name within its file.
         let path = only.map { String($0.prefix { $0 != "[" && $0 != ":" }) }
         while let name = enumerator.nextObject() as? String {
             guard name.hasSuffix(".json"), path.map({ name.dropLast(5).contains($0) }) ?? true else { continue }
-            files.append((name, (enumerator.fileAttributes?[.size] as? NSNumber)?.intValue ?? 0))
+            if let rank = Self.longFiles.firstIndex(where: { name.contains($0) }) {
+                if !isQuick { files.append((name, .max - rank)) }
+            } else {
+                files.append((name, (enumerator.fileAttributes?[.size] as? NSNumber)?.intValue ?? 0))
+            }
         }
         files.sort { ($1.size, $0.path) < ($0.size, $1.path) }
         return stride(from: sliceWidth - 1, to: files.count, by: sliceWidth).map { files[$0].path }

@@ -1,4 +1,5 @@
 import EthereumTests
+import Foundation
 import Testing
 
 @Suite("The EVM passes the public tests")
@@ -7,10 +8,25 @@ struct PublicTests {
     func slice() {
         var run = TestRun(TestRun.usualFolder ?? "")
         run.sliceWidth = 50
+        run.isQuick = true
         let results = run.results()
         for result in results {
             if case .failed(let why) = result.verdict { Issue.record("\(result.name) \(result.fork): \(why)") }
         }
         #expect(results.count > 100)
+    }
+
+    @Test("long files begin first though they are small, and a quick run leaves them out")
+    func order() throws {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        for (name, size) in [("add.json", 20), ("call.json", 30), ("loopMul.json", 10)] {
+            try Data(count: size).write(to: folder.appendingPathComponent(name))
+        }
+        var run = TestRun(folder.path)
+        #expect(run.files == ["loopMul.json", "call.json", "add.json"])
+        run.isQuick = true
+        #expect(run.files == ["call.json", "add.json"])
     }
 }
