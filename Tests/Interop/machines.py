@@ -3,28 +3,35 @@
 
     ./Tools/interop machines [--cases N] [--seed N] [--evm PATH] [--conformance PATH]
 
-Ethereum's executable specification (PyPI's ethereum-execution) says what is right. revm (PyPI's pyrevm) runs the same in this process;
-go-ethereum's `evm` and this project's runner get files in the format of ethereum/tests. What differs stays in --folder.
+Ethereum's executable specification (PyPI's ethereum-execution) says what is right. revm (PyPI's pyrevm) runs the same in this process,
+as far as it can: half of the cases have Osaka's rules, which it lacks. go-ethereum's `evm` and this project's runner get all cases, as
+files in the format of ethereum/tests. What differs stays in --folder.
 """
 
 import argparse
+import collections
 import functools
+import gc
 import importlib
 import json
 import multiprocessing
 import os
 import random
 import re
+import signal
 import subprocess
 import sys
 import time
 import types
 
+import ethereum.crypto.hash
 import pyrevm
+import sha3
 from coincurve import PrivateKey
 from ethereum.crypto.hash import keccak256
 from ethereum.exceptions import EthereumException
 from ethereum_rlp import rlp
+from ethereum_types import numeric
 from ethereum_types.bytes import Bytes0, Bytes20, Bytes32
 from ethereum_types.numeric import U8, U64, U256, Uint
 
@@ -35,7 +42,30 @@ AUTHORITY = PrivateKey(b"\2" * 32)
 CONTRACTS = [0xC0DE00 + i for i in range(5)]
 CALLER, COINBASE, NOBODY = 0xCA11E2, 0xC01BA5E, 0xE0
 # What slow precompiled contracts have cost and given, by input. It is the same at each fork.
-KNOWN = {contract: {} for contract in (8, 10, *range(11, 18))}
+KNOWN = {contract: {} for contract in range(6, 18)}
+BLOCK_HASHES = [keccak256(str(number).encode()) for number in range(744, 1000)]
+
+
+class Keccak:
+    """In place of pycryptodome's hash, which takes ten times as long to set up as to compute."""
+
+    def __init__(self, digest_bits: int) -> None:
+        self.hash = {256: sha3.keccak_256, 512: sha3.keccak_512}[digest_bits]
+
+    def update(self, data: bytes) -> object:
+        return self.hash(data)
+
+
+def quicken_libraries() -> None:
+    """Shorter ways to the same values in the libraries below the specification. Its rules stay as they are."""
+    ethereum.crypto.hash.keccak = types.SimpleNamespace(new=Keccak)
+    # Each `number == 0` asks whether 0 fits this protocol, which Python finds out anew.
+    numeric.SupportsInt = (int, numeric.SupportsInt)
+    numeric.Unsigned.__index__ = numeric.Unsigned.__int__
+    gc.set_threshold(100_000)
+
+
+quicken_libraries()
 
 
 def address_of(key):
@@ -68,6 +98,10 @@ class Rules:
         for part in ("fork", "fork_types", "state", "transactions", "vm", "vm.exceptions", "vm.gas", "vm.interpreter"):
             setattr(self, part.split(".")[-1], importlib.import_module(f"ethereum.forks.{name}.{part}"))
         self.interpreter.get_valid_jump_destinations = jump_destinations
+        # Pure functions, which get the same few numbers again and again.
+        stack = importlib.import_module(f"ethereum.forks.{name}.vm.instructions.stack")
+        for module, function in ((self.gas, "calculate_memory_gas_cost"), (self.gas, "ceil32"), (stack, "Uint")):
+            setattr(module, function, functools.lru_cache(10_000, typed=True)(getattr(module, function)))
         contracts = self.interpreter.PRE_COMPILED_CONTRACTS
         for slow, known in KNOWN.items():
             if address(slow) in contracts:
@@ -205,7 +239,7 @@ class Case:
                 state.set_storage(world, address(who), Bytes32(slot.to_bytes(32, "big")), U256(value))
         block = rules.vm.BlockEnvironment(
             chain_id=U64(1), state=world, block_gas_limit=Uint(30_000_000), coinbase=address(COINBASE), number=Uint(1000),
-            block_hashes=[keccak256(str(n).encode()) for n in range(744, 1000)], base_fee_per_gas=Uint(self.rules.base_fee),
+            block_hashes=BLOCK_HASHES, base_fee_per_gas=Uint(self.rules.base_fee),
             time=U256(10_000), prev_randao=Bytes32(b"\3" * 32), excess_blob_gas=U64(0), parent_beacon_block_root=Bytes32(bytes(32)),
         )  # fmt: skip
         output = rules.vm.BlockOutput()
@@ -241,9 +275,13 @@ class Case:
             pass  # The transaction has failed; the result says how.
         return evm
 
+    def suits_revm(self) -> bool:
+        """Whether it is a call by Cancun's rules."""
+        return self.rules.name == "cancun" and self.to is not None
+
     def differs_from_revm(self, world, gas, logs):
         """What revm has otherwise; None if nothing."""
-        if self.rules.name != "cancun" or self.to is None:
+        if not self.suits_revm():
             return None
         evm = self.revm()
         result = evm.result
@@ -322,10 +360,10 @@ def inputs_of(seed):
 
 
 def write(job):
-    """Writes a file of cases. Returns how many, their gas, and what revm has otherwise."""
+    """Writes a file of cases. Returns how many, their gas, how many revm has run, and what it has otherwise."""
     seed, first, count, path = job
     inputs = inputs_of(seed)
-    cases, total, different = {}, 0, []
+    cases, total, on_revm, different = {}, 0, 0, []
     for number in range(first, first + count):
         case = Case(seed, number, inputs)
         try:
@@ -334,24 +372,40 @@ def write(job):
             different.append((case.name, f"refused: {error!r}"))
             continue
         total += gas
+        on_revm += case.suits_revm()
         if difference := case.differs_from_revm(world, gas, logs):
             different.append((case.name, difference))
         cases[case.name] = case.json(world, logs)
     with open(path, "w") as file:
-        json.dump(cases, file)
-    return len(cases), total, different
+        file.write(json.dumps(cases))
+    return len(cases), total, on_revm, different
 
 
-def failures_of_geth(evm, path):
+def failures_of_geth(evm: str, path: str) -> tuple[int, list[tuple[str, str]]]:
+    """How many cases have run, and what differs."""
     run = subprocess.run([evm, "statetest", path], capture_output=True, text=True, check=True)
-    return [(test["name"], test.get("error", "failed")) for test in json.loads(run.stdout) if not test["pass"]]
+    tests = json.loads(run.stdout)
+    return len(tests), [(test["name"], test.get("error", "failed")) for test in tests if not test["pass"]]
 
 
-def failures_of_starling(conformance, folder):
+def failures_of_starling(conformance: str, folder: str) -> tuple[int, list[tuple[str, str]]]:
+    """How many cases have run, and what differs."""
     run = subprocess.run([conformance, "--tests", folder], capture_output=True, text=True, check=False)
-    if not re.search(r"^all: \d+/\d+$", run.stdout, re.MULTILINE):
-        return [("all", f"the runner ended with {run.returncode}: {run.stderr[-600:]}")]
-    return re.findall(r"^\S*?(seed\d+case\d+)\S* \S+: (.*)$", run.stdout, re.MULTILINE)
+    total = re.search(r"^all: \d+/([1-9]\d*)$", run.stdout, re.MULTILINE)
+    if not total:
+        return 0, [("all", f"the runner ended with {run.returncode}: {run.stderr[-600:]}")]
+    failures = re.findall(r"^\S*?(seed\d+case\d+)\[.*?\] \S+: (.*)$", run.stdout, re.MULTILINE)
+    if run.returncode and not failures:
+        failures = [("all", f"the runner ended with {run.returncode}: {run.stdout[-600:]}")]
+    return int(total[1]), failures
+
+
+def built_runner() -> str:
+    """Builds this project's runner, and returns its path."""
+    root = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+    if subprocess.run([f"{root}/Tools/conformance", "evm", "--help"], stdout=subprocess.DEVNULL, check=False).returncode:
+        sys.exit("machines: the runner can't be built; mend the errors above, or name one by --conformance")
+    return f"{root}/.build-conformance/release/conformance"
 
 
 def main():
@@ -361,11 +415,15 @@ def main():
     parser.add_argument("--first", type=int, default=0, help="the number of the first case")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--evm", help="go-ethereum's program `evm`")
-    parser.add_argument("--conformance", help="this project's runner, which ./Tools/conformance evm builds")
+    parser.add_argument("--conformance", help="this project's runner; by default ./Tools/conformance evm builds it")
     parser.add_argument("--processes", type=int, default=os.cpu_count())
     parser.add_argument("--folder", default="/tmp/starling-machines")
     parser.add_argument("--starling", help=argparse.SUPPRESS)
     options = parser.parse_args()
+    if options.cases < 1 or options.processes < 1:
+        parser.error("--cases and --processes must be at least 1")
+    conformance = options.conformance or built_runner()
+    compared = collections.Counter()
     os.makedirs(options.folder, exist_ok=True)
     size, start, found, gas, done = 500, time.time(), {}, 0, 0
     end = options.first + options.cases
@@ -375,28 +433,32 @@ def main():
     ]
     for job in jobs:
         os.makedirs(os.path.dirname(job[3]), exist_ok=True)
+    print("computing the slow precompiled contracts once (half a minute)", flush=True)
     for rules in RULES:
         rules.learn(inputs_of(options.seed))
-    with multiprocessing.Pool(options.processes) as pool:
-        for job, (count, used, different) in zip(jobs, pool.imap(write, jobs)):
+    with multiprocessing.Pool(options.processes, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
+        for job, (count, used, on_revm, different) in zip(jobs, pool.imap(write, jobs)):
             path = job[3]
-            results = {"revm": different}
+            results = {"revm": (on_revm, different)}
             if options.evm:
                 results["go-ethereum"] = failures_of_geth(options.evm, path)
-            if options.conformance:
-                results["starling"] = failures_of_starling(options.conformance, os.path.dirname(path))
-            for program, failures in results.items():
+            results["starling"] = failures_of_starling(conformance, os.path.dirname(path))
+            for program, (run, failures) in results.items():
+                compared[program] += run
                 found.setdefault(program, []).extend(failures)
                 for name, why in failures:
                     print(f"{program}: {name}: {why}", flush=True)
-            if not any(results.values()):
+            if not any(failures for _, failures in results.values()):
                 os.unlink(path)
                 os.rmdir(os.path.dirname(path))
             done, gas = done + count, gas + used
             print(f"{done} cases, {gas / 1e9:.2f} billion gas, {time.time() - start:.0f} s", flush=True)
-    print(", ".join(f"{program}: {len(failures)} differ" for program, failures in found.items()))
+    print(", ".join(f"{program}: {len(failures)} of {compared[program]} differ" for program, failures in found.items()))
     sys.exit(any(found.values()))
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)
