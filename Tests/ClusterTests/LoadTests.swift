@@ -1,0 +1,135 @@
+import ArgumentParser
+import Chain
+import EthCrypto
+import Foundation
+import NodeRPC
+import Primitives
+import Synchronization
+import Testing
+
+@testable import Cluster
+@testable import Commands
+
+@Suite("A load: who sends what, what is sent again, and what counts as included", .timeLimit(.minutes(2)))
+struct LoadTests {
+    static func plan(_ mix: String = "transfer", rate: Double = 100, nodes: Int = 3) throws -> LoadPlan {
+        LoadPlan(
+            nodes: (0..<nodes).compactMap { URL(string: "http://127.0.0.1:1/\($0)") }, rate: rate,
+            mix: try LoadMix(mix),
+            duration: .seconds(10))
+    }
+
+    static func outbox() throws -> LoadOutbox {
+        let plan = try plan()
+        var (signer, outbox) = (LoadSigner(plan, plan.shares[0], LoadChain(id: 1, baseFee: 7)), LoadOutbox())
+        for _ in 0..<8 { outbox.add(signer.next()) }
+        return outbox
+    }
+
+    static func hash(_ name: String) -> Hash32 { Keccak256.hash(name.utf8) }
+
+    /// A block's name is its parent's and a letter.
+    static func block(_ name: String, _ transactions: String...) -> LoadLedger.Block {
+        .init(
+            hash: hash(name), parent: hash(String(name.dropLast())), number: UInt64(name.count),
+            transactions: transactions.map(hash))
+    }
+
+    @Test(arguments: [0.01, 0.7, 33.3, 5_000], ["transfer", "transfer=7,contract=2,blob"])
+    func sharesAddUpToThePlan(_ rate: Double, _ mix: String) throws {
+        let plan = try Self.plan(mix, rate: rate)
+        #expect(plan.shares.map { $0.due(at: 10) }.reduce(0, +) == plan.count)
+        #expect(abs(plan.shares.map { $0.due(at: 5) }.reduce(0, +) - plan.count / 2) <= 2)
+        #expect(plan.shares.allSatisfy { Set($0.kinds.map { $0 == .blob }).count == 1 })
+        if rate > 1 { #expect(Set(plan.shares.map(\.node)) == [0, 1, 2]) }
+    }
+
+    @Test(arguments: ["", "swap", "transfer,", "blob=0", "blob=x", "blob=1001", "blob,blob"])
+    func wrongMixesAreRefused(_ text: String) { #expect(throws: ClusterError.self) { try LoadMix(text) } }
+
+    @Test(arguments: [0, -1, Double.nan, .infinity, 1e7])
+    func wrongRatesAreRefused(_ rate: Double) {
+        #expect(throws: ClusterError.self) { try Self.plan(rate: rate).check() }
+    }
+
+    @Test func onlyWhatIsNotAcknowledgedIsSentAgain() throws {
+        typealias Outcomes = [LoadOutbox.Outcome]
+        let (full, low) = (LoadOutbox.Outcome.refused("txpool is full"), LoadOutbox.Outcome.refused("nonce too low"))
+        let rounds: [(due: Int?, nonces: [UInt64], responses: Outcomes, meaning: Outcomes)] = [
+            // Somebody else has used nonce 0.
+            (
+                4, [0, 1, 2, 3], [low, .unanswered, .refused("request timed out"), .acknowledged],
+                [low, .unanswered, .unanswered, .acknowledged]
+            ),
+            // After a failure, one at a time. The first attempt is in a block.
+            (6, [1], [.refused("nonce too low: next nonce 2")], [.acknowledged]),
+            (6, [2, 4], [.refused("txpool is full: try again"), .acknowledged], [full, .acknowledged]),
+            // After the end the gap is closed, and nothing new is sent.
+            (nil, [2], [.refused("already known")], [.acknowledged]),
+            (nil, [], [], []),
+        ]
+        var outbox = try Self.outbox()
+        for round in rounds {
+            try #require(outbox.batch(due: round.due).map(\.transaction.nonce) == round.nonces)
+            #expect(outbox.received(round.responses) == round.meaning)
+        }
+    }
+
+    @Test func onlyTheFinalChainCounts() {
+        var ledger = LoadLedger()
+        let hashes = ["x", "y", "z"].map(Self.hash)
+        ledger.sending(hashes, to: 0, at: 1)
+        ledger.received([.acknowledged, .acknowledged, .refused("full")], for: hashes)
+        ledger.sending([hashes[2]], to: 0, at: 2)
+        ledger.received([.refused("full")], for: [hashes[2]])
+        ledger.saw([Self.block("aa", "y"), Self.block("a", "x", "foreign")], at: 0, time: 2)
+        #expect(ledger.isComplete)
+        // Most nodes have another branch, though a shorter one.
+        for node in [1, 2] { ledger.saw([Self.block("b", "x")], at: node, time: 3) }
+        #expect(!ledger.isComplete && !ledger.report.agreed)
+        #expect(ledger.report.lostHashes == ["\(hashes[1])"])
+        // A node that is only behind is on the same chain.
+        ledger.saw([Self.block("bb", "y")], at: 1, time: 8)
+        #expect(ledger.report.lost == 0 && !ledger.isComplete)
+        ledger.saw([Self.block("bb")], at: 2, time: 9)
+        ledger.missed(0)
+        let report = ledger.report
+        #expect(ledger.isComplete && report.agreed)
+        #expect([report.sent, report.acknowledged, report.included] == [3, 2, 2] && report.refused == ["full": 1])
+        #expect(report.inclusion?.p50 == 2 && report.inclusion?.p99 == 7)
+    }
+
+    @Test func theStatusTellsLossFromRefusal() {
+        #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 2)) == .success)
+        #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 1, lost: 1)) == .failure)
+        #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 1, included: 1)) == .partial)
+        #expect(LoadCommand.status(LoadReport(planned: 2)) == .failure)
+    }
+
+    @Test func nothingIsLostWhenANodeIsKilled() async throws {
+        let cluster = try await ClusterControlTests.Running(2) { ($0.signers, $0.restart) = (1, true) }
+        try await cluster.goesOn([0, 1])
+        let nodes = try cluster.nodes
+        var plan = LoadPlan(
+            nodes: nodes.compactMap { URL(string: $0.rpc) }, rate: 50, mix: try LoadMix("blob"), duration: .seconds(2))
+        let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
+        #expect(refusal?.description.contains("the kind blob") == true)
+
+        (plan.mix, plan.dataBytes, plan.wait) = (try LoadMix("transfer,contract"), 100, .seconds(90))
+        let victim = Mutex(nodes[1].pid)
+        let report = try await plan.run { _ in if let pid = victim.withLock({ $0.take() }) { kill(pid, SIGKILL) } }
+        #expect(report.lost == 0 && report.agreed && report.acknowledged > 0, "\(report)")
+        let client = RPCClient(url: plan.nodes[0])
+        let calls = plan.keys.map { [JSON.data($0.publicKey.address), .quantity(report.height ?? 0)] }
+        let nonces = try await client.batch("eth_getTransactionCount", calls).compactMap {
+            quantity(try $0?.get().string)
+        }
+        #expect(nonces.reduce(0, +) == report.included)
+        #expect(try await client.call("eth_getLogs", json: [["fromBlock": "0x0"]]).json.array?.isEmpty == false)
+
+        plan.duration = .seconds(3_600)
+        let cancelled = Task { [plan] in try await plan.run { _ in withUnsafeCurrentTask { $0?.cancel() } } }
+        #expect(try await cancelled.value.interrupted)
+        _ = await cluster.end()
+    }
+}
