@@ -10,7 +10,7 @@ import Testing
 @testable import Cluster
 @testable import Commands
 
-@Suite("A load: who sends what, what is sent again, and what counts as included", .timeLimit(.minutes(2)))
+@Suite("A load: who sends what, what is sent again, and what counts as included")
 struct LoadTests {
     static func plan(_ mix: String = "transfer", rate: Double = 100, nodes: Int = 3) throws -> LoadPlan {
         LoadPlan(
@@ -105,9 +105,12 @@ struct LoadTests {
         #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 1, included: 1)) == .partial)
         #expect(LoadCommand.status(LoadReport(planned: 2)) == .failure)
     }
+}
 
-    @Test func nothingIsLostWhenANodeIsKilled() async throws {
-        let cluster = try await ClusterControlTests.Running(2) { ($0.signers, $0.restart) = (1, true) }
+// In that serial suite, because `ControlClient` blocks a thread that a cluster in this process may need.
+extension ClusterControlTests {
+    @Test func aLoadLosesNothingWhenANodeIsKilled() async throws {
+        let cluster = try await Running(2) { ($0.signers, $0.restart) = (1, true) }
         try await cluster.goesOn([0, 1])
         let nodes = try cluster.nodes
         var plan = LoadPlan(

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import Foundation
+import NodeRPC
 
 struct LoadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -105,13 +106,10 @@ struct LoadCommand: AsyncParsableCommand {
     }
 
     private static func time(_ text: String, _ option: String) throws -> Duration {
-        let units: [(name: String, seconds: Double)] = [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3_600)]
-        let unit = units.first { text.hasSuffix($0.name) } ?? ("", 1)
-        guard let number = Double(text.dropLast(unit.name.count)), (0...168 * 3_600).contains(number * unit.seconds)
-        else {
-            throw ValidationError("\(option) \(text): write a time such as 90s, 5m or 1h, of at most 168h")
+        guard let time = Duration(goText: text) ?? Duration(goText: text + "s") else {
+            throw ValidationError("\(option) \(text): write a time such as 90s, 5m or 1h, up to a day")
         }
-        return .seconds(number * unit.seconds)
+        return time
     }
 
     private static func run(_ plan: LoadPlan) async throws -> LoadReport {

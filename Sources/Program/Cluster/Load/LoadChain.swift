@@ -26,6 +26,12 @@ extension LoadChain {
 
         var height: UInt64 { quantity(head["number"]?.string) ?? 0 }
 
+        /// Whether a beacon chain decides on its blocks. Those of `starling dev` look the same, but it has `evm_` methods.
+        func takesBlobs() async -> Bool {
+            guard head["blobGasUsed"]?.string != nil, head["difficulty"]?.string == "0x0" else { return false }
+            return (try? await client.call("rpc_modules"))?.json["evm"]?.string == nil
+        }
+
         init(_ client: RPCClient, _ senders: [Address]) async throws {
             self.client = client
             id = quantity(try await client.call("eth_chainId").string) ?? 0
@@ -92,9 +98,7 @@ extension LoadChain {
     }
 
     private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
-        if plan.mix.turns.contains(.blob),
-            node.head["blobGasUsed"]?.string == nil || node.head["difficulty"]?.string != "0x0"
-        {
+        if plan.mix.turns.contains(.blob), await !node.takesBlobs() {
             throw .options(
                 "this chain can't take the kind blob, which needs Cancun and a beacon chain; leave it out of the mix")
         }
