@@ -197,7 +197,7 @@ struct ClusterLayoutTests {
 
     @Test func memoryIsLookedAt() {
         #expect(Machine.lack(nodes: 50, available: 8 << 30) == nil)
-        #expect(Machine.lack(nodes: 500, available: 8 << 30)?.contains("--nodes 128") == true)
+        #expect(Machine.lack(nodes: 500, available: 8 << 30)?.contains("--nodes 256") == true)
         #expect(Machine.lack(nodes: 500, available: nil) == nil)
     }
 

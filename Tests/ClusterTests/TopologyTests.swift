@@ -51,4 +51,12 @@ struct TopologyTests {
         #expect { try Topology.random(8).neighbours(nodes: 8, seed: 1) } throws: { "\($0)".contains("use 9 nodes") }
         #expect { try Topology.random(1).neighbours(nodes: 8, seed: 1) } throws: { "\($0)".contains("random-2") }
     }
+
+    @Test func noNodeIsTheBootnodeOfAll() {
+        let known = (1..<1_000).map { Topology.bootnodes(of: $0, among: 1_000) }
+        // Each knows an earlier one, so all are one network.
+        #expect(known.enumerated().allSatisfy { !$1.isEmpty && $1.upperBound <= $0 + 1 })
+        #expect(Dictionary(grouping: known.joined(), by: \.self).values.allSatisfy { $0.count <= 20 })
+        #expect(Topology.bootnodes(of: 0, among: 1).isEmpty)
+    }
 }

@@ -30,6 +30,8 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_create_missing_column_families(base, creates ? 1 : 0)
         rocksdb_options_set_max_open_files(base, options.maxOpenFiles)
         rocksdb_options_set_max_background_jobs(base, options.backgroundThreads)
+        // By default each opening starts 15 threads for this, even without files.
+        rocksdb_options_set_max_file_opening_threads(base, 1)
         rocksdb_options_set_db_write_buffer_size(base, options.writeBufferBytes)
         rocksdb_options_set_max_total_wal_size(base, Self.maxLogBytes)
         rocksdb_options_set_skip_stats_update_on_db_open(base, 1)

@@ -116,7 +116,7 @@ struct ClusterLayout {
         return record
     }
 
-    private static func network(
+    static func network(
         _ options: ClusterOptions, _ record: ClusterRecord, signers: [Address]
     ) throws(ClusterError) -> NetworkDefinition {
         guard let plugin = options.plugins.first(where: { $0.title == record.consensusName }) else {
@@ -197,7 +197,13 @@ struct ClusterLayout {
             try files.createDirectory(atPath: node.datadir, withIntermediateDirectories: true)
             let keys = [(node.keyPath, node.key)] + (node.signerKey.map { [(node.signerKeyPath, $0)] } ?? [])
             for (path, key) in keys {
-                try AtomicFile.write(Hex.encode(key.bytes).utf8, to: path, mode: 0o600)
+                let text = Hex.encode(key.bytes).utf8
+                // Waiting for the disk twice for each public key is worth it only for a cluster that is kept.
+                if folder.isTemporary {
+                    try Data(text).write(to: URL(filePath: path, directoryHint: .notDirectory))
+                } else {
+                    try AtomicFile.write(text, to: path, mode: 0o600)
+                }
             }
         }
     }
@@ -212,18 +218,17 @@ struct ClusterLayout {
         if node.signerKey != nil { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
         for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
         var own = [("--verbosity", "\(options.verbosity)")]
+        let index = nodes.firstIndex { $0.name == node.name } ?? 0
         if let neighbours = node.neighbours {
             // The later node dials the earlier one, which is already running. Both trust each other, and there are no
             // slots for other peers, so there are no other connections.
-            let index = nodes.firstIndex { $0.name == node.name } ?? 0
             let dialed = neighbours.filter { $0 < index }.map { nodes[$0].enode }
             if !dialed.isEmpty { arguments += ["--staticnodes", dialed.joined(separator: ",")] }
             arguments += ["--nodiscover", "--trustednodes", neighbours.map { nodes[$0].enode }.joined(separator: ",")]
             own.append(("--maxpeers", "0"))
         } else {
-            // The first node knows the second one, all others know the first, and they find the rest by discovery.
-            let entry = nodes.prefix(2).first { $0.name != node.name }
-            let bootnodes = options.bootnodes + (entry.flatMap { try? $0.record() }.map { ["\($0)"] } ?? [])
+            let entries = Topology.bootnodes(of: index, among: nodes.count)
+            let bootnodes = options.bootnodes + entries.compactMap { try? nodes[$0].record().description }
             if !bootnodes.isEmpty { arguments += ["--bootnodes", bootnodes.joined(separator: ",")] }
             if let maxPeers = options.maxPeers { own.append(("--maxpeers", "\(maxPeers)")) }
         }

@@ -54,7 +54,7 @@ public struct LocalCluster {
         let page = ClusterPage(layout, clients, control)
         let server = await page.open(isStandard: layout.record.ports?.isStandard == true)
         pageURL = server?.url
-        await observations.start()
+        await observations.start(awaitingPeers: options.untilPeered ?? 0)
         var failure: ClusterError?
         do throws(ClusterError) {
             try await watch(stop, control, page)
@@ -74,8 +74,10 @@ public struct LocalCluster {
     private var timeout: Double { options.timeout ?? max(120, Double(layout.nodes.count) * 4) }
     /// The seconds that a node has to stop. Many nodes need more time, because they share the processors.
     private var grace: Double { max(15, Double(layout.nodes.count) * 0.5) }
-    /// The maximum number of nodes that are starting at the same time.
-    private static let maxStarting = max(4, 2 * ProcessInfo.processInfo.activeProcessorCount)
+    /// The maximum number of nodes that are starting at the same time. It grows with those that run, which compete with them for
+    /// the processors.
+    private var maxStarting: Int { max(Self.firstWave, members.count { $0.state == .running }) }
+    private static let firstWave = max(4, 2 * ProcessInfo.processInfo.activeProcessorCount)
 
     private mutating func watch(
         _ stop: @Sendable () -> Bool, _ control: ControlServer?, _ page: ClusterPage
@@ -100,9 +102,10 @@ public struct LocalCluster {
                 let rows = rows(now)
                 view.show(rows, command: options.command)
                 await show(rows, on: page)
-                if isIntroduced, try await isDone(began, now) { return }
             }
-            try? await Task.sleep(nanoseconds: 100_000_000)
+            let isAwaited = !isIntroduced || options.untilPeered != nil && !hasPeered
+            if isIntroduced, isAwaited || shown == now, try await isDone(began, now) { return }
+            try? await Task.sleep(for: .milliseconds(isAwaited ? 15 : 100))
         }
         view.end("Stopping.")
     }
@@ -133,7 +136,7 @@ public struct LocalCluster {
         }
         var starting = members.count { $0.state == .starting }
         for (index, node) in layout.nodes.enumerated() where members[index].state == .waiting {
-            guard starting < Self.maxStarting else { break }
+            guard starting < maxStarting else { break }
             starting += 1
             await observations.forget(index)
             members[index].started(

@@ -2,8 +2,9 @@ import Foundation
 
 /// The memory of this machine.
 enum Machine {
-    /// The memory that a node needs in a mostly idle cluster, in bytes, with a margin.
-    private static let memoryOfNode = 64 << 20
+    /// The memory that a node needs in a mostly idle cluster, in bytes, with a margin. The pages of the program and its libraries,
+    /// which are most of its resident size, are shared.
+    private static let memoryOfNode = 32 << 20
 
     /// A message if there isn't enough memory for this many nodes; nil if there is.
     static func lack(nodes: Int, available: Int? = availableMemory) -> String? {

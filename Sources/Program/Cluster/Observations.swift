@@ -13,7 +13,9 @@ actor Observations {
     private let interval: Double
     private var latest: [Observation?]
     private var enrs: [String]
-    private var isOver = false
+    private var tasks: [Int: Task<Void, Never>] = [:]
+    /// The number of peers that somebody is waiting for.
+    private var awaitedPeers = 0
     /// The number of a block that all nodes should have; nil while nobody looks at the page.
     private var checkpoint: UInt64?
 
@@ -28,12 +30,13 @@ actor Observations {
     /// The age of an observation in seconds from which a node counts as silent.
     nonisolated var patience: Double { 3 + 4 * interval }
 
-    func start() {
-        for index in clients.indices { Task { await ask(index) } }
+    func start(awaitingPeers peers: Int = 0) {
+        awaitedPeers = peers
+        for index in clients.indices { tasks[index] = Task { await ask(index, startedAt: .distantPast) } }
     }
 
-    /// Stops polling. Pending requests end by their timeout.
-    func end() { isOver = true }
+    /// Stops polling.
+    func end() { for task in tasks.values { task.cancel() } }
 
     /// The latest observation and the node record of each node. An observation is nil if there is none since
     /// `forget`.
@@ -42,11 +45,26 @@ actor Observations {
     /// Says what the page needs: the hash of this block, and the peers of each node; nil for nothing.
     func compare(at checkpoint: UInt64?) { self.checkpoint = checkpoint }
 
-    /// Discards the observation of a node that is being started again.
-    func forget(_ index: Int) { latest[index] = nil }
+    /// Discards the observation of a node that is being started, and asks it often until it is there.
+    func forget(_ index: Int) {
+        latest[index] = nil
+        tasks[index]?.cancel()
+        tasks[index] = Task { await ask(index, startedAt: Date()) }
+    }
 
-    private func ask(_ index: Int) async {
-        while !isOver {
+    /// The seconds until a node is asked again. While it is waited for, they are a fifth of its age: a quick start is noticed at
+    /// once, and a slow one isn't made slower.
+    ///
+    /// - Parameter peers: nil if it hasn't responded yet.
+    func pause(age: Double, peers: Int?) -> Double {
+        guard let peers else { return min(interval, max(0.03, age / 5)) }
+        return peers < awaitedPeers ? min(interval, max(0.1, age / 5)) : interval
+    }
+
+    private func ask(_ index: Int, startedAt: Date) async {
+        while true {
+            let pause = pause(age: -startedAt.timeIntervalSinceNow, peers: latest[index]?.snapshot.peers)
+            guard (try? await Task.sleep(for: .seconds(pause))) != nil else { return }
             let client = clients[index]
             if let snapshot = await PolledStatus.take(client, after: latest[index]?.snapshot) {
                 if latest[index] == nil, let enr = try? await client.call("admin_nodeInfo").object?["enr"] as? String {
@@ -56,11 +74,9 @@ actor Observations {
                 if let checkpoint {
                     neighbourhood = await .take(client, snapshot, at: checkpoint, after: neighbourhood)
                 }
+                guard !Task.isCancelled else { return }
                 latest[index] = Observation(snapshot: snapshot, taken: Date(), neighbourhood: neighbourhood)
             }
-            // Poll more often until the node has started.
-            let pause = latest[index] == nil ? min(interval, 0.25) : interval
-            try? await Task.sleep(nanoseconds: UInt64(pause * 1_000_000_000))
         }
     }
 }

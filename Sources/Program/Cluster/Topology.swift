@@ -2,7 +2,7 @@ import SansIO
 
 /// The connections between the nodes of a cluster.
 public enum Topology: Hashable, Sendable, CustomStringConvertible {
-    /// All nodes know the first node, find the others by discovery, and choose their peers themselves.
+    /// Each node knows some earlier ones, finds the others by discovery, and chooses its peers itself.
     case discovery
     /// Every pair of nodes is connected.
     case full
@@ -33,6 +33,17 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
         case .ring: "ring"
         case .random(let degree): "random-\(degree)"
         }
+    }
+
+    /// The nodes from which a node begins its discovery.
+    ///
+    /// Of the first eight, the first knows the second and the others know the first. Later nodes know eight around half their own
+    /// index, which run by then. One bootnode for all has no more of the processors than any other process, so it answers after
+    /// discovery's half second, and late nodes stay alone.
+    static func bootnodes(of node: Int, among count: Int) -> Range<Int> {
+        guard node >= 8 else { return node == 0 ? 1..<min(2, count) : 0..<1 }
+        let first = max(0, node / 2 - 6)
+        return first..<first + 8
     }
 
     /// The neighbours of each node in ascending order; nil for `discovery`.

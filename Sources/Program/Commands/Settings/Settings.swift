@@ -111,7 +111,7 @@ extension RootCommand {
             }
         guard needsSettings, let table = words.first.flatMap({ OptionTable(named: $0) }),
             !TypedOptions(Array(words.dropFirst()), table).asksForHelp
-        else { return try parseAsRoot(words) }
+        else { return try node(words) ?? parseAsRoot(words) }
         let settings = Settings(table, typed: Array(words.dropFirst()), environment: environment)
         let command = Result { try settings.command() }
         // A node's log has nothing but lines of its format.
@@ -122,5 +122,14 @@ extension RootCommand {
         }
         SettingVariables.remove(from: environment)
         return try command.get()
+    }
+
+    /// A valid command line of `node`; nil for all others, whose help and messages need the root.
+    ///
+    /// ArgumentParser finds a command's options by reflection: four times by way of the root, and twice without it. That is a
+    /// large part of a node's start.
+    private static func node(_ words: [String]) -> NodeCommand? {
+        guard words.first == NodeCommand.configuration.commandName else { return nil }
+        return (try? NodeCommand.parseAsRoot(Array(words.dropFirst()))) as? NodeCommand
     }
 }
