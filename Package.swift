@@ -231,8 +231,8 @@ let program = shelf(
         room(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Consensus Files Networks NodeRPC NIOCore NIOPosix \
-            NIOHTTP1
+            CSpawn Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Consensus NodeCore Files Networks NodeRPC \
+            NIOCore NIOPosix NIOHTTP1
             """),
         room(
             "Commands",

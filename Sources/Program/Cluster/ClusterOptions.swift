@@ -45,6 +45,8 @@ public struct ClusterOptions: Sendable {
     public var datadir: String?
     /// Whether to start a node again after it has died.
     public var restart = false
+    /// Whether `Background` has started this process.
+    package var isDetached = false
     /// The path for a copy of `manifest.json`, for scripts.
     public var manifest: String?
     /// The first node's p2p port. The other nodes have the following ports. Nil or 0 for the ports that the cluster

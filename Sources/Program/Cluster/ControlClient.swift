@@ -40,6 +40,16 @@ package struct ControlClient: Sendable {
         return reply
     }
 
+    /// The process of the cluster; nil if it has ended, or is in another namespace of processes.
+    var process: pid_t? {
+        guard let socket = UnixSocket.connect(to: path) else { return nil }
+        defer { socket.end() }
+        // unix(7): `struct ucred` has the process, the user and the group.
+        var (credentials, size) = ([Int32](repeating: 0, count: 3), socklen_t(12))
+        let result = getsockopt(socket.descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size)
+        return result == 0 && credentials[0] > 0 ? credentials[0] : nil
+    }
+
     private static func running() -> [(path: String, folder: String)] {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: UnixSocket.folder)) ?? []
         return files.filter { $0.hasSuffix(".sock") }.sorted().compactMap { file in

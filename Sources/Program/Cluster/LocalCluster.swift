@@ -166,6 +166,7 @@ public struct LocalCluster {
         let introduction = introduction
         view.introduce { introduction.lines($0) }
         try writeManifest()
+        if options.isDetached { try Background.leaveTerminal(folder: layout.root, command: options.command) }
     }
 
     private mutating func writeManifest() throws(ClusterError) {

@@ -15,8 +15,8 @@ struct ClusterCommand: AsyncParsableCommand {
             \(StarlingProgram.name) cluster <subcommand>
             """,
         discussion: """
-            Each node is a separate process that listens on 127.0.0.1, or with --ipv6 on ::1. By default all nodes know \
-            the first one and find the others by discovery.
+            Each node is a separate process that listens on 127.0.0.1, or with --ipv6 on ::1. By default each node knows \
+            some earlier ones and finds the others by discovery.
 
             The command prints each node's enode URL, ENR and JSON-RPC URL, and ten funded test accounts, and then \
             shows a live status. Ctrl-C stops the cluster. The subcommands control it from another terminal.
@@ -24,7 +24,7 @@ struct ClusterCommand: AsyncParsableCommand {
             A cluster that is continued with --datadir keeps its parameters and ports. The defaults below are those of \
             a new cluster.
             """,
-        subcommands: [Status.self, Info.self, Stop.self, Start.self, Pause.self, Resume.self])
+        subcommands: [Status.self, Info.self, Stop.self, Start.self, Pause.self, Resume.self, Down.self, Export.self])
 
     @Option(help: ArgumentHelp("Number of nodes. Default: 4.", valueName: "count"))
     var nodes: Int?
@@ -63,7 +63,7 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs that all nodes know besides the first one, such as a node of another cluster, or "
+            "Comma-separated enode URLs or ENRs that all nodes know from the start, such as a node of another cluster, or "
                 + "one that doesn't answer.", valueName: "enode,…"))
     var bootnodes: String?
 
@@ -108,6 +108,8 @@ struct ClusterCommand: AsyncParsableCommand {
     @Flag(help: "Restart nodes that die.")
     var restart = false
 
+    @OptionGroup var background: BackgroundOptions
+
     @Option(
         help: ArgumentHelp(
             "Write URLs, enodes, process ids and test accounts to this file as JSON once all nodes are up.",
@@ -138,6 +140,13 @@ struct ClusterCommand: AsyncParsableCommand {
     var executable: String?
 
     @OptionGroup var config: ConfigOptions
+
+    @Option(
+        name: .customLong("node-option"), parsing: .unconditionalSingleValue,
+        help: ArgumentHelp(
+            "Option for all nodes as after --, but possible in a file too, such as --max-upload=1MB/s. Can be repeated.",
+            valueName: "option"))
+    var namedNodeOptions: [String] = []
 
     @Argument(
         parsing: .postTerminator,
@@ -181,6 +190,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     /// Checks the options for nodes, so that a mistake is reported before any node starts.
     private func validateNodeOptions() throws {
+        let nodeOptions = namedNodeOptions + nodeOptions
+        guard !nodeOptions.isEmpty else { return }
         let names = nodeOptions.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
         if let own = names.first(where: ClusterOptions.ownOptions.contains) {
             throw ValidationError("\(own) can't be used after --, because the cluster sets it for each node")
@@ -216,7 +227,7 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func clusterOptions() throws -> ClusterOptions {
         var options = ClusterOptions(executable: try program)
         options.nodes = nodes
         options.blockTime = try period
@@ -231,7 +242,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.maxPeers = maxpeers
         options.metrics = metrics
         options.sidecars = sidecar
-        options.nodeOptions = nodeOptions
+        options.nodeOptions = namedNodeOptions + nodeOptions
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout
@@ -242,7 +253,14 @@ struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity
         options.command = ProgramPath.typed
+        options.isDetached = background.detached
+        return options
+    }
+
+    func run() async throws {
+        let options = try clusterOptions()
         let signals = SignalTrap(alsoAtHangUp: true)
+        if background.isWanted { throw try background.start(options, signals) }
         do {
             var cluster = try LocalCluster(options)
             try await cluster.run { signals.wasCaught }

@@ -1,0 +1,103 @@
+import CSpawn
+import Files
+import Foundation
+
+/// A cluster that outlives the command that starts it.
+///
+/// The command starts the program again in a new session, and passes its output on. When the nodes are up, the cluster writes a
+/// zero byte, which no text has, and from then on to a file in its folder.
+package enum Background {
+    /// POSIX_SPAWN_SETSID of Linux, which Swift doesn't import.
+    private static let newSession: Int16 = 0x80
+
+    /// Starts a cluster, and waits until its nodes are up or it has ended.
+    ///
+    /// - Parameters:
+    ///   - words: its command line, with the program's name first.
+    ///   - stop: whether the user wants to give up; the cluster is ended then.
+    /// - Returns: the exit status for this process.
+    package static func start(_ executable: String, _ words: [String], stop: () -> Bool) throws(ClusterError) -> Int32 {
+        var ends: [Int32] = [-1, -1]
+        guard pipe(&ends) == 0 else { throw failure(errno) }
+        defer { close(ends[0]) }
+        var process: pid_t = 0
+        let error = spawn(executable, words, output: ends[1], &process)
+        close(ends[1])
+        guard error == 0 else { throw failure(error) }
+        var (buffer, isStopped) = ([UInt8](repeating: 0, count: 4_096), false)
+        while true {
+            if !isStopped, stop() { isStopped = kill(process, SIGTERM) == 0 }
+            var state = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
+            guard poll(&state, 1, 100) > 0 else { continue }
+            let count = read(ends[0], &buffer, buffer.count)
+            guard count > 0 else { break }
+            OutputDescriptor.standardOutput.write(buffer[..<count].filter { $0 != 0 })
+            if buffer[count - 1] == 0, !isStopped { return 0 }
+        }
+        waitpid(process, nil, 0)
+        return isStopped ? 130 : 1
+    }
+
+    private static func failure(_ error: Int32) -> ClusterError {
+        .control("the cluster can't be started in the background: \(String(cString: strerror(error)))")
+    }
+
+    private static func spawn(_ executable: String, _ words: [String], output: Int32, _ process: inout pid_t) -> Int32 {
+        var (files, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
+        posix_spawn_file_actions_init(&files)
+        posix_spawnattr_init(&attributes)
+        defer {
+            posix_spawn_file_actions_destroy(&files)
+            posix_spawnattr_destroy(&attributes)
+        }
+        posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO)
+        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+        _ = spawn_closing_from(&files, STDERR_FILENO + 1)
+        // This thread blocks signals, and this process ignores those that it catches.
+        var (blocked, reset) = (sigset_t(), sigset_t())
+        sigaddset(&reset, SIGTERM)
+        posix_spawnattr_setsigmask(&attributes, &blocked)
+        posix_spawnattr_setsigdefault(&attributes, &reset)
+        posix_spawnattr_setflags(&attributes, newSession | Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
+        // The variables as they were at the start: those with options have been removed since, so that nodes don't get them.
+        let original = (try? FileHandle(forReadingAtPath: "/proc/self/environ")?.readToEnd()) ?? Data()
+        let variables =
+            original.split(separator: 0).map { strdup($0.map { CChar(truncatingIfNeeded: $0) } + [0]) } + [nil]
+        let arguments = words.map { strdup($0) } + [nil]
+        defer { for text in variables + arguments { free(text) } }
+        return posix_spawn(&process, executable, &files, &attributes, arguments, variables)
+    }
+
+    /// Lets the command that has started this process end.
+    static func leaveTerminal(folder: String, command: String) throws(ClusterError) {
+        let path = folder + "/cluster.log"
+        let log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        guard log >= 0 else { throw .folder("\(path) can't be written: \(String(cString: strerror(errno)))") }
+        defer { close(log) }
+        Console.say("The cluster runs in the background, and writes to \(path). To end it:")
+        Console.say("  \(command) cluster down --cluster \(PrometheusFiles.quoted(folder))")
+        dup2(log, STDERR_FILENO)
+        Console.write("\0")
+        dup2(log, STDOUT_FILENO)
+    }
+
+    /// Ends a cluster as Ctrl-C does, and waits for that. The cluster kills nodes that take too long.
+    ///
+    /// - Parameter waiting: called now and then, after two seconds.
+    package static func end(_ cluster: ControlClient, waiting: () -> Void) throws(ClusterError) {
+        guard let process = cluster.process, kill(process, SIGTERM) == 0 else {
+            throw .control("the cluster's process can't be reached from here; end it where it was started")
+        }
+        let began = ContinuousClock.now
+        // proc(5): a process that has ended has no program, even if its parent hasn't noticed.
+        while access("/proc/\(process)/exe", F_OK) == 0 || hasThreads(process) {
+            if began.duration(to: .now) > .seconds(2) { waiting() }
+            Thread.sleep(forTimeInterval: 0.02)
+        }
+    }
+
+    /// The first thread of a Swift program may end before the others.
+    private static func hasThreads(_ process: pid_t) -> Bool {
+        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task"))?.count ?? 0) > 1
+    }
+}

@@ -1,0 +1,38 @@
+import Primitives
+
+/// Where and how an exported network runs.
+package struct ExportOptions: Sendable {
+    package enum Engine: String, CaseIterable, Sendable {
+        case compose, kubernetes, systemd
+    }
+
+    package let engine: Engine
+    /// The beginning of the names of services.
+    package let name: String
+    /// The image of containers.
+    package var image = "starling"
+    /// The machines for systemd, which get nodes in turn.
+    package var hosts = ["127.0.0.1"]
+    /// Whether the network has the public keys of every cluster, and so the same genesis.
+    package var hasTestKeys = false
+
+    package init(engine: Engine, name: String) { (self.engine, self.name) = (engine, name) }
+
+    /// These texts become names of files, hosts and services.
+    func check() throws(ClusterError) {
+        guard name.wholeMatch(of: /[a-z]([a-z0-9-]{0,18}[a-z0-9])?/.matchingSemantics(.unicodeScalar)) != nil else {
+            throw .options("--name \(name): use up to 20 small letters, digits and inner hyphens, with a letter first")
+        }
+        guard image.wholeMatch(of: /\w[\w.:\/@-]{0,511}/.asciiOnlyWordCharacters()) != nil else {
+            throw .options("--image \(image): write a name such as registry.example.org/starling:1")
+        }
+        guard !hosts.isEmpty, Set(hosts).count == hosts.count else { throw .options("--hosts: name each machine once") }
+        for host in hosts {
+            let isName = host.wholeMatch(of: /\w[\w.-]{0,252}/.asciiOnlyWordCharacters()) != nil
+            guard IPAddress(host).map({ !$0.isUnspecified && (hosts.count == 1 || !$0.isLoopback) }) ?? isName else {
+                throw .options(
+                    "--hosts \(host): write the address or name by which the other machines reach it, without a port")
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+import Chain
+import Consensus
+import EthCrypto
+import Files
+import Foundation
+import Networks
+import NodeCore
+import Primitives
+
+/// A cluster's network for another engine: its keys, its genesis, and the command line of each node.
+package struct ExportedNetwork {
+    struct Node {
+        let index: Int
+        let key: PrivateKey
+        let signerKey: PrivateKey?
+
+        var name: String { "node\(index + 1)" }
+        /// The contents of its secret files, by their names.
+        var secrets: [(name: String, text: String)] {
+            [("nodekey", key.fileText)] + (signerKey.map { [("signerkey", $0.fileText)] } ?? [])
+        }
+    }
+
+    let options: ClusterOptions
+    let export: ExportOptions
+    let nodes: [Node]
+    let genesis: String
+    private let record: ClusterRecord
+    private let accounts: [PrivateKey]
+    private let neighbours: [[Int]]?
+
+    /// - Parameter options: with `datadir`, the parameters are those of the cluster there, if there is one.
+    package init(_ options: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
+        try export.check()
+        (self.options, self.export) = (options, export)
+        let record = try Self.record(options)
+        self.record = record
+        neighbours = try record.wiring.neighbours(nodes: record.nodes, seed: record.seed ?? 1)
+        var random = SystemRandomNumberGenerator()
+        func key(_ known: PrivateKey) -> PrivateKey { export.hasTestKeys ? known : .generate(using: &random) }
+        let usesNodeKey = options.plugins.first { $0.title == record.consensusName }?.usesNodeKey == true
+        nodes = (0..<record.nodes).map { index in
+            let own = key(DevAccounts.nodeKey(index))
+            let signerKey = usesNodeKey ? own : key(DevAccounts.signerKey(index))
+            return Node(index: index, key: own, signerKey: index < record.signerCount ? signerKey : nil)
+        }
+        accounts = DevAccounts.funded.map(key)
+        let owners = Dictionary(
+            uniqueKeysWithValues: zip(DevAccounts.funded, accounts).map { ($0.publicKey.address, $1.publicKey.address) }
+        )
+        var genesis = try ClusterLayout.network(
+            options, record, signers: nodes.compactMap(\.signerKey?.publicKey.address)
+        ).genesis
+        genesis.setAlloc(
+            genesis.alloc.map { GenesisAllocation(address: owners[$0.address] ?? $0.address, account: $0.account) })
+        self.genesis = NetworkDefinition(name: export.name, genesis: genesis).genesisJSON
+        try check()
+    }
+
+    private static func record(_ options: ClusterOptions) throws(ClusterError) -> ClusterRecord {
+        guard let folder = options.datadir.map(ClusterFolder.absolute), let kept = try ClusterRecord(folder: folder)
+        else {
+            return try ClusterRecord(options)
+        }
+        try kept.check(options, folder: folder)
+        return kept
+    }
+
+    private func check() throws(ClusterError) {
+        guard options.sidecars.isEmpty, record.consensusName != External.title else {
+            throw .options("programs beside the nodes can't be exported; leave out --sidecar and --consensus external")
+        }
+        guard options.nodeOptionNames.isDisjoint(with: ["--metrics.addr", "--metrics.port"]) else {
+            throw .options("leave out --metrics.addr and --metrics.port: the export sets them for its probes")
+        }
+        guard neighbours == nil || options.bootnodes.isEmpty else {
+            throw .options("--bootnodes: with --topology \(record.wiring) the nodes take no part in discovery")
+        }
+        guard (neighbours?.map(\.count).max() ?? 0) <= NodeConfiguration.maxNames else {
+            throw .options(
+                "an exported node has at most \(NodeConfiguration.maxNames) fixed peers; use another --topology")
+        }
+        let bases = [basePort, baseRPCPort, Self.baseMetricsPort, 65_536].sorted()
+        guard zip(bases, bases.dropFirst()).allSatisfy({ $0 + nodes.count <= $1 }) else {
+            throw .ports(
+                "--port and --http.port each need \(nodes.count) ports of their own, apart from those from 6060 on")
+        }
+    }
+
+    /// The first ports, where nodes share a machine.
+    var basePort: Int { options.basePort.flatMap { $0 == 0 ? nil : $0 } ?? 30_303 }
+    var baseRPCPort: Int { options.baseHTTPPort.flatMap { $0 == 0 ? nil : $0 } ?? 8_545 }
+    static let baseMetricsPort = 6_060
+
+    /// The number of signers without which the chain stands still; all of them for a consensus that isn't known here.
+    var quorum: Int {
+        switch record.consensusName {
+        case Clique.title: record.signerCount / 2 + 1
+        case QBFT.title: BFTExtraData.quorum(of: record.signerCount)
+        case ProofOfWork.title: 1
+        default: record.signerCount
+        }
+    }
+
+    /// The arguments of the program.
+    ///
+    /// - Parameter literal: protects a user's text from the engine's substitutions.
+    func arguments(of node: Node, place: (Node) -> NodePlace, literal: (String) -> String) -> [String] {
+        func enodes(_ indices: some Sequence<Int>) -> [String] {
+            indices.map { index in
+                let place = place(nodes[index])
+                let host = place.host.contains(":") ? "[\(place.host)]" : place.host
+                return "enode://\(Hex.encode(nodes[index].key.publicKey.bytes))@\(host):\(place.port)"
+            }
+        }
+        func list(_ texts: [String]) -> String? { texts.isEmpty ? nil : texts.joined(separator: ",") }
+        let (own, fixed) = (place(node), neighbours?[node.index])
+        // Several bootnodes, because any machine may be away.
+        let bootnodes = options.bootnodes.map(literal) + enodes(nodes.indices.filter { $0 != node.index }.prefix(3))
+        let values: KeyValuePairs<String, String?> = [
+            "--genesis": own.genesis, "--datadir": own.datadir, "--identity": node.name, "--nodekey": own.key,
+            "--miner.key": node.signerKey == nil ? nil : own.signerKey, "--addr": own.address, "--port": "\(own.port)",
+            "--nat": own.announced.map { "extip:" + $0 }, "--http.addr": own.serviceAddress,
+            "--http.port": "\(own.rpcPort)",
+            "--http.vhosts": list(own.rpcNames), "--metrics.addr": own.serviceAddress,
+            "--metrics.port": "\(own.metricsPort)",
+            "--verbosity": "\(options.verbosity)", "--maxpeers": fixed == nil ? options.maxPeers?.description : "0",
+            "--bootnodes": fixed == nil ? list(bootnodes) : nil,
+            // Both sides dial, because engines start nodes in any order.
+            "--staticnodes": list(enodes(fixed ?? [])), "--trustednodes": list(enodes(fixed ?? [])),
+        ]
+        let flags = (node.signerKey == nil ? [] : ["--mine"]) + (fixed == nil ? [] : ["--nodiscover"])
+        let given = options.nodeOptionNames
+        let words = values.compactMap { name, value in given.contains(name) ? nil : value.map { "\(name)=\($0)" } }
+        return ["node"] + flags + words + options.nodeOptions.map(literal)
+    }
+
+    private var format: any ExportFormat {
+        switch export.engine {
+        case .compose: ComposeFormat(network: self)
+        case .kubernetes: KubernetesFormat(network: self)
+        case .systemd: SystemdFormat(network: self)
+        }
+    }
+
+    /// The contents of all files by their paths.
+    var files: [String: String] {
+        var files = format.files
+        files["genesis.json"] = genesis
+        files[".gitignore"] = "accounts/\nkeys/\nsecrets.yaml\n"
+        for (index, key) in accounts.enumerated() { files["accounts/account\(index + 1).key"] = key.fileText }
+        return files
+    }
+
+    /// Writes a new folder that only its owner can enter. After a failure there is none.
+    package func write(to folder: String) throws(ClusterError) {
+        guard mkdir(folder, 0o700) == 0 else {
+            let why = errno == EEXIST ? "is there already" : "can't be created: \(String(cString: strerror(errno)))"
+            throw .folder("\(folder) \(why); choose another --output")
+        }
+        do {
+            for (name, text) in files {
+                let path = folder + "/" + name
+                let parent = NSString(string: path).deletingLastPathComponent
+                try Folder.make(parent)
+                try AtomicFile.write(text.utf8, to: path, mode: 0o600)
+                let isKey = parent.hasSuffix("/keys") && name.contains("/") || name.hasPrefix("accounts/")
+                if isKey { chmod(parent, 0o700) }
+                // Compose mounts a file with its permissions, for another user. There the folders protect the keys.
+                let isMounted = name.hasPrefix("keys/")
+                if isMounted || !isKey && name != "secrets.yaml" { chmod(path, 0o644) }
+            }
+        } catch {
+            try? FileManager.default.removeItem(atPath: folder)
+            throw .folder("\(error)")
+        }
+    }
+
+    /// What is allowed but may not be meant.
+    package var warnings: [String] {
+        var warnings: [String] = []
+        if export.hasTestKeys { warnings.append("the keys are public: whoever reaches this network can take it over") }
+        if export.engine == .kubernetes, quorum == record.signerCount {
+            warnings.append("no signer can be spared, so the disruption budget lets no machine with one be drained")
+        }
+        return warnings
+    }
+
+    /// What was written, and how to run it.
+    package func instructions(folder: String) -> String {
+        """
+        Wrote \(folder). Nodes: \(nodes.count); consensus: \(record.consensusName); signers that must run: \(quorum) of \(record.signerCount).
+        The folder has private keys; those of the funded accounts are in accounts/. To start the network, in that folder:
+
+        """ + format.commands.map { "  " + $0 }.joined(separator: "\n")
+    }
+}
+
+extension PrivateKey {
+    fileprivate var fileText: String { Hex.encode(bytes) + "\n" }
+}

@@ -1,0 +1,52 @@
+import ArgumentParser
+import Cluster
+import Foundation
+
+extension ClusterCommand {
+    struct BackgroundOptions: ParsableArguments {
+        @Flag(help: "Return once all nodes are up, and leave the cluster running. The subcommand 'down' ends it.")
+        var background = false
+
+        /// Set for the process in the background.
+        @Flag(help: .private)
+        var detached = false
+
+        var isWanted: Bool { background && !detached }
+
+        /// Repeats this command in the background, and returns the exit status.
+        func start(_ options: ClusterOptions, _ signals: SignalTrap) throws -> ExitCode {
+            guard options.untilBlock == nil, options.untilPeered == nil else {
+                throw ValidationError(
+                    "--until-block and --until-peered end the cluster; leave them out, or --background")
+            }
+            var words = CommandLine.arguments
+            words.insert("--detached", at: 2)
+            do {
+                return ExitCode(
+                    try Background.start(Bundle.main.executablePath ?? words[0], words) { signals.wasCaught })
+            } catch {
+                return CleanExit.failure("cluster: \(error)")
+            }
+        }
+    }
+
+    struct Down: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "End a running cluster, as Ctrl-C in its terminal does.")
+
+        @OptionGroup var target: Target
+        @ParentCommand var parent: ClusterCommand
+
+        func run() throws {
+            let folder = try target.ask(ControlRequest(.status), parent).folder
+            let line = ProgressLine()
+            do {
+                try Background.end(try ControlClient(folder: folder)) { line.show("waiting for the nodes to stop") }
+            } catch {
+                throw CleanExit.failure("cluster: \(error)")
+            }
+            line.end()
+            print("The cluster in \(folder) has ended.")
+        }
+    }
+}
