@@ -195,6 +195,10 @@ struct ClusterLayoutTests {
         }
     }
 
+    @Test func aNodeMayBeStoppedBeforeItCatchesSignals() {
+        #expect(Ending.signal(SIGTERM).isOrderly && !Ending.signal(SIGKILL).isOrderly)
+    }
+
     @Test func memoryIsLookedAt() {
         #expect(Machine.lack(nodes: 50, available: 8 << 30) == nil)
         #expect(Machine.lack(nodes: 500, available: 8 << 30)?.contains("--nodes 256") == true)

@@ -5,8 +5,8 @@ enum Ending: Hashable, Sendable, CustomStringConvertible {
     case exit(Int32)
     case signal(Int32)
 
-    /// Whether a node ends in this way after a request to stop.
-    var isOrderly: Bool { self == .exit(0) }
+    /// Whether a node ends in this way after a request to stop. One that has only just begun catches no signal yet.
+    var isOrderly: Bool { self == .exit(0) || self == .signal(SIGTERM) }
 
     /// Whether the node failed by itself: with an error status, or by a signal that users don't send to stop a
     /// process.
