@@ -238,8 +238,8 @@ let program = shelf(
         room(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Discovery Consensus PeerBook Faults Files \
-            Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1
+            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Discovery Consensus PeerBook CSpawn Faults \
+            NodeCore Files Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1
             """),
         room(
             "Commands",
