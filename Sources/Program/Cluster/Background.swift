@@ -1,4 +1,3 @@
-import CSpawn
 import Files
 import Foundation
 
@@ -7,9 +6,6 @@ import Foundation
 /// The command starts the program again in a new session, and passes its output on. When the nodes are up, the cluster writes a
 /// zero byte, which no text has, and from then on to a file in its folder.
 package enum Background {
-    /// POSIX_SPAWN_SETSID of Linux, which Swift doesn't import.
-    private static let newSession: Int16 = 0x80
-
     /// Starts a cluster, and waits until its nodes are up or it has ended.
     ///
     /// - Parameters:
@@ -43,29 +39,11 @@ package enum Background {
     }
 
     private static func spawn(_ executable: String, _ words: [String], output: Int32, _ process: inout pid_t) -> Int32 {
-        var (files, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
-        posix_spawn_file_actions_init(&files)
-        posix_spawnattr_init(&attributes)
-        defer {
-            posix_spawn_file_actions_destroy(&files)
-            posix_spawnattr_destroy(&attributes)
-        }
-        posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO)
-        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-        _ = spawn_closing_from(&files, STDERR_FILENO + 1)
-        // This thread blocks signals, and this process ignores those that it catches.
-        var (blocked, reset) = (sigset_t(), sigset_t())
-        sigaddset(&reset, SIGTERM)
-        posix_spawnattr_setsigmask(&attributes, &blocked)
-        posix_spawnattr_setsigdefault(&attributes, &reset)
-        posix_spawnattr_setflags(&attributes, newSession | Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
         // The variables as they were at the start: those with options have been removed since, so that nodes don't get them.
         let original = (try? FileHandle(forReadingAtPath: "/proc/self/environ")?.readToEnd()) ?? Data()
-        let variables =
-            original.split(separator: 0).map { strdup($0.map { CChar(truncatingIfNeeded: $0) } + [0]) } + [nil]
-        let arguments = words.map { strdup($0) } + [nil]
-        defer { for text in variables + arguments { free(text) } }
-        return posix_spawn(&process, executable, &files, &attributes, arguments, variables)
+        let variables = original.split(separator: 0).map { [UInt8]($0) }
+        return Spawn(streams: [nil, output, STDERR_FILENO], isDetached: true, variables: variables).start(
+            executable, words, &process)
     }
 
     /// Lets the command that has started this process end.

@@ -205,6 +205,7 @@ public struct LocalCluster {
             let observation = latest[index]
             switch members[index].state {
             case .waiting: (row.level, row.state) = (.starting, "waiting")
+            case .starting where isIntroduced && members[index].isSuspended: (row.level, row.state) = (.away, "paused")
             case .starting: (row.level, row.state) = (.starting, "starting")
             case .stopping: (row.level, row.state) = (.away, "stopping")
             case .stopped: (row.level, row.state) = (.away, "stopped")

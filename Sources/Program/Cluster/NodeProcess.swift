@@ -1,59 +1,49 @@
 import Foundation
+import Synchronization
 
 /// The process of a node, and its log.
 ///
 /// The node's standard input is a pipe from this process. The node stops when the pipe closes, so that no node
 /// outlives its cluster, even if the cluster is killed.
-final class NodeProcess: @unchecked Sendable {
-    // `@unchecked Sendable`: only the cluster's own task uses it.
-    private let process = Process()
-    private let lifeline = Pipe()
+final class NodeProcess: Sendable {
+    let pid: Int32
     let log: String
+    private let lifeline = Pipe()
+    /// Set when the process is reaped. Until then its id can't be another's.
+    private let reaped = Mutex<Ending?>(nil)
 
     init(executable: String, arguments: [String], log: String) throws(ClusterError) {
         self.log = log
-        if !FileManager.default.fileExists(atPath: log) {
-            _ = FileManager.default.createFile(atPath: log, contents: nil)
-        }
-        guard let output = FileHandle(forWritingAtPath: log) else {
+        let output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)
+        guard output >= 0 else {
             throw .folder("the log \(log) can't be written; check the permissions of its folder")
         }
-        output.seekToEndOfFile()
-        process.executableURL = URL(fileURLWithPath: executable)
-        process.arguments = arguments
-        process.standardInput = lifeline
-        process.standardOutput = output
-        process.standardError = output
-        do {
-            try process.run()
-        } catch {
-            throw .spawn("\(executable): \(error.localizedDescription)")
+        let input = lifeline.fileHandleForReading
+        defer {
+            close(output)
+            try? input.close()
         }
+        var process: pid_t = 0
+        let error = Spawn(streams: [input.fileDescriptor, output, output]).start(
+            executable, [executable] + arguments, &process)
+        guard error == 0 else { throw .spawn("\(executable): \(String(cString: strerror(error)))") }
+        pid = process
     }
-
-    var pid: Int32 { process.processIdentifier }
 
     /// How the process ended; nil while it is running.
     var ending: Ending? {
-        guard !process.isRunning else { return missedEnding }
-        let status = process.terminationStatus
-        return process.terminationReason == .uncaughtSignal ? .signal(status) : .exit(status)
-    }
-
-    /// How the process ended, if Foundation hasn't noticed. On a busy machine it sometimes never does, when many processes end
-    /// at once, and a cluster would wait for them forever.
-    private var missedEnding: Ending? {
-        var info = siginfo_t()
-        let result = waitid(P_PID, id_t(pid), &info, WEXITED | WNOHANG | WNOWAIT)
-        guard result == 0, info.si_signo == SIGCHLD else { return nil }
-        let status = info._sifields._sigchld.si_status
-        return info.si_code == Int32(CLD_EXITED) ? .exit(status) : .signal(status)
+        reaped.withLock { ending in
+            var status: Int32 = 0
+            guard ending == nil, waitpid(pid, &status, WNOHANG) != 0 else { return ending }
+            // wait(2): the lowest seven bits are the signal.
+            ending = status & 0x7f == 0 ? .exit(status >> 8 & 0xff) : .signal(status & 0x7f)
+            return ending
+        }
     }
 
     /// Requests the node to stop, even if it is suspended.
     func terminate() {
-        guard process.isRunning else { return }
-        process.terminate()
+        send(SIGTERM)
         resume()
     }
 
@@ -66,7 +56,7 @@ final class NodeProcess: @unchecked Sendable {
     func resume() { send(SIGCONT) }
 
     func send(_ signal: Int32) {
-        if process.isRunning { Foundation.kill(process.processIdentifier, signal) }
+        reaped.withLock { if $0 == nil { Foundation.kill(pid, signal) } }
     }
 
     /// Whether the node is suspended, by this cluster or by somebody else.

@@ -44,6 +44,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func validate() throws {
+            guard parent.laboratory.with == nil else { throw ValidationError("--with can't be exported; leave it out") }
             if to == .systemd, image != nil {
                 throw ValidationError("--image isn't for systemd; name the program with --executable")
             }
@@ -72,6 +73,9 @@ extension ClusterCommand {
                 let folder = output ?? "\(name)-\(to)"
                 try network.write(to: folder)
                 network.warnings.forEach(warn)
+                if options.links != nil {
+                    warn("--regions isn't exported: the nodes have the delays between their machines")
+                }
                 print(network.instructions(folder: folder))
             } catch {
                 throw CleanExit.failure("cluster: \(error)")

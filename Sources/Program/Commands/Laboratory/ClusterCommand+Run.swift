@@ -43,9 +43,11 @@ extension ClusterCommand {
                 ("--nodes", parent.nodes), ("--signers", parent.signers), ("--block-time", parent.blockTime),
                 ("--maxpeers", parent.maxpeers), ("--regions", parent.laboratory.regions),
                 ("--until-block", parent.untilBlock), ("--until-peered", parent.untilPeered),
+                ("--background", parent.background.isWanted ? true : nil),
             ]
             if let (option, _) = decided.first(where: { $0.1 != nil }) {
-                throw ValidationError("\(option) can't be used with a playbook, whose file decides that")
+                throw ValidationError(
+                    "\(option) can't be used with a playbook, which describes its own network and its end")
             }
             let view = PlaybookView(scenario)
             let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
