@@ -2,6 +2,7 @@ import ArgumentParser
 import Cluster
 import Foundation
 import NodeRPC
+import SansIO
 
 struct LoadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
