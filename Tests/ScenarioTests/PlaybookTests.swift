@@ -65,6 +65,12 @@ struct PlaybookTests {
         #expect(try Self.broken(scenario) == [])
     }
 
+    @Test func aRunEndsEarlyOnlyAfterItsFaultsAndIfAllHolds() throws {
+        let faults = "end_early: true, faults: [{ kind: 'crash', nodes: 3, at: 28, for: 1 }]"
+        #expect((30..<40).contains(try Self.report(Self.small(faults)).seconds))
+        #expect(try Self.report(Self.small(faults + ", expect: [{ that: 'up > 3' }]")).seconds == 40)
+    }
+
     @Test func aBrokenExpectationNamesItsLine() throws {
         let report = try Self.report(
             Self.small("expect: [\r\n{ at: 9, that: 'agree' },\n/* \n */ { that: 'up > 3 within 5s' }]"))

@@ -25,6 +25,7 @@ package final class PlaybookRun: Sendable {
     private let options: ClusterOptions
     private let tell: @Sendable (News) -> Void
     private let isOver = Atomic(false)
+    private let isLoadOver = Atomic(false)
 
     /// A node that is far ahead of the comparison is compared over several seconds.
     private static let maxCompared = 64
@@ -111,6 +112,7 @@ package final class PlaybookRun: Sendable {
     }
 
     private func send(_ status: ControlReply, _ start: ContinuousClock.Instant) async throws -> LoadReport? {
+        defer { isLoadOver.store(true, ordering: .relaxed) }
         guard let load = scenario.load, load.until > load.from else { return nil }
         var plan = LoadPlan(
             nodes: scenario.gateways.compactMap { URL(string: status.nodes[$0].rpc) }, rate: load.perSecond,
@@ -128,7 +130,7 @@ package final class PlaybookRun: Sendable {
         var judge = Judge(scenario, first.names)
         let surveyor = Surveyor(first)
         var (second, failures) = (0.0, [String]())
-        while second < scenario.seconds {
+        while second < scenario.seconds, !judge.isSatisfied || !isLoadOver.load(ordering: .relaxed) {
             try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))

@@ -52,13 +52,13 @@ extension ClusterCommand {
             let view = PlaybookView(scenario)
             let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")
-            let signals = SignalTrap(alsoAtHangUp: true)
+            let (signals, began) = (SignalTrap(alsoAtHangUp: true), Date())
             guard let outcome = try await run.run(stop: { signals.wasCaught }) else {
                 view.say("Stopped before the end; nothing was judged.")
                 throw ExitCode(130)
             }
             view.show(outcome)
-            try report.write(outcome.verdicts, suite: scenario.name, seconds: scenario.seconds)
+            try report.write(outcome.verdicts, suite: scenario.name, seconds: -began.timeIntervalSinceNow)
             throw ExitCode(outcome.verdicts.exitCode)
         }
     }
@@ -83,7 +83,7 @@ private final class PlaybookView: Sendable {
         switch news {
         case .started(let folder, let page):
             say(
-                "\(scenario.nodes) nodes for \(Int(scenario.seconds)) s in \(folder)\n"
+                "\(scenario.nodes) nodes for up to \(Int(scenario.seconds)) s in \(folder)\n"
                     + (page.map { "Page: \($0)\n" } ?? ""))
         case .event(let text, let second): say(time(second) + text)
         case .survey(let survey, let second):

@@ -33,7 +33,7 @@ package struct ChaosPlaybook: Sendable {
         self.seed = seed
         head = [
             "about: \"Random faults of the seed \(seed).\"",
-            "nodes: \(nodes), seconds: \(seconds), start_within: 1, heal_at: \(healed)",
+            "nodes: \(nodes), seconds: \(seconds), end_early: true, start_within: 1, heal_at: \(healed)",
             "blocks: { consensus: \"\(consensus[Int(seed % UInt64(consensus.count))])\", signers: \(signers), period: 2 }",
             "network: { delay_ms: [1, 30] }",
             "transactions: { per_second: 1, accounts: 8, from: 4, until: \(healed) }",

@@ -46,6 +46,8 @@ public struct Scenario: Sendable {
     public var limits: Limits
     /// What the file says must hold.
     var expectations: [Expectation] = []
+    /// Whether a run ends before `seconds`, once faults and load are over and all holds.
+    var endsEarly = false
     /// The consensus that the file names. The program, which knows its plugins, sets `consensus` by it.
     package var consensusName: String?
     /// The paths of the values that the file has, such as `network.loss`.

@@ -25,10 +25,11 @@ public enum ScenarioFile {
         let field = ScenarioField(place: "\(file):", value: value)
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
-            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect",
+            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early",
         ])
         var scenario = try scenario(field, members, name: name)
         scenario.given = Set(lines.keys)
+        scenario.endsEarly = try members.bool("end_early")
         let roster = scenario.roster
         for field in try members["faults"]?.list() ?? [] {
             scenario.faults.append(try fault(field, scenario.seconds, roster))

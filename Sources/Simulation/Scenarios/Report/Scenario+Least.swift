@@ -5,6 +5,8 @@ extension Scenario {
 
     var leastForProgress: Double { livesFrom + Self.leastBlocks * Double(period) }
 
+    var leastForInclusion: Double { load.map { $0.until + 2 * Double(period) } ?? 0 }
+
     /// The node that starts last needs time to catch up.
     var leastForLag: Double { startWithin + ScenarioRun.settled }
 

@@ -13,10 +13,14 @@ package struct Judge {
     private var heightWhenHealed: UInt64?
     private var last = Survey()
     private var elapsed = 0.0
+    /// Before this second the run must go on.
+    private let earliestEnd: Double
 
     /// - Parameter roster: with other clients, if any take part.
     package init(_ scenario: Scenario, _ roster: Roster) {
         self.scenario = scenario
+        let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
+        earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
         agreement = Agreement(roster, depth: UInt64(scenario.signers / 2 + 1))
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
     }
@@ -29,6 +33,9 @@ package struct Judge {
         }
         for index in watches.indices { watches[index].observe(survey, at: second) }
     }
+
+    /// Whether the run may end now, if no transaction is still missing.
+    package var isSatisfied: Bool { elapsed > earliestEnd && (expectations + liveness + safety).allSatisfy(\.holds) }
 
     package var expectations: [Verdict] { watches.map(\.verdict) }
 
@@ -76,9 +83,9 @@ package struct Judge {
 
     /// - Parameter lost: the acknowledged transactions that aren't in the chain at the end.
     package func inclusion(acknowledged: Int, lost: Int) -> [Verdict] {
-        guard let limit = scenario.limits.lost, let load = scenario.load else { return [] }
+        guard let limit = scenario.limits.lost, scenario.load != nil else { return [] }
         let found = acknowledged > 0 ? "\(lost) of \(acknowledged) transactions aren't in the chain" : nil
-        let least = load.until + 2 * Double(scenario.period)
+        let least = scenario.leastForInclusion
         return [live("nothing acknowledged is lost", least: least, found: found, limit: "\(limit)") { lost <= limit }]
     }
 

@@ -89,7 +89,9 @@ public final class ScenarioRun {
         while let (at, action) = agenda.next(until: scenario.seconds) {
             advance(to: at)
             try perform(action)
-            if case .sample = action { progress(self) }
+            guard case .sample = action else { continue }
+            progress(self)
+            if judge.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
         }
         advance(to: scenario.seconds)
         judge.observe(survey(), at: scenario.seconds)
