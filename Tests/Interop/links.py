@@ -62,19 +62,19 @@ def bandwidth(first, url, info):
     return (received() - count) / (time.monotonic() - start) / 1000
 
 
-def loss(near, far, count=1500):
+def loss(near, far, count=1000):
     """The percentage of discv4 pings from the second node's address that get no pong."""
     key, answered = keys.PrivateKey(os.urandom(32)), set()
     ends = [[socket.inet_aton(host), port, port] for host, port in (near, far)]
     with socket.socket(type=socket.SOCK_DGRAM) as udp:
         udp.bind(near)
         udp.setblocking(False)
-        for number in range(count + 50):
+        for number in range(count + 20):
             body = b"\x01" + rlp.encode([4, *ends, int(time.time()) + 20, number])
             signed = key.sign_msg(body).to_bytes() + body
             if number < count:
                 udp.sendto(keccak(signed) + signed, far)
-            time.sleep(0.02)
+            time.sleep(0.06)  # A node answers one address only so often.
             with contextlib.suppress(BlockingIOError):
                 while packet := udp.recv(1280):
                     if packet[97] == 2:
@@ -142,9 +142,9 @@ def main():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     with temporary_network(options.starling) as network:
         cluster = Cluster(network, "--nodes", "2", "--signers", "1", "--metrics")
-        print("measuring the cluster's faults (a minute)", flush=True)
+        print("measuring the cluster's faults (90 s)", flush=True)
         ours = by_cluster(cluster)
-        print("measuring the kernel's (a minute)", flush=True)
+        print("measuring the kernel's (90 s)", flush=True)
         theirs = by_kernel(network, json.loads(cluster.run("info")))
     print(f"{'':28}{'asked':>8}{'cluster':>9}{'kernel':>9}")
     asked = {"a block's delay, ms": DELAY_MS, "bytes of a session, kB/s": KILOBYTES, "lost datagrams, %": LOSS_PERCENT}

@@ -76,13 +76,8 @@ extension ClusterCommand {
             }
         }
 
-        private func change() throws -> FaultChange? {
-            if let kind = action.flatMap(FaultOrder.Kind.init) {
-                var order = FaultOrder(kind, nodes: words, name: name)
-                (order.delay, order.jitter, order.loss, order.bandwidth) = (delay, jitter, loss, bandwidth)
-                (order.by, order.isOneWay, order.lasts) = (by, oneWay, lasts)
-                return .add(order)
-            }
+        func validate() throws {
+            guard action.flatMap(FaultOrder.Kind.init) == nil else { return }
             if let action, !Self.kinds.contains(action) {
                 throw ValidationError("'\(action)' is unknown; use \(Self.kinds.joined(separator: ", "))")
             }
@@ -90,6 +85,15 @@ extension ClusterCommand {
                 [lasts, name, delay, jitter, loss, bandwidth, by].allSatisfy({ $0 == nil })
             else {
                 throw ValidationError("options and groups belong to a fault, as in 'disrupt link node1 --delay 80ms'")
+            }
+        }
+
+        private func change() throws -> FaultChange? {
+            if let kind = action.flatMap(FaultOrder.Kind.init) {
+                var order = FaultOrder(kind, nodes: words, name: name)
+                (order.delay, order.jitter, order.loss, order.bandwidth) = (delay, jitter, loss, bandwidth)
+                (order.by, order.isOneWay, order.lasts) = (by, oneWay, lasts)
+                return .add(order)
             }
             guard action == "apply" else { return action.map { _ in .clear(words.first) } }
             guard let path = words.first else { throw ValidationError("apply needs a file, or - for standard input") }
