@@ -3,7 +3,7 @@ import EVM
 import EthCrypto
 import Primitives
 
-/// The EVM with any code in two contracts that know each other, at any fork. Whatever the code is, gas never grows, memory is
+/// The EVM with any code in two contracts that know each other, at any fork. Whatever the code is, no gas is gained, memory is
 /// paid for, what has failed has changed nothing, and the same run ends the same.
 public func fuzzMachine(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
@@ -16,7 +16,7 @@ public func fuzzMachine(_ bytes: [UInt8]) throws(BrokenProperty) {
 
     let journal = Journal(accounts, at: fork)
     var machine = Machine(Environment(fork, chainID: 1), journal)
-    let watch = GasWatch()
+    let watch = GasWatch(at: fork)
     machine.tracer = watch
     let message = Message(
         from: FuzzAccounts.caller, to: isCreation ? nil : FuzzAccounts.first, value: value,
@@ -46,14 +46,19 @@ public func fuzzMachine(_ bytes: [UInt8]) throws(BrokenProperty) {
 private final class GasWatch: Tracer {
     let watchesSteps = true
     private(set) var broken: String?
-    /// The gas before the last instruction of each frame, the innermost last.
+    /// The most gas that each frame may have, the innermost last.
     private var frames: [UInt64] = []
+    /// Whether a frame gets back the gas for growth of the state that it undoes (EIP-8037). Its limit is the gas that it began with
+    /// then, and else that before its last instruction.
+    private let isRepaid: Bool
+
+    init(at fork: Fork) { isRepaid = fork >= .amsterdam }
 
     func step(_ step: TracedStep) {
         if frames.count > step.depth { frames.removeLast(frames.count - step.depth) }
         if frames.count == step.depth {
             if step.gas > frames[step.depth - 1] { broken = "gas grows from \(frames[step.depth - 1]) to \(step.gas)" }
-            frames[step.depth - 1] = step.gas
+            if !isRepaid { frames[step.depth - 1] = step.gas }
         } else {
             frames.append(step.gas)
         }
