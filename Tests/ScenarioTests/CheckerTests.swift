@@ -147,6 +147,15 @@ struct CheckerTests {
         #expect(agreement.conflict?.height == 2, "however new it is")
     }
 
+    @Test func twoOfFiveSignersInTurnMayUndoFourBlocks() throws {
+        let scenario = try ScenarioFileTests.parse("{ nodes: 5 }")
+        var agreement = Judge(scenario, scenario.roster).agreement
+        agreement.compare(0, try Self.chain([9, 1, 2, 3, 4]), head: 4, at: 1)
+        agreement.changed(0)
+        agreement.compare(0, try Self.chain([9, 5, 6, 7, 8, 10, 11]), head: 6, at: 2)
+        #expect(agreement.conflict == nil && agreement.count(of: [0]).height == 1)
+    }
+
     @Test func whatWasUndoneIsComparedAnew() throws {
         var agreement = Agreement(Roster(nodes: 2, signers: 0), depth: 1)
         agreement.compare(0, try Self.chain([9, 1, 2]), head: 2, at: 1)

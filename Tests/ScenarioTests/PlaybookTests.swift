@@ -37,7 +37,7 @@ struct PlaybookTests {
         "each fault shows, and the node recovers from it",
         arguments: [
             ("kind: 'isolate'", 18, "lag(3) >= 6"), ("kind: 'link', delay_ms: 4000", 18, "lag(3) >= 3"),
-            ("kind: 'link', loss: 0.6", 12, "lag(3) >= 2 within 8s"),
+            ("kind: 'link', loss: 0.8", 12, "lag(3) >= 2 within 8s"),
             ("kind: 'link', bandwidth: 100", 18, "lag(3) >= 3"),
             ("kind: 'skew', by: -60", 18, "lag(3) >= 6"), ("kind: 'disk'", 18, "lag(3) >= 6"),
             ("kind: 'pause'", 18, "up == 2 && peers == 2"), ("kind: 'crash'", 18, "up == 2 && peers == 1"),
@@ -71,6 +71,12 @@ struct PlaybookTests {
         #expect(try Self.report(Self.small(faults + ", expect: [{ that: 'up > 3' }]")).seconds == 40)
     }
 
+    @Test func aFaultThatWouldHitNobodyIsRefused() {
+        #expect(throws: ScenarioError.self) {
+            try ScenarioFileTests.parse("{ nodes: 5, faults: [{ kind: 'crash', at: 1 }], expect: [] }")
+        }
+    }
+
     @Test func aBrokenExpectationNamesItsLine() throws {
         let report = try Self.report(
             Self.small("expect: [\r\n{ at: 9, that: 'agree' },\n/* \n */ { that: 'up > 3 within 5s' }]"))
@@ -93,6 +99,7 @@ struct PlaybookTests {
         ("faults: [{ kind: 'crash', at: 1, nodes: [4] }]", "faults[0].nodes is wrong: there is no node '4'"),
         ("faults: [{ kind: 'crash', at: 1, nodes: 1, share: 0.5 }]", "must be the only one"),
         ("faults: [{ kind: 'crash', at: 1, delay_ms: 5 }]", "is for the kind 'link'"),
+        ("faults: [{ kind: 'link', at: 1 }]", "needs delay_ms"),
         ("network: { regions: ['mars'] }", "the regions are"),
         ("\nexpect: [{ that: 'up' }]", "test.json5:2: the expectation"),
         ("expect: [{ at: 30, that: 'agree for 20s' }]", "set 'seconds' to 50"),

@@ -32,7 +32,13 @@ public enum ScenarioFile {
         scenario.endsEarly = try members.bool("end_early")
         let roster = scenario.roster
         for field in try members["faults"]?.list() ?? [] {
-            scenario.faults.append(try fault(field, scenario.seconds, roster))
+            let fault = try fault(field, scenario.seconds, roster)
+            let isDrawn = fault.groups.isEmpty && ![.partition, .loss, .link, .heal, .restart].contains(fault.kind)
+            // Files of earlier releases, which have no expectations, keep running.
+            guard !isDrawn || scenario.signers < scenario.nodes || members["expect"] == nil else {
+                throw field.error("needs 'nodes': where all nodes sign, a share has none to choose from")
+            }
+            scenario.faults.append(fault)
         }
         for (index, field) in try (members["expect"]?.list() ?? []).enumerated() {
             let place = "\(file):\(lines["expect[\(index)].that"] ?? 0)"
@@ -203,6 +209,9 @@ public enum ScenarioFile {
             delay: try members.number("delay_ms", delays, 0) / 1000,
             jitter: try members.number("jitter_ms", delays, 0) / 1000, loss: try members.number("loss", 0...1, 0),
             bandwidth: try members["bandwidth"]?.number(LinkFault.bandwidths))
+        guard fault.kind != .link || fault.link != .sound && members["share"] == nil else {
+            throw field.error("needs delay_ms, jitter_ms, loss or bandwidth, and no share")
+        }
         fault.skew = try members.number("by", NodeFault.skews, 0)
         fault.groups = try groups(of: fault, members, roster)
         return fault

@@ -10,8 +10,12 @@ extension Scenario {
     /// The node that starts last needs time to catch up.
     var leastForLag: Double { startWithin + ScenarioRun.settled }
 
+    /// The blocks on top of one that make it final, where the consensus declares none so. Half of Clique's signers make one block
+    /// each by themselves; if these are in turn, they outweigh twice as many that aren't.
+    var finalDepth: UInt64 { UInt64(signers / 2 * 2 + 1) }
+
     var leastForAgreement: Double {
-        startWithin + Double(period) * (Double(signers / 2 + 1) + Self.leastBlocks)
+        startWithin + Double(period) * (Double(finalDepth) + Self.leastBlocks)
     }
 
     /// Time for a block to reach a settled node in a quiet phase; nil if faults last to the end.

@@ -21,7 +21,7 @@ package struct Judge {
         self.scenario = scenario
         let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
         earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
-        agreement = Agreement(roster, depth: UInt64(scenario.signers / 2 + 1))
+        agreement = Agreement(roster, depth: scenario.finalDepth)
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
     }
 
