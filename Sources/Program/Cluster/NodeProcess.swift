@@ -30,6 +30,12 @@ final class NodeProcess: Sendable {
         pid = process
     }
 
+    /// The node stops when the pipe closes, and must not stay as a zombie.
+    deinit {
+        guard ending == nil else { return }
+        Thread.detachNewThread { [pid] in while waitpid(pid, nil, 0) < 0, errno == EINTR {} }
+    }
+
     /// How the process ended; nil while it is running.
     var ending: Ending? {
         reaped.withLock { ending in
