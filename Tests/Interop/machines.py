@@ -371,6 +371,10 @@ def write(job):
         except EthereumException as error:
             different.append((case.name, f"refused: {error!r}"))
             continue
+        except OverflowError:
+            # Its MODEXP before Osaka adds 96 to a length that may have 256 bits.
+            print(f"{case.name} isn't counted: the specification's own code overflows", flush=True)
+            continue
         total += gas
         on_revm += case.suits_revm()
         if difference := case.differs_from_revm(world, gas, logs):
