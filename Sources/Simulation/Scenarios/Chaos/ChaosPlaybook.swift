@@ -39,18 +39,20 @@ package struct ChaosPlaybook: Sendable {
             "transactions: { per_second: 1, accounts: 8, from: 4, until: \(healed) }",
             "limits: { progress: 0.1 }",
         ]
-        for start in starts {
+        for (number, start) in zip(1..., starts) {
+            // A wiped node fetches the whole chain again. Only in storms 1, 2, 4, 8 …, or a day's work would grow with its square.
+            let wipes = number.nonzeroBitCount == 1
             for _ in 0..<Int.random(in: 2...6, using: &random) {
                 let at = Int.random(in: 0..<Self.storm - 2, using: &random)
                 let lasts = Int.random(in: 1...Self.storm - at, using: &random)
-                faults.append("{ at: \(start + at), for: \(lasts), \(Self.fault(nodes, &random)) }")
+                faults.append("{ at: \(start + at), for: \(lasts), \(Self.fault(nodes, wipes: wipes, &random)) }")
             }
             let recovered = "up(1-\(nodes)) == \(nodes) && blocks >= 3 && lag <= 1 && agree within \(Self.calm - 1)s"
             expectations.append("{ at: \(start + Self.storm), that: \"\(recovered)\" }")
         }
     }
 
-    private static func fault(_ nodes: Int, _ random: inout NodeRandom) -> String {
+    private static func fault(_ nodes: Int, wipes: Bool, _ random: inout NodeRandom) -> String {
         func one<Value>(of values: Value...) -> Value { values[.random(in: values.indices, using: &random)] }
         let chosen = (0..<nodes).shuffled(using: &random).prefix(.random(in: 1...max(1, nodes / 2), using: &random))
         let some = "nodes: \"\(Roster(nodes: nodes, signers: 0).text(Set(chosen)))\""
@@ -63,7 +65,7 @@ package struct ChaosPlaybook: Sendable {
             "kind: \"link\", \(some), \(link)\(way)", "kind: \"crash\", \(some)", "kind: \"pause\", \(some)",
             "kind: \"skew\", \(some), by: \(one(of: -30, -3, 3, 30))", "kind: \"disk\", \(some)",
             // A validator that forgets its votes is a faulty one, and four stand only one of these.
-            "kind: \"wipe\", nodes: \"\(Roster.name(nodes - 1))\"")
+            "kind: \"\(wipes ? "wipe" : "crash")\", nodes: \"\(Roster.name(nodes - 1))\"")
     }
 
     package var fileName: String { "chaos-\(seed).json5" }
