@@ -78,28 +78,40 @@ final class GethNode: Sendable {
             "--authrpc.port", "\(enginePort)", "--authrpc.jwtsecret", folder + "/jwtsecret",
         ]
         process = try NodeProcess(executable: "/bin/sh", arguments: arguments, log: folder + ".log")
-        Task { await keepInStep() }
+        let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
+        Task { await watch(clients[0]) }
+        Task { await keepInStep(clients[0], engine: clients[1]) }
     }
 
     /// - Parameter head: the hash of the best block among the nodes that it reaches.
     func follow(_ head: String?) { state.withLock { $0.head = head } }
 
-    private func keepInStep() async {
-        let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
+    private func watch(_ client: RPCClient) async {
+        while process.ending == nil {
+            let reading = await client.reading(withFinal: false)
+            state.withLock { ($0.reading, $0.hasAnswered) = (reading, $0.hasAnswered || reading != nil) }
+            try? await Task.sleep(for: .milliseconds(500))
+        }
+    }
+
+    /// Names one head at a time, and gives its download some seconds. A call lasts while go-ethereum waits for a peer that is cut
+    /// off, and heads that come in a burst after that can leave its download stuck.
+    private func keepInStep(_ client: RPCClient, engine: RPCClient) async {
         let none = JSON.string("0x" + String(repeating: "0", count: 64))
         while process.ending == nil {
-            let reading = await clients[0].reading(withFinal: false)
-            let head = state.withLock { state in
-                (state.reading, state.hasAnswered) = (reading, state.hasAnswered || reading != nil)
-                return state.head
+            try? await Task.sleep(for: .milliseconds(200))
+            guard let head = state.withLock({ $0.reading?.peers ?? 0 > 0 ? $0.head : nil }) else { continue }
+            let choice: JSON = ["headBlockHash": .string(head), "safeBlockHash": none, "finalizedBlockHash": none]
+            _ = try? await engine.call(
+                "engine_forkchoiceUpdatedV1", json: [choice, .null],
+                headers: ["Authorization": secret.authorization(at: Int(Date().timeIntervalSince1970))],
+                timeout: .seconds(120))
+            for _ in 0..<50 {
+                guard (try? await client.call("eth_getBlockByHash", [head], flag: false).json) == JSON.null else {
+                    break
+                }
+                try? await Task.sleep(for: .milliseconds(100))
             }
-            if let head, reading?.peers ?? 0 > 0 {
-                let choice: JSON = ["headBlockHash": .string(head), "safeBlockHash": none, "finalizedBlockHash": none]
-                _ = try? await clients[1].call(
-                    "engine_forkchoiceUpdatedV1", json: [choice, .null],
-                    headers: ["Authorization": secret.authorization(at: Int(Date().timeIntervalSince1970))])
-            }
-            try? await Task.sleep(for: .milliseconds(300))
         }
     }
 
