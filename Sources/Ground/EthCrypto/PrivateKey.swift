@@ -54,6 +54,7 @@ public struct PrivateKey: Sendable {
     /// Signs `hash`. The nonce is derived from key and hash (RFC 6979), so the same hash gets the same signature; `s`
     /// is low (EIP-2).
     public func sign(_ hash: Hash32) -> Signature {
+        if let standIn = Signature.standIn.get() { return standIn.signature(of: hash, by: publicKey) }
         var made = secp256k1_ecdsa_recoverable_signature()
         let signed = hash.withBytePointer { hash in
             scalar.withBytePointer { scalar in
