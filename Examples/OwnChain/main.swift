@@ -19,25 +19,26 @@ struct Turns: ConsensusPlugin {
 
     mutating func started(_ node: inout CapabilityContext<Self>) { chainChanged(&node) }
 
+    mutating func clockSet(_ node: inout CapabilityContext<Self>) { chainChanged(&node) }
+
     mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
-        let isMyTurn = producer == rules.author(of: chain.head.number + 1) && !chain.isSyncing
         let due = Instant(unixSeconds: chain.head.timestamp + rules.validators.period)
-        node.deadline = isMyTurn ? max(node.now, node.now + (due - node.unixTime)) : nil
+        node.deadline = max(node.now, node.now + (due - node.unixTime))
     }
 
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
-        guard let producer else { return }
-        chain.build(
-            BlockDraft(
-                parent: chain.head.hash, timestamp: node.unixTime.unixSeconds, author: producer,
-                validators: rules.validators.accounts))
+        guard let producer, producer == rules.author(of: chain.head.number + 1), !chain.isSyncing else { return }
+        let now = node.unixTime.unixSeconds
+        chain.build(BlockDraft(parent: chain.head.hash, timestamp: now, author: producer, content: nil))
     }
 
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
-        guard case .built(let built, _) = response, let key, let digest = built.block.header.bftDigest(round: 0) else {
-            return
+        switch response {
+        case .built(let built, _): if let key { chain.commit(built.block.sealed(by: key)) }
+        // The reason may be gone a second later, and nobody else would make this block.
+        case .notBuilt, .committed(_, _?): node.deadline = node.now + .seconds(1)
+        default: break
         }
-        chain.commit(built.block.sealed([key.sign(digest)]))
     }
 }
 
@@ -50,19 +51,24 @@ struct TurnRules: ConsensusRules {
 
     func author(of header: Header) -> Address { header.beneficiary }
 
+    /// The chain stops without any one of the validators.
+    func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
+        BlockProducers(all: validators.accounts, next: [author(of: head.number + 1)], needed: validators.accounts.count)
+    }
+
     /// Without its parent, a block shows only who has sealed it.
     func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        header.bftSealers == [author(of: header.number)] ? header.beneficiary : nil
+        guard let sealed = try? SealedHeader(header), sealed.author == author(of: header.number) else { return nil }
+        return sealed.isSealedByAuthor ? sealed.author : nil
     }
 
     func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader {
-        let author = author(of: header.number)
-        guard header.bftSealers == [author], header.beneficiary == author else {
+        guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
             throw .brokenRule(HeaderRule("the block is sealed by the validator whose turn it is"))
         }
-        try validators.check(header, parent: parent, now: now)
+        try validators.check(SealedHeader(header), parent: parent, now: now)
         return VerifiedHeader(author: author)
     }
 }

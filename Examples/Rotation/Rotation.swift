@@ -15,16 +15,12 @@ struct Rotation: ConsensusPlugin {
     static let name = CapabilityName("rotation", version: 1)
     static let versions: [UInt64] = []
     static let topic = Topic("rotation")
-
-    enum JobResult: Sendable {
-        case loaded(Header?)
-        case saved(Block?)
-    }
+    static let lastVote = Record<Header>("vote")
 
     let rules: RotationRules
     var chain = ChainPort()
     private let key: PrivateKey?
-    /// The block for which this validator has voted last; nil until it is loaded.
+    /// The block for which this validator has voted last; nil while it is being saved, because jobs run in any order.
     private var last: Header?
     /// The newest proposal, with the votes for it.
     private var proposal: Block?
@@ -34,30 +30,16 @@ struct Rotation: ConsensusPlugin {
 
     init?(genesis: Genesis, key: PrivateKey?) {
         guard let validators = GenesisValidators(genesis, title: Self.title), validators.period > 0 else { return nil }
-        (rules, self.key) = (RotationRules(validators: validators), key)
+        rules = RotationRules(validators: validators)
+        self.key = key.flatMap { validators.contains($0.publicKey.address) ? $0 : nil }
     }
 
     var producer: Address? { key?.publicKey.address }
 
     mutating func started(_ node: inout CapabilityContext<Self>) {
         node.subscribe(to: Self.topic)
-        let (records, head) = (node.records, chain.head.header)
-        node.run("load the vote") { .loaded(try? records.get("vote").map { try Header(rlp: $0) } ?? head) }
-    }
-
-    mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
-        switch result {
-        case .loaded(let vote?):
-            last = vote
-            deadlineReached(&node)
-        case .saved(let block?):
-            guard let key, let digest = block.header.bftDigest(round: 0) else { return }
-            let own = block.sealed([key.sign(digest)])
-            let isProposal = rules.leader(at: own.header.timestamp) == producer
-            node.publish(isProposal ? own.rlp : own.header.rlp, on: Self.topic)
-            _ = isProposal ? take(own, &node) : count(own.header)
-        default: chain.reportFailure("its last vote can't be read or saved")
-        }
+        do { last = try node.records.get(Self.lastVote) ?? chain.head.header } catch { chain.reportFailure("\(error)") }
+        deadlineReached(&node)
     }
 
     /// A slot begins.
@@ -66,8 +48,7 @@ struct Rotation: ConsensusPlugin {
         let start = now.unixSeconds / period * period
         node.deadline = node.now + (Instant(unixSeconds: start + period) - now)
         guard let producer, producer == rules.leader(at: start), !chain.isSyncing else { return }
-        let validators = rules.validators.accounts
-        chain.build(BlockDraft(parent: chain.head.hash, timestamp: start, author: producer, validators: validators))
+        chain.build(BlockDraft(parent: chain.head.hash, timestamp: start, author: producer, content: nil))
     }
 
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
@@ -76,10 +57,20 @@ struct Rotation: ConsensusPlugin {
     }
 
     private mutating func vote(for block: Block, _ node: inout CapabilityContext<Self>) {
-        guard let last, last.timestamp < block.header.timestamp, last.number <= block.header.number else { return }
-        self.last = block.header
+        guard let last, last.timestamp < block.header.timestamp else { return }
+        guard last.number <= block.header.number else { return }
+        self.last = nil
         let records = node.records
-        node.run("save the vote") { .saved((try? records.put("vote", block.header.rlp)).map { block }) }
+        node.run("save the vote") { (block, (try? records.put(Self.lastVote, block.header)) != nil) }
+    }
+
+    mutating func jobCompleted(_ vote: (block: Block, isSaved: Bool), _ node: inout CapabilityContext<Self>) {
+        last = vote.block.header
+        guard vote.isSaved, let key else { return chain.reportFailure("its vote can't be saved") }
+        let own = vote.block.sealed(by: key)
+        let isProposal = own.header.beneficiary == producer
+        node.publish(isProposal ? own.rlp : own.header.rlp, on: Self.topic)
+        _ = isProposal ? take(own, &node) : count(own.header)
     }
 
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
@@ -89,9 +80,11 @@ struct Rotation: ConsensusPlugin {
 
     private mutating func take(_ block: Block, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         let header = block.header
-        guard header.bftSealers == [rules.leader(at: header.timestamp)] else { return .reject }
+        guard let sealed = try? SealedHeader(header), sealed.isSealedByAuthor else { return .reject }
+        guard sealed.author == rules.leader(at: header.timestamp) else { return .reject }
         guard header.timestamp > proposal?.header.timestamp ?? 0, header.timestamp % rules.validators.period == 0,
-            (try? rules.validators.check(header, parent: chain.head, now: node.unixTime)) != nil
+            header.parentHash == chain.head.hash,
+            (try? rules.validators.check(sealed, parent: chain.head, now: node.unixTime)) != nil
         else { return .ignore }
         (proposal, seals) = (block, [:])
         if key != nil { chain.judge(block) }
@@ -99,10 +92,11 @@ struct Rotation: ConsensusPlugin {
     }
 
     private mutating func count(_ vote: Header) -> TopicVerdict {
-        guard let signer = vote.bftSealers.first, rules.validators.accounts.contains(signer) else { return .reject }
+        guard let sealed = try? SealedHeader(vote), let signer = sealed.sealer else { return .reject }
+        guard rules.validators.contains(signer) else { return .reject }
         guard vote.number > chain.head.number else { return .ignore }
-        guard let proposal, proposal.hash == vote.hash else { return .accept }
-        seals[signer] = vote.bft?.seals.first
+        guard let proposal, proposal.hash == sealed.hash else { return .accept }
+        seals[signer] = sealed.seals[0]
         let all = seals.sorted { $0.key < $1.key }.map(\.value)
         if all.count == rules.validators.quorum { chain.commit(proposal.sealed(all)) }
         return .accept

@@ -10,9 +10,13 @@ struct RotationRules: ConsensusRules {
 
     func author(of header: Header) -> Address { header.beneficiary }
 
+    func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
+        BlockProducers(all: validators.accounts, next: validators.accounts, needed: validators.quorum)
+    }
+
     /// Without its parent, a block shows only who has sealed it.
     func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        header.bftSealers.intersection(validators.accounts).count >= validators.quorum ? header.beneficiary : nil
+        (try? SealedHeader(header))?.isSealed(byQuorumOf: validators) == true ? header.beneficiary : nil
     }
 
     func verify(
@@ -21,7 +25,7 @@ struct RotationRules: ConsensusRules {
         guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
             throw .brokenRule(HeaderRule("a quorum of the validators has sealed the block"))
         }
-        try validators.check(header, parent: parent, now: now)
+        try validators.check(SealedHeader(header), parent: parent, now: now)
         return VerifiedHeader(author: author)
     }
 }

@@ -87,7 +87,7 @@ extension ChainImporter {
                 let header = try reading({ () throws(StorageError) in try chain.header(number: number, hash: hash) })
             else { break }
             do throws(ConsensusError) {
-                try rules.verify(header, parent: parent, chain: chain, now: now)
+                try rules.checkAndVerify(header, parent: parent, chain: chain, config: config, now: now)
             } catch {
                 throw .header(error)
             }

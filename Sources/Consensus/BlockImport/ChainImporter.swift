@@ -29,6 +29,8 @@ public struct ChainImporter: Sendable {
     /// The executor of transactions; nil if blocks are kept without executing them. Then their bodies are checked, but
     /// not their state and receipts, which aren't stored.
     public let executor: (any BlockExecutor)?
+    /// What the driver has told the rules: its `ChainPort.forkChoice`.
+    public var forkChoice = ForkChoice()
 
     /// Creates an importer.
     ///
@@ -79,13 +81,14 @@ public struct ChainImporter: Sendable {
         return run.finish()
     }
 
-    /// Makes a stored block the head, even if the rules prefer another one.
+    /// Makes a stored block the head, even if the rules prefer another one. With `ForkChoice.preferred` the rules choose among
+    /// the head and the blocks with votes.
     ///
     /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain.
     public func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome {
         var run = ImportRun(importer: self, known: ImportKnowledge(), now: now)
         do throws(ImportError.Reason) {
-            try run.setHead(hash)
+            if hash == ForkChoice.preferred { try run.chooseHead() } else { try run.setHead(hash) }
         } catch {
             run.outcome.failure = ImportFailure(index: 0, error: ImportError(number: 0, hash: hash, reason: error))
         }
@@ -128,9 +131,7 @@ public struct ChainImporter: Sendable {
         guard let parent else { throw .unknownParent(header.parentHash) }
         let author: Address
         do throws(ConsensusError) {
-            try HeaderRules.checkLink(header, parent: parent)
-            try HeaderRules.checkGas(header, parent: parent.header, config: config)
-            try HeaderRules.checkForkFields(header, config: config)
+            try HeaderRules.checkPossible(header, parent: parent, config: config)
             author = try rules.author(of: header)
         } catch {
             throw .header(error)

@@ -42,8 +42,8 @@ struct ImportRun {
         if let (stored, head) = try storedBlock(block.hash) {
             outcome.knownCount += 1
             // Only the stored body was checked, so that one is used.
-            let isBetter = movesHead && importer.rules.isBetter(head, than: current)
-            try commit(head, stored, over: isBetter ? current : nil, WriteBatch(), nil, durable: durable)
+            try commit(
+                head, stored, over: prefers(head, to: current) ? current : nil, WriteBatch(), nil, durable: durable)
             return
         }
         guard let parent = try self.parent(of: block) else { throw .unknownParent(block.header.parentHash) }
@@ -57,8 +57,22 @@ struct ImportRun {
             batch.put(accessList: list, number: block.number, hash: block.hash)
         }
         let candidate = ChainHead(hash: block.hash, header: block.header, totalDifficulty: total)
-        let isBetter = movesHead && importer.rules.isBetter(candidate, than: current)
+        let isBetter = prefers(candidate, to: current)
         try commit(candidate, block, over: isBetter ? current : nil, batch, execution?.state, durable: durable)
+    }
+
+    private func prefers(_ candidate: ChainHead, to current: ChainHead) -> Bool {
+        movesHead && importer.rules.isBetter(candidate, than: current, chain: chain, choice: importer.forkChoice)
+    }
+
+    /// Makes the best of the stored blocks with votes the head, if it is better than the head.
+    mutating func chooseHead() throws(ImportError.Reason) {
+        for hash in importer.forkChoice.votes.keys.sorted() {
+            guard let (block, head) = try storedBlock(hash) else { continue }
+            let current = try currentHead(for: block)
+            guard current.hash != hash, prefers(head, to: current) else { continue }
+            try commit(head, block, over: current, WriteBatch(), nil, durable: false)
+        }
     }
 
     /// Makes a stored block the head.
@@ -112,7 +126,8 @@ struct ImportRun {
             if let known = known.headers[block.hash] {
                 verified = known
             } else {
-                verified = try importer.rules.verify(block.header, parent: parent, chain: chain, now: now)
+                verified = try importer.rules.checkAndVerify(
+                    block.header, parent: parent, chain: chain, config: importer.config, now: now)
             }
         } catch {
             throw .header(error)

@@ -60,7 +60,8 @@ struct WholeBlockRules {
             else { throw .header(.brokenRule(.ommers)) }
             do throws(ConsensusError) {
                 // The trusted chain doesn't have it.
-                try rules.forTrustedSource.verify(ommer, parent: ancestor, chain: chain, now: now)
+                try rules.forTrustedSource.checkAndVerify(
+                    ommer, parent: ancestor, chain: chain, config: config, now: now)
             } catch {
                 throw .header(error)
             }

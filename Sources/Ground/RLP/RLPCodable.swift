@@ -10,6 +10,9 @@ public protocol RLPDecodable {
     init(from reader: inout RLPReader) throws(RLPError)
 }
 
+/// A value that is encoded as one RLP item, and decoded from it.
+public typealias RLPCodable = RLPEncodable & RLPDecodable
+
 extension RLPEncodable {
     /// The value's RLP item.
     @inlinable
@@ -23,10 +26,12 @@ extension RLPEncodable {
 extension RLPDecodable {
     /// Reads exactly one item: bytes after it are an error.
     @inlinable
+    @_disfavoredOverload
     public init(rlp bytes: [UInt8]) throws(RLPError) { try self.init(rlp: bytes[...]) }
 
     /// Reads exactly one item: bytes after it are an error.
     @inlinable
+    @_disfavoredOverload
     public init(rlp bytes: ArraySlice<UInt8>) throws(RLPError) {
         var reader = RLPReader(bytes)
         try self.init(from: &reader)

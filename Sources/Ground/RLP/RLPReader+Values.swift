@@ -36,12 +36,14 @@ extension RLPReader {
 
     /// A value that decodes itself from the next item.
     @inlinable
+    @_disfavoredOverload
     public mutating func read<Value: RLPDecodable>(_ type: Value.Type = Value.self) throws(RLPError) -> Value {
         try Value(from: &self)
     }
 
     /// A list of at most `limit` values; the limit is checked before each one is decoded.
     @inlinable
+    @_disfavoredOverload
     public mutating func readList<Value: RLPDecodable>(
         of type: Value.Type = Value.self, limit: Int = .max
     ) throws(RLPError) -> [Value] {

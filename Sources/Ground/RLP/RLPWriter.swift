@@ -81,10 +81,12 @@ public struct RLPWriter: Sendable {
 
     /// The item of `value`.
     @inlinable
+    @_disfavoredOverload
     public mutating func write(_ value: some RLPEncodable) { value.encode(to: &self) }
 
     /// A list of the elements in order.
     @inlinable
+    @_disfavoredOverload
     public mutating func write(list elements: some Collection<some RLPEncodable>) {
         list { writer in for element in elements { element.encode(to: &writer) } }
     }

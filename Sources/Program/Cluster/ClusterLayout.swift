@@ -128,6 +128,9 @@ struct ClusterLayout {
         }
         var genesis = Genesis.devnet(signers: signers, period: record.blockTime)
         plugin.configure(&genesis, producers: signers.sorted(), period: record.blockTime)
+        if let weights = record.weights, let why = plugin.weigh(signers, by: weights, in: &genesis) {
+            throw .options("--weights: \(why)")
+        }
         guard let fork = Fork(name: record.forkName) else {
             throw .options("--fork \(record.forkName): this program knows only \(Fork.namesOfNewChains)")
         }

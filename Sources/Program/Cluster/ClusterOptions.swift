@@ -11,6 +11,8 @@ public struct ClusterOptions: Sendable {
     public var blockTime: UInt64?
     /// The number of signers, which are the first nodes. By default all nodes are signers, up to `maxSigners`.
     public var signers: Int?
+    /// The weights of the signers, in the order of the nodes. By default there are none.
+    package var weights: [UInt64]?
     /// The name of the consensus. The default is Clique.
     public var consensus: String?
     /// The fork whose rules apply from the first block on. The default is the newest.

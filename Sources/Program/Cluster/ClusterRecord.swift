@@ -18,6 +18,8 @@ struct ClusterRecord: Codable, Equatable {
     var ports: PortPlan?
     var isIPv6: Bool?
     var fork: String?
+    /// Nil if the signers have none.
+    var weights: [UInt64]?
 
     static let name = "cluster.json"
 
@@ -31,6 +33,7 @@ struct ClusterRecord: Codable, Equatable {
                 "--signers \(signers): there are only \(nodes) nodes; use --nodes \(signers), or fewer signers")
         }
         self.signers = signers
+        weights = options.weights
         consensus = options.consensus ?? Clique.title
         topology = (options.topology ?? .discovery).description
         seed = options.seed ?? 1
@@ -63,6 +66,7 @@ struct ClusterRecord: Codable, Equatable {
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),
             ("--signers", "\(signerCount)", options.signers.map { "\($0)" }),
+            ("--weights", weights.map(Self.text) ?? "none", options.weights.map(Self.text)),
             ("--consensus", consensusName, options.consensus),
             ("--topology", "\(wiring)", options.topology.map { "\($0)" }),
             ("--seed", "\(seed ?? 1)", options.seed.map { "\($0)" }),
@@ -75,6 +79,8 @@ struct ClusterRecord: Codable, Equatable {
             }
         }
     }
+
+    private static func text(_ weights: [UInt64]) -> String { weights.map { "\($0)" }.joined(separator: ",") }
 
     func write(to folder: String) throws {
         let encoder = JSONEncoder()

@@ -43,6 +43,9 @@ struct ClusterCommand: AsyncParsableCommand {
                 + "\(ClusterOptions.maxSigners).", valueName: "count"))
     var signers: Int?
 
+    @Option(help: WeightsOption.help)
+    var weights: WeightsOption?
+
     @Option(
         help: ArgumentHelp(
             "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: clique.", valueName: "name"),
@@ -232,6 +235,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.nodes = nodes
         options.blockTime = try period
         options.signers = signers
+        options.weights = weights?.values
         options.consensus = consensus
         options.fork = fork
         options.plugins = StarlingProgram.plugins

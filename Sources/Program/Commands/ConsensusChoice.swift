@@ -24,6 +24,9 @@ struct ConsensusChoice {
         keepsUnexecuted: Bool = false
     ) throws(SetupError) {
         for plugin in StarlingProgram.plugins {
+            if let obstacle = plugin.obstacleOfWeights(in: network.genesis) {
+                throw SetupError("this program can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
+            }
             guard let consensus = plugin.init(genesis: network.genesis, key: key) else { continue }
             (self.consensus, self.executor) = (consensus, executor)
             return

@@ -20,6 +20,9 @@ extension GenesisCommand {
         @Option(help: ArgumentHelp("Comma-separated addresses of the signers.", valueName: "address,…"))
         var signers: String
 
+        @Option(help: WeightsOption.help)
+        var weights: WeightsOption?
+
         @Option(
             help: ArgumentHelp(
                 "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")).", valueName: "name"),
@@ -69,6 +72,9 @@ extension GenesisCommand {
             plugin.configure(&genesis, producers: addresses.sorted(), period: period)
             guard plugin.init(genesis: genesis, key: nil) != nil else {
                 throw ValidationError("--period \(period) isn't possible with \(consensus)")
+            }
+            if let weights, let why = plugin.weigh(addresses, by: weights.values, in: &genesis) {
+                throw ValidationError("--weights: \(why)")
             }
             genesis.setAlloc(
                 try balances().map { GenesisAllocation(address: $0.key, account: GenesisAccount(balance: $0.value)) })

@@ -9,6 +9,8 @@ public import RLP
 /// A header has this format if its mix hash is `Hash32.bftMixHash`. The round and the seals are added after a quorum
 /// has agreed. Different nodes may collect different seals, so the hash of the block covers neither the round nor the
 /// seals (`Header.hash`).
+///
+/// A consensus of one's own may append its `content`. The vanity is the hash of it then, so the hash of the block covers it.
 public struct BFTExtraData: Hashable, Sendable {
     /// A proposer's vote to change the validators.
     public struct Vote: Hashable, Sendable {
@@ -33,8 +35,16 @@ public struct BFTExtraData: Hashable, Sendable {
     public var round: UInt64 = 0
     /// The commit seals: signatures of validators over the digest.
     public var seals: [Signature] = []
+    /// What a consensus of one's own says in the header; empty for nothing.
+    package private(set) var content: [UInt8] = []
 
     public init(validators: [Address]) { self.validators = validators }
+
+    /// Extra data that lists no validators.
+    package init(content: [UInt8]) {
+        (validators, self.content) = ([], content)
+        if !content.isEmpty { vanity = Keccak256.hash(content) }
+    }
 
     /// The number of validators that must agree on a block. If less than a third of all `count` validators are
     /// faulty, no two different blocks can reach it.
@@ -44,11 +54,12 @@ public struct BFTExtraData: Hashable, Sendable {
     /// fewer.
     private static let maxValidators = 1024
 
-    /// The values that the hash of the block covers: round 0 and no seals.
+    /// The values that the hash of the block covers: round 0, no seals, and of the content only its hash.
     var hashed: BFTExtraData {
         var hashed = self
         hashed.round = 0
         hashed.seals = []
+        hashed.content = []
         return hashed
     }
 }
@@ -64,7 +75,8 @@ extension BFTExtraData: RLPEncodable, RLPDecodable {
                 list.write(vote.adds ? [0xff] : [])
             }
             list.write(round)
-            list.list { list in for seal in seals { list.write(seal.bytes) } }
+            list.write(list: seals)
+            if !content.isEmpty { list.write(content) }
         }
     }
 
@@ -82,11 +94,9 @@ extension BFTExtraData: RLPEncodable, RLPDecodable {
             }
         }
         round = try list.read()
-        seals = try list.readList(limit: Self.maxValidators) { (list) throws(RLPError) in
-            guard let seal = Signature(try list.readBytes()) else { throw .invalidValue }
-            return seal
-        }
+        seals = try list.readList(of: Signature.self, limit: Self.maxValidators)
         // Besu ignores further elements.
+        if let bytes = try? list.readBytes(), Keccak256.hash(bytes) == vanity { content = Array(bytes) }
     }
 }
 
@@ -102,15 +112,15 @@ extension Header {
 
     /// The hash that validators sign in a round. It covers the round, but no seals. Nil for other blocks.
     public func bftDigest(round: UInt64) -> Hash32? {
-        guard var extra = bft else { return nil }
+        guard var extra = bft?.hashed else { return nil }
         extra.round = round
-        extra.seals = []
         return hash(extraData: extra.rlp)
     }
 
     /// The accounts that have sealed the block in its round.
     ///
-    /// - Complexity: the recovery of a public key for each seal.
+    /// - Complexity: the recovery of a public key for each seal, of which a peer may send 1,024. Limit their number first,
+    ///   or use `SealedHeader`.
     public var bftSealers: Set<Address> {
         guard let extra = bft, let digest = bftDigest(round: extra.round) else { return [] }
         return Set(extra.seals.compactMap { (try? $0.recover(digest))?.address })

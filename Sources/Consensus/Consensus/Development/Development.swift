@@ -15,22 +15,19 @@ package struct Development: ConsensusDriver {
     package static let name = CapabilityName("develop", version: 1)
     package static let versions: [UInt64] = []
 
-    package let rules: DevelopmentRules
+    package let rules = DevelopmentRules()
     package var chain = ChainPort()
     /// The account that gets the fees.
     package let producer: Address?
 
-    package init(_ config: ChainConfig, producer: Address) {
-        (rules, self.producer) = (DevelopmentRules(config), producer)
-    }
+    package init(producer: Address) { self.producer = producer }
+
+    /// It makes no requests.
+    package mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
 }
 
 /// The rules of `Development`: those that all headers since the merge have in common, without any that says who made them.
 package struct DevelopmentRules: ConsensusRules {
-    private let config: ChainConfig
-
-    init(_ config: ChainConfig) { self.config = config }
-
     /// Clients that ask for safe or finalized blocks get the newest one.
     package var isFinalAtOnce: Bool { true }
     /// Blocks come when they come.
@@ -41,9 +38,6 @@ package struct DevelopmentRules: ConsensusRules {
     package func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader {
-        try HeaderRules.checkLink(header, parent: parent)
-        try HeaderRules.checkGas(header, parent: parent.header, config: config)
-        try HeaderRules.checkForkFields(header, config: config)
         guard header.timestamp > parent.timestamp else { throw .brokenRule(.timestamp) }
         return VerifiedHeader(author: header.beneficiary)
     }

@@ -28,6 +28,9 @@ public struct External: ConsensusPlugin {
 
     public var producer: Address? { key?.publicKey.address }
 
+    /// It makes no requests.
+    public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
+
     /// What a new block needs beside its transactions; nil if this node has no key to seal it with.
     public func draft(on parent: Hash32, timestamp: UInt64) -> BlockDraft? {
         producer.map {

@@ -22,4 +22,7 @@ public struct Follow: ConsensusPlugin {
         }
         rules = FollowRules(genesis.config)
     }
+
+    /// It makes no requests.
+    public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
 }

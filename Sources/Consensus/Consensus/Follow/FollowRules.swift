@@ -83,6 +83,12 @@ public struct FollowRules: ConsensusRules {
             ? candidate.hash < current.hash : candidate.number > current.number
     }
 
+    /// The same: a safe block doesn't hold against a chain that is trusted.
+    public func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice) -> Bool
+    {
+        isBetter(candidate, than: current)
+    }
+
     /// A block needn't be on the trusted chain.
     public var forTrustedSource: any ConsensusRules {
         var rules = self

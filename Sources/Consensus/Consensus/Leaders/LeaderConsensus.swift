@@ -53,8 +53,7 @@ public struct LeaderConsensus<Election: LeaderElection>: ConsensusPlugin {
     public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
         switch response {
         case .built(let built, let draft) where draft.parent == chain.head.hash:
-            guard let key, let digest = built.block.header.bftDigest(round: 0) else { return }
-            chain.commit(built.block.sealed([key.sign(digest)]))
+            if let key { chain.commit(built.block.sealed(by: key)) }
         // The reason may be gone a second later: a full disk, a clock that is wrong.
         case .notBuilt(_, let draft) where draft.parent == chain.head.hash: node.deadline = node.now + .seconds(1)
         case .committed(let block, _?) where block.header.parentHash == chain.head.hash:

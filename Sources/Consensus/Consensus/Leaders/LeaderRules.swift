@@ -38,8 +38,8 @@ public struct LeaderRules<Election: LeaderElection>: ConsensusRules {
 
     /// Without its parent, a block shows only whether a validator has sealed it.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        let author = header.beneficiary
-        return validators.accounts.contains(author) && header.bftSealers == [author] ? author : nil
+        guard let sealed = try? SealedHeader(header, weight: header.difficulty) else { return nil }
+        return validators.contains(sealed.author) && sealed.isSealedByAuthor ? sealed.author : nil
     }
 
     public func verify(
@@ -47,9 +47,8 @@ public struct LeaderRules<Election: LeaderElection>: ConsensusRules {
     ) throws(ConsensusError) -> VerifiedHeader {
         let author = header.beneficiary
         guard let rank = rank(of: author, after: parent), header.difficulty == weight(ofRank: rank),
-            header.bftSealers == [author]
+            try SealedHeader(header, weight: header.difficulty).isSealedByAuthor
         else { throw .brokenRule(.elected) }
-        try HeaderRules.checkNoWithdrawals(header)
         try validators.check(header, parent: parent, delay: UInt64(rank), now: now)
         return VerifiedHeader(author: author)
     }

@@ -20,8 +20,14 @@ public struct ChainPort: Sendable {
     public package(set) var hasTransactions = false
     /// The store with blocks and states, to be read in jobs.
     public package(set) var store = ChainStore(MemoryStore())
+    /// The genesis block.
+    public package(set) var genesis = ChainHead(hash: Hash32(), header: Header(), totalDifficulty: .zero)
+    /// What the rules get to know for their choice between branches. It applies to blocks that arrive from now on; call
+    /// `chooseHead` for those that are there.
+    public var forkChoice = ForkChoice()
 
     package var requests: [ChainRequest] = []
+    private var missingHooks: Set<String> = []
 
     /// Creates a port without a chain. The node sets the properties when it starts.
     public init() {}
@@ -40,11 +46,30 @@ public struct ChainPort: Sendable {
 
     /// Makes a stored block the head, even if the rules prefer another one. This fails if a finalized block would
     /// leave the chain.
-    public mutating func setHead(_ hash: Hash32) { requests.append(.setHead(hash)) }
+    ///
+    /// The block stays in the chain against any other branch until the next `setHead` or `chooseHead`, or a restart.
+    public mutating func setHead(_ hash: Hash32) {
+        forkChoice.held = hash
+        requests.append(.setHead(hash))
+    }
 
-    /// Declares a canonical block and all of its ancestors safe or finalized.
+    /// Ends the hold of `setHead`, and makes the block the head that the rules prefer, among the head and the stored blocks
+    /// in `forkChoice.votes`. The response is `headSet` with `ForkChoice.preferred`.
+    public mutating func chooseHead() {
+        forkChoice.held = nil
+        requests.append(.setHead(ForkChoice.preferred))
+    }
+
+    /// Declares a canonical block and all of its ancestors safe or finalized. A safe, or justified, block stays in the chain
+    /// against longer branches, and only `setHead` leaves it. Nothing leaves a finalized one.
     public mutating func declare(_ finality: Finality, _ hash: Hash32) { requests.append(.declare(finality, hash)) }
 
     /// Reports to the operator why this node makes no block now.
     public mutating func reportFailure(_ why: String) { requests.append(.reportFailure(why)) }
+
+    /// Reports once that the driver has caused something for which it has no method.
+    mutating func reportMissing(_ hook: String, after event: String) {
+        guard missingHooks.insert(hook).inserted else { return }
+        reportFailure("\(event), but the driver has no method \(hook); check its name and its parameters")
+    }
 }

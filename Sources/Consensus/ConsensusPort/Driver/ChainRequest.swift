@@ -10,6 +10,7 @@ public enum ChainRequest: Sendable {
     case commit(Block)
     /// Stores a block whose source is trusted, and executes it if the node can. The head stays.
     case insert(HandedBlock)
+    /// With `ForkChoice.preferred`, the rules choose the block.
     case setHead(Hash32)
     case declare(Finality, Hash32)
     case reportFailure(String)

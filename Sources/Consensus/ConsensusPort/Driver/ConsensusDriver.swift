@@ -29,7 +29,7 @@ public protocol ConsensusDriver: Capability {
     /// Called when `chain.head`, `chain.finalized` or `chain.isSyncing` has changed.
     mutating func chainChanged(_ node: inout CapabilityContext<Self>)
 
-    /// Called with the response to a request that was made through `chain`.
+    /// Called with the response to a request that was made through `chain`. Every driver needs it: without it the compiler warns.
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>)
 
     /// Called when the pool has new transactions that can be executed, for chains without empty blocks.
@@ -46,8 +46,25 @@ extension ConsensusDriver {
     public var producer: Address? { nil }
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {}
-    public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
     public mutating func transactionsReady(_ node: inout CapabilityContext<Self>) {}
+
+    // These are called only for what the driver has asked for. So if it lacks one, it has probably misspelled it.
+
+    /// Tells the operator that the driver lacks this method.
+    public mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
+        chain.reportMissing("deadlineReached", after: "a deadline is reached")
+    }
+
+    /// Tells the operator that the driver lacks this method.
+    public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
+        chain.reportMissing("jobCompleted", after: "a job has completed")
+    }
+
+    /// Tells the operator that the driver lacks this method.
+    public mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        chain.reportMissing("topicMessage", after: "a message has arrived on \(message.topic)")
+        return .ignore
+    }
 
     public static var methods: [ConsensusMethod] { [] }
     public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {

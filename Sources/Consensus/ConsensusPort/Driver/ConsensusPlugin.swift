@@ -32,12 +32,36 @@ public protocol ConsensusPlugin: ConsensusDriver {
     /// Whether a node makes blocks with its own key, by which its peers know it. False by default; then it may have a key
     /// for blocks alone.
     static var usesNodeKey: Bool { get }
+
+    /// Whether validators count by their weights (`GenesisValidators.weight(of:)`). False by default; then a genesis with weights is
+    /// refused.
+    static var usesWeights: Bool { get }
 }
 
 extension ConsensusPlugin {
     public static var title: String { name.name }
     public static var usesNodeKey: Bool { false }
+    public static var usesWeights: Bool { false }
     public static func obstacle(in genesis: Genesis) -> String? { nil }
+
+    /// Why the weights in a genesis don't fit this consensus, as a clause about the chain; nil if they do, or if there are none.
+    package static func obstacleOfWeights(in genesis: Genesis) -> String? {
+        guard GenesisValidators.hasWeights(genesis, title: title) else { return nil }
+        guard usesWeights else { return "its validators have weights, which the consensus \(title) doesn't use" }
+        return GenesisValidators(genesis, title: title) != nil
+            ? nil : "it needs a period, and each weight must be a validator's and at least 1, with a sum below 2^64"
+    }
+
+    /// Gives each producer the weight at its place, after `configure`.
+    ///
+    /// - Returns: why that is impossible; nil if it is done.
+    package static func weigh(_ producers: [Address], by weights: [UInt64], in genesis: inout Genesis) -> String? {
+        guard weights.count == producers.count else {
+            return "give one weight for each of the \(producers.count) signers"
+        }
+        GenesisValidators.setWeights(Dictionary(zip(producers, weights)) { $1 }, in: &genesis, title: title)
+        return obstacleOfWeights(in: genesis).map { "no such chain is possible: \($0)" }
+    }
 
     public static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64) {
         genesis.config.clique = nil

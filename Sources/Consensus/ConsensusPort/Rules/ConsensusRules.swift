@@ -10,7 +10,8 @@ public import Storage
 /// and runs in a job on a worker thread. If the rules need to remember something about a header, they return it as
 /// `records`, which are stored in the same atomic batch as the block.
 ///
-/// `HeaderRules` has the checks that all Ethereum chains share.
+/// The node refuses impossible headers before it asks the rules. A header that `verify` sees has its parent's hash and the next
+/// number, a timestamp from the parent's up to 2^48, gas and base fee that follow from the parent, and the fields of its fork.
 public protocol ConsensusRules: Sendable {
     /// Verifies the parts of a header that don't depend on the body or the state: its fields against the parent's,
     /// and its seal.
@@ -27,7 +28,8 @@ public protocol ConsensusRules: Sendable {
     func author(of header: Header) throws(ConsensusError) -> Address
 
     /// The author of a block whose parent is unknown. Return nil if the header alone doesn't prove the author, or if
-    /// the author can't belong to the chain that ends at `head`; the block is then discarded.
+    /// the author can't belong to the chain that ends at `head`; the block is then discarded. Its number and its timestamp
+    /// are at most 2^48.
     ///
     /// - Complexity: must be that of checking the seal, without reading ancestors.
     func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address?
@@ -36,8 +38,15 @@ public protocol ConsensusRules: Sendable {
     /// chain is better.
     ///
     /// This must be a strict order; otherwise nodes that have seen the same blocks could stay on different branches.
-    /// It isn't called for a chain that lacks a finalized block.
+    /// Whatever it says, a branch that lacks a block that the driver has decided on stays aside.
     func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool
+
+    /// The same for rules that need the chain, or what the driver knows. This is the form that the node calls. By default it is the
+    /// short form, for branches that `choice` allows.
+    ///
+    /// Return `choice.isHeavier(…)` or `choice.isLonger(…)`, or compare in your own way: then only a finalized block is sure to
+    /// stay in the chain. The ancestors of `candidate` are in the store; it may not be yet.
+    func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice) -> Bool
 
     /// Whether each valid block is final, because its seal proves that a quorum has agreed on it. False by default.
     var isFinalAtOnce: Bool { get }
@@ -65,7 +74,13 @@ extension ConsensusRules {
     }
 
     public func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool {
-        candidate.number == current.number ? candidate.hash < current.hash : candidate.number > current.number
+        candidate.isLonger(than: current)
+    }
+
+    public func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice) -> Bool
+    {
+        isBetter(candidate, than: current)
+            && (candidate.header.parentHash == current.hash || choice.allows(candidate, chain: chain))
     }
 
     public var isFinalAtOnce: Bool { false }

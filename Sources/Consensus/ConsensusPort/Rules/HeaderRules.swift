@@ -2,7 +2,8 @@ public import Chain
 public import SansIO
 public import Storage
 
-/// The header rules that all Ethereum chains share (Yellow Paper, section 4.4.4). `ConsensusRules` call them.
+/// The header rules that all Ethereum chains share (Yellow Paper, section 4.4.4). The node checks link, gas and
+/// the fields of the fork before it calls `ConsensusRules.verify`.
 public enum HeaderRules {
     /// Checks the number and the parent hash.
     ///

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthWire
+import Execution
 import Gossip
 import Primitives
 import SansIO
@@ -30,6 +31,15 @@ struct ChainContext: Sendable {
     var unixTime: Instant { wall.unixTime(at: now) }
 
     var rules: any ConsensusRules { configuration.rules }
+
+    /// For jobs that ask the rules, with what the driver has told them. It executes nothing.
+    var importer: ChainImporter {
+        var importer = ChainImporter(chain: store, config: configuration.genesis.config, rules: rules, executor: nil)
+        importer.forkChoice = forkChoice
+        return importer
+    }
+
+    var forkChoice: ForkChoice { hosts.consensus.chain.forkChoice }
 
     /// The head of the chain, as peers are told.
     var head: ChainHead { hosts.eth.capability.chain.head }

@@ -55,6 +55,8 @@ extension ConsensusDriver {
         var driver = self
         driver.chain.head = head
         driver.chain.store = store
+        driver.chain.genesis =
+            try store.canonicalHash(0).flatMap { (hash) throws(StorageError) in try store.head(hash) } ?? head
         driver.chain.safe = try store.newest(.safe)
         driver.chain.finalized = try store.newest(.finalized)
         return CapabilityHost(driver)

@@ -17,6 +17,7 @@ struct ChainJob: Sendable {
     let genesis: Genesis
     let networkID: UInt64
     let rules: any ConsensusRules
+    let forkChoice: ForkChoice
     let executor: (any BlockExecutor)?
     let targetGasLimit: UInt64
     let head: ChainHead
@@ -34,7 +35,9 @@ struct ChainJob: Sendable {
     private var config: ChainConfig { genesis.config }
 
     var importer: ChainImporter {
-        ChainImporter(chain: store, config: config, rules: rules, executor: executor)
+        var importer = ChainImporter(chain: store, config: config, rules: rules, executor: executor)
+        importer.forkChoice = forkChoice
+        return importer
     }
 
     func run(_ work: ChainQueue.Work) -> ChainJobResult {

@@ -11,7 +11,7 @@ extension EthConfiguration {
         executor.acceptsContracts = true
         var chain = EthConfiguration(
             genesis: genesis, networkID: genesis.config.chainID,
-            consensus: Development(genesis.config, producer: DevAccounts.signer(0)), executor: executor)
+            consensus: Development(producer: DevAccounts.signer(0)), executor: executor)
         chain.targetGasLimit = genesis.gasLimit
         // Snapshots may be older than any branch of other chains.
         chain.stateHistory = .max

@@ -13,8 +13,7 @@ import Storage
 /// The order is: the header, the root of the body, the transactions. So nothing is decoded before a signer's seal was
 /// verified.
 struct BlockCheck: Sendable {
-    let chain: ChainStore
-    let rules: any ConsensusRules
+    let importer: ChainImporter
     let head: ChainHead
     let block: PushedBlock
     /// Whether a block with this hash and a checked body already waits for its import.
@@ -31,7 +30,7 @@ struct BlockCheck: Sendable {
 
     private func verdict() throws(BlockCheckResult.Fault) -> BlockCheckResult.Verdict {
         guard !isPending else { return try known() }
-        let check = HeaderCheck(chain: chain, rules: rules, head: head, header: header, hash: block.hash, now: now)
+        let check = HeaderCheck(header, hash: block.hash, head: head, importer: importer, now: now)
         let verdict: HeaderCheck.Verdict
         do throws(ImportError) { verdict = try check.run() } catch { throw .refused(error) }
         switch verdict {
@@ -57,7 +56,10 @@ struct BlockCheck: Sendable {
         try checkBody()
         let total = parent?.totalDifficulty.adding(header.difficulty)
         let candidate = total.map { ChainHead(hash: block.hash, header: header, totalDifficulty: $0) }
-        let isBetter = candidate.map { rules.isBetter($0, than: head) } ?? false
+        let isBetter =
+            candidate.map {
+                importer.rules.isBetter($0, than: head, chain: importer.chain, choice: importer.forkChoice)
+            } ?? false
         return CheckedBlock(
             block: try decoded(), author: author, verified: verified, isBetter: isBetter, source: block.source)
     }

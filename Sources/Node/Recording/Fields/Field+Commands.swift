@@ -14,7 +14,7 @@ extension Withdrawal: Field {}
 extension Finality: Field {}
 extension Offence: Field {}
 extension Merit: Field {}
-extension TopicMessageID: Field {}
+extension TopicMessageID: Field, RLPCodable {}
 
 extension EthCommand: Field {
     func write(to out: FieldWriter) {

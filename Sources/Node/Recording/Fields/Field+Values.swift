@@ -75,7 +75,7 @@ extension Array: Field where Element: Field {
     }
 }
 
-extension Field where Self: FixedBytes {
+extension Field where Self: FixedBytes & RLPCodable {
     func write(to out: FieldWriter) { withUnsafeBytes { _ = out.bytes($0) } }
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         try required(Self(fields.bytes()))

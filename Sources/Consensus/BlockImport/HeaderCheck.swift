@@ -1,13 +1,13 @@
-import Chain
-import Consensus
+package import Chain
+package import ConsensusPort
 import KeyValue
-import Primitives
-import SansIO
-import Storage
+package import Primitives
+package import SansIO
+package import Storage
 
 /// Checks the header of a block that a peer has sent: its fields and its seal, as far as the chain that is here tells.
-struct HeaderCheck: Sendable {
-    enum Verdict: Sendable {
+package struct HeaderCheck: Sendable {
+    package enum Verdict: Sendable {
         /// `due` is when the block may be imported, if its timestamp is in the future.
         case right(author: Address, VerifiedHeader?, parent: ChainHead, due: Instant?)
         /// The parent is unknown. The seal is by one of the chain's signers, as far as this node can tell.
@@ -18,18 +18,26 @@ struct HeaderCheck: Sendable {
         case stored
     }
 
-    let chain: ChainStore
-    let rules: any ConsensusRules
-    let head: ChainHead
-    let header: Header
-    let hash: Hash32
-    let now: Instant
+    private let chain: ChainStore
+    private let config: ChainConfig
+    private let rules: any ConsensusRules
+    private let head: ChainHead
+    private let header: Header
+    private let hash: Hash32
+    private let now: Instant
 
-    func run() throws(ImportError) -> Verdict {
+    /// - Parameter importer: has the chain and its rules.
+    package init(_ header: Header, hash: Hash32, head: ChainHead, importer: ChainImporter, now: Instant) {
+        (chain, config, rules) = (importer.chain, importer.config, importer.rules)
+        (self.head, self.header, self.hash, self.now) = (head, header, hash, now)
+    }
+
+    package func run() throws(ImportError) -> Verdict {
         do throws(ImportError.Reason) {
             if try reading({ () throws(StorageError) in try chain.contains(hash) }) { return .stored }
             guard let parent = try reading({ () throws(StorageError) in try chain.head(header.parentHash) }) else {
-                return rules.plausibleAuthor(of: header, head: head, chain: chain).map { .orphan(author: $0) } ?? .stray
+                return rules.checkedAuthor(ofOrphan: header, head: head, chain: chain).map { .orphan(author: $0) }
+                    ?? .stray
             }
             return try verdict(after: parent)
         } catch {
@@ -40,7 +48,7 @@ struct HeaderCheck: Sendable {
     private func verdict(after parent: ChainHead) throws(ImportError.Reason) -> Verdict {
         do throws(ConsensusError) {
             do throws(ConsensusError) {
-                let verified = try rules.verify(header, parent: parent, chain: chain, now: now)
+                let verified = try rules.checkAndVerify(header, parent: parent, chain: chain, config: config, now: now)
                 return .right(author: verified.author, verified, parent: parent, due: nil)
             } catch .futureBlock(let until) {
                 return .right(author: try rules.author(of: header), nil, parent: parent, due: until)
@@ -53,11 +61,4 @@ struct HeaderCheck: Sendable {
     private func reading<Value>(_ read: () throws(StorageError) -> Value) throws(ImportError.Reason) -> Value {
         do throws(StorageError) { return try read() } catch { throw .storage(error) }
     }
-}
-
-/// The result of a `HeaderCheck` that was made before the block was assembled.
-struct HeaderCheckResult: Sendable {
-    let header: Header
-    let source: BlockSource
-    let verdict: Result<HeaderCheck.Verdict, ImportError>
 }

@@ -1,0 +1,47 @@
+package import Chain
+package import Primitives
+package import SansIO
+package import Storage
+
+// The node asks rules about a header only through these methods, so that rules needn't think of impossible ones.
+extension ConsensusRules {
+    /// `verify`, for a header that can follow its parent.
+    @discardableResult
+    package func checkAndVerify(
+        _ header: Header, parent: ChainHead, chain: ChainStore, config: ChainConfig, now: Instant
+    ) throws(ConsensusError) -> VerifiedHeader {
+        try HeaderRules.checkPossible(header, parent: parent, config: config)
+        return try verify(header, parent: parent, chain: chain, now: now)
+    }
+
+    /// `plausibleAuthor`, for a header that can follow some parent; nil for others.
+    package func checkedAuthor(ofOrphan header: Header, head: ChainHead, chain: ChainStore) -> Address? {
+        guard (1...HeaderRules.maxNumber).contains(header.number), header.timestamp <= HeaderRules.maxNumber,
+            header.gasUsed <= header.gasLimit, (GasRules.minGasLimit...GasRules.maxGasLimit).contains(header.gasLimit)
+        else { return nil }
+        return plausibleAuthor(of: header, head: head, chain: chain)
+    }
+}
+
+extension HeaderRules {
+    /// The largest number and timestamp that rules see. Sums of them, and milliseconds, fit into 63 bits.
+    fileprivate static let maxNumber: UInt64 = 1 << 48
+
+    /// Checks what holds in every chain: link, order of the timestamps, gas, and the fields of the fork.
+    package static func checkPossible(
+        _ header: Header, parent: ChainHead, config: ChainConfig
+    ) throws(ConsensusError) {
+        try checkLink(header, parent: parent)
+        guard header.timestamp >= parent.timestamp else { throw .brokenRule(.timestamp) }
+        // Ethereum itself allows all 64 bits, and its tests use them.
+        guard header.timestamp <= maxNumber || config.usesEthash else { throw .brokenRule(.timestampRange) }
+        guard header.gasLimit <= GasRules.maxGasLimit else { throw .brokenRule(.gasLimitRange) }
+        try checkGas(header, parent: parent.header, config: config)
+        try checkForkFields(header, config: config)
+    }
+}
+
+extension HeaderRule {
+    /// Checked by the node for every consensus that a genesis names.
+    public static let timestampRange = HeaderRule("the timestamp is at most 2^48")
+}

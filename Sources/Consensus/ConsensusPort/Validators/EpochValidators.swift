@@ -1,0 +1,24 @@
+public import Primitives
+
+/// The validators of an epoch (`ValidatorEpochs`).
+public struct EpochValidators: Validators, Hashable {
+    public let accounts: [Address]
+    public let totalWeight: UInt64
+    public let domain: Hash32
+    /// The weight of each validator.
+    public let weights: [Address: UInt64]
+
+    /// As many as a header has room for seals.
+    static let maxCount = 1_024
+
+    /// Accounts without weight are left out. Nil if none remains, or too many, or if the sum has more than 64 bits.
+    init?(_ weights: [Address: UInt64], domain: Hash32) {
+        let weights = weights.filter { $0.value > 0 }
+        guard (1...Self.maxCount).contains(weights.count),
+            let total = UInt64(exactly: weights.values.reduce(UInt128(0)) { $0 + UInt128($1) })
+        else { return nil }
+        (accounts, totalWeight, self.domain, self.weights) = (weights.keys.sorted(), total, domain, weights)
+    }
+
+    public func weight(of account: Address) -> UInt64 { weights[account] ?? 0 }
+}

@@ -1,0 +1,108 @@
+public import Chain
+import EthCrypto
+public import Primitives
+import RLP
+public import SansIO
+public import Storage
+
+/// Validators that are listed in the genesis and never change, with the time between their blocks: what
+/// `ConsensusPlugin.configure` writes. Rules for such a chain need to add only who may seal a block, and when.
+///
+/// Each has the weight 1, unless the section of the consensus gives it another: `"weight.0x7e5f…": 4`.
+public struct GenesisValidators: Validators {
+    public let accounts: [Address]
+    /// The minimum time between blocks in seconds, at most a day; 0 if they may follow each other at once.
+    public let period: UInt64
+    let members: EpochValidators
+    private let config: ChainConfig
+
+    private static let weightPrefix = "weight."
+
+    /// Reads the validators of a chain.
+    ///
+    /// - Parameter title: the name of the consensus (`ConsensusPlugin.title`).
+    /// - Returns: nil if the genesis chooses another consensus, lacks a value, or has a wrong weight.
+    public init?(_ genesis: Genesis, title: String) {
+        let header = genesis.header(stateRoot: .zero)
+        guard let period = genesis.config.sections[title]?["period"], period <= 86_400,
+            let accounts = header.bft?.validators, let weights = Self.weights(in: genesis, title: title)
+        else { return nil }
+        // The hash of the genesis block covers neither the chain id nor the weights.
+        let identity = [
+            header.rlp, genesis.config.chainID.rlp, Array(title.utf8), accounts.map { weights[$0] ?? 0 }.rlp,
+        ]
+        guard let members = EpochValidators(weights, domain: Keccak256.hash(identity.rlp)) else { return nil }
+        (self.accounts, self.period, self.members, config) = (accounts, period, members, genesis.config)
+    }
+
+    /// Writes the weights of the validators into a genesis, after `ConsensusPlugin.configure`. Each is at least 1, and all together
+    /// have 64 bits at most.
+    public static func setWeights(_ weights: [Address: UInt64], in genesis: inout Genesis, title: String) {
+        var section = genesis.config.sections[title] ?? [:]
+        section.numbers = section.numbers.filter { !isWeight($0.key) }
+        for (account, weight) in weights { section.numbers["\(weightPrefix)\(account)"] = weight }
+        genesis.config.sections[title] = section
+    }
+
+    private static func isWeight(_ key: String) -> Bool { key.lowercased().hasPrefix(weightPrefix) }
+
+    /// Whether the section of a consensus has any weight, right or wrong.
+    static func hasWeights(_ genesis: Genesis, title: String) -> Bool {
+        guard let section = genesis.config.sections[title] else { return false }
+        return (Array(section.numbers.keys) + section.others.keys).contains(where: isWeight)
+    }
+
+    /// The weight of each validator; nil if one is no number, is 0, is a stranger's, or is given twice.
+    private static func weights(in genesis: Genesis, title: String) -> [Address: UInt64]? {
+        guard let section = genesis.config.sections[title], !section.others.keys.contains(where: isWeight),
+            let accounts = genesis.header(stateRoot: .zero).bft?.validators
+        else { return nil }
+        var weights = Dictionary(accounts.map { ($0, UInt64(1)) }) { first, _ in first }
+        var named: Set<Address> = []
+        for (key, weight) in section.numbers where isWeight(key) {
+            guard let account = Address(hex: key.dropFirst(weightPrefix.count)), weight > 0,
+                weights.updateValue(weight, forKey: account) != nil, named.insert(account).inserted
+            else { return nil }
+        }
+        return weights
+    }
+
+    public var totalWeight: UInt64 { members.totalWeight }
+    public var domain: Hash32 { members.domain }
+    public func weight(of account: Address) -> UInt64 { members.weight(of: account) }
+
+    /// The validator whose turn it is, if each has one turn after the other.
+    public func inTurn(_ turn: UInt64) -> Address { accounts[Int(turn % UInt64(accounts.count))] }
+
+    /// The number of validators that must agree, so that no two different blocks can reach it while less than a third of
+    /// them are faulty. With weights, use `quorumWeight`.
+    public var quorum: Int { BFTExtraData.quorum(of: accounts.count) }
+
+    /// Checks the timestamp of a header against the period and the clock. Call it last: a block that is only too early is kept
+    /// until its timestamp.
+    ///
+    /// - Parameter delay: the seconds that the block must wait beyond the period.
+    public func check(
+        _ sealed: SealedHeader, parent: ChainHead, delay: UInt64 = 0, now: Instant
+    ) throws(ConsensusError) {
+        guard sealed.listed.isEmpty || sealed.listed == accounts else { throw .brokenRule(.genesisValidators) }
+        try HeaderRules.checkTime(sealed.header, parent: parent, period: period + delay, now: now)
+    }
+
+    /// Checks everything but the author, the seals and the difficulty of a header that lists the validators. Call it last: a block
+    /// that is only too early is kept until its timestamp.
+    ///
+    /// - Parameter delay: the seconds that the block must wait beyond the period.
+    public func check(
+        _ header: Header, parent: ChainHead, delay: UInt64 = 0, now: Instant
+    ) throws(ConsensusError) {
+        guard header.bft?.validators == accounts else { throw .brokenRule(.genesisValidators) }
+        try HeaderRules.checkPossible(header, parent: parent, config: config)
+        try HeaderRules.checkTime(header, parent: parent, period: period + delay, now: now)
+    }
+}
+
+extension HeaderRule {
+    /// `GenesisValidators`
+    public static let genesisValidators = HeaderRule("the extra data lists the validators of the genesis")
+}

@@ -1,0 +1,9 @@
+import Chain
+import Consensus
+
+/// The result of a `HeaderCheck` that was made before the block was assembled.
+struct HeaderCheckResult: Sendable {
+    let header: Header
+    let source: BlockSource
+    let verdict: Result<HeaderCheck.Verdict, ImportError>
+}

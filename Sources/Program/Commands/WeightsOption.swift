@@ -1,0 +1,16 @@
+import ArgumentParser
+
+/// The value of `--weights`.
+struct WeightsOption: ExpressibleByArgument {
+    let values: [UInt64]
+
+    static let help = ArgumentHelp(
+        "Comma-separated weights of the signers, in their order, for a consensus that uses weights. Default: 1 each.",
+        valueName: "weight,…")
+
+    init?(argument: String) {
+        let texts = argument.split(separator: ",", omittingEmptySubsequences: false)
+        values = texts.compactMap { UInt64($0) }
+        guard values.count == texts.count else { return nil }
+    }
+}
