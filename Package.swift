@@ -265,10 +265,12 @@ let program = shelf(
 let examples = [
     example("Chat", "Starling ArgumentParser", path: "Examples/Chat"),
     example("Crawler", "Starling ArgumentParser", path: "Examples/Crawler"),
+    example("HotStuff", "Starling", path: "Examples/HotStuff"),
     example("Lottery", "Starling", path: "Examples/Lottery"),
     example("OwnChain", "Starling", path: "Examples/OwnChain"),
     example("Rotation", "Starling", path: "Examples/Rotation"),
     example("SharedKeyValue", "Starling ArgumentParser", path: "Examples/KeyValue"),
+    example("Stake", "Starling", path: "Examples/Stake"),
 ]
 
 let allTests = [
@@ -321,6 +323,7 @@ let allTests = [
     tests("TidyTests"),
     tests("TopicsTests", "Topics"),
     tests("TrieTests", "SansIO Trie TestVectors"),
+    tests("VotingTests", "HotStuff Rotation Stake", isGuest: true),
 ]
 
 let package = Package(
@@ -346,10 +349,12 @@ let package = Package(
         .executable(name: "starling", targets: ["StarlingMain"]),
         .executable(name: "chat", targets: ["Chat"]),
         .executable(name: "crawler", targets: ["Crawler"]),
+        .executable(name: "hotstuff", targets: ["HotStuff"]),
         .executable(name: "key-value", targets: ["SharedKeyValue"]),
         .executable(name: "lottery", targets: ["Lottery"]),
         .executable(name: "own-chain", targets: ["OwnChain"]),
         .executable(name: "rotation", targets: ["Rotation"]),
+        .executable(name: "stake", targets: ["Stake"]),
     ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
     // Ranges, for packages that depend on this one and on something of the same.
     dependencies: [

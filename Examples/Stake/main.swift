@@ -1,0 +1,3 @@
+import Starling
+
+await StarlingProgram.main(consensus: [Stake.self])
