@@ -113,6 +113,7 @@ let chain = shelf(
         room("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
         room("EVM", "Primitives RLP EthCrypto Curves Chain"),
         room("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
+        room("Applications", "Primitives EthCrypto Chain Execution"),
     ])
 
 /// The protocols, byte by byte.
@@ -194,7 +195,7 @@ let node = shelf(
             "EthService",
             """
             Primitives SansIO RLP Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus Gossip \
-            NodeCore EthNode NodeNIO NIOCore NIOPosix
+            NodeCore EthNode NodeNIO NIOCore NIOPosix Applications
             """),
         room(
             "Recording",
@@ -207,7 +208,7 @@ let node = shelf(
             """
             Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution NodeRecord DevP2P \
             Consensus PeerBook Gossip Sync NodeCore EthNode Files NodeNIO EthService NIOCore NIOPosix NIOHTTP1 \
-            NIOWebSocket DequeModule Logging
+            NIOWebSocket DequeModule Logging Applications
             """),
     ])
 
@@ -239,7 +240,7 @@ let program = shelf(
             "Cluster",
             """
             Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Discovery Consensus PeerBook CSpawn Faults \
-            NodeCore Files Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1
+            NodeCore Files Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1 Applications
             """),
         room(
             "Commands",
@@ -247,7 +248,7 @@ let program = shelf(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             NodeLists Sidecar Consensus PeerBook Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles \
             Networks NodeNIO EthService Recording NodeRPC Links Swarm Simulator Scenarios Cluster Logging \
-            ArgumentParser
+            ArgumentParser Applications
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         room(
@@ -255,7 +256,7 @@ let program = shelf(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             Sidecar Consensus PeerBook Gossip NodeCore EthNode RocksStore Networks NodeNIO EthService NodeRPC \
-            Simulator Commands
+            Simulator Commands Applications
             """),
         room(
             "StarlingServices",
@@ -266,6 +267,7 @@ let examples = [
     example("Chat", "Starling ArgumentParser", path: "Examples/Chat"),
     example("Crawler", "Starling ArgumentParser", path: "Examples/Crawler"),
     example("Lottery", "Starling", path: "Examples/Lottery"),
+    example("Names", "Starling", path: "Examples/Names"),
     example("OwnChain", "Starling", path: "Examples/OwnChain"),
     example("Rotation", "Starling", path: "Examples/Rotation"),
     example("SharedKeyValue", "Starling ArgumentParser", path: "Examples/KeyValue"),
@@ -276,6 +278,7 @@ let allTests = [
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
     fixtures("FuzzTargets", "Sidecar EthNode"),
+    tests("ApplicationsTests", "Applications"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
     tests("ChainTests", "SansIO Trie TestVectors"),
     tests("ClusterTests", "StarlingMain TestVectors"),
@@ -299,6 +302,7 @@ let allTests = [
     tests("GossipTests", "Gossip"),
     tests("KeyValueTests", "SansIO RocksStore"),
     tests("LinksTests", "Links"),
+    tests("NamesTests", "Names", isGuest: true),
     tests("NetworksTests", "Consensus Networks TestVectors"),
     tests("NodeCoreTests", "NodeCore"),
     tests("NodeListsTests", "NodeLists TestVectors"),
@@ -348,6 +352,7 @@ let package = Package(
         .executable(name: "crawler", targets: ["Crawler"]),
         .executable(name: "key-value", targets: ["SharedKeyValue"]),
         .executable(name: "lottery", targets: ["Lottery"]),
+        .executable(name: "names", targets: ["Names"]),
         .executable(name: "own-chain", targets: ["OwnChain"]),
         .executable(name: "rotation", targets: ["Rotation"]),
     ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),

@@ -1,3 +1,4 @@
+import Applications
 import Chain
 import Consensus
 import EthCrypto
@@ -132,6 +133,11 @@ struct ClusterLayout {
             throw .options("--fork \(record.forkName): this program knows only \(Fork.namesOfNewChains)")
         }
         genesis.begin(with: fork)
+        do throws(ApplicationSetupError) {
+            try genesis.addApplications(record.applications ?? [])
+        } catch {
+            throw .options("\(error)")
+        }
         return NetworkDefinition(name: "devnet", genesis: genesis)
     }
 
@@ -142,6 +148,9 @@ struct ClusterLayout {
         if let manifest = options.manifest, ClusterFolder.absolute(manifest) == folder.path + "/" + ClusterRecord.name {
             throw .options(
                 "--json \(manifest) is the file in which the cluster stores its parameters; choose another name")
+        }
+        guard options.geth == nil || record.applications == nil else {
+            throw .options("go-ethereum can't follow a chain with applications")
         }
         let neighbours = try record.wiring.neighbours(nodes: record.nodes, seed: record.seed ?? 1)
         guard neighbours == nil || options.bootnodes.isEmpty else {

@@ -17,6 +17,8 @@ public struct ClusterOptions: Sendable {
     package var fork: Fork?
     /// The consensus types whose names `consensus` may have.
     public var plugins: [any ConsensusPlugin.Type] = [Clique.self]
+    /// The names of the applications that a new cluster's chain has.
+    package var applications: [String] = []
     /// Which nodes are connected. The default is `discovery`.
     public var topology: Topology?
     /// The seed of a random topology. The default is 1.

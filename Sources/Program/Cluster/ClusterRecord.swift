@@ -18,6 +18,8 @@ struct ClusterRecord: Codable, Equatable {
     var ports: PortPlan?
     var isIPv6: Bool?
     var fork: String?
+    /// Nil if the chain has none.
+    var applications: [String]?
 
     static let name = "cluster.json"
 
@@ -36,6 +38,7 @@ struct ClusterRecord: Codable, Equatable {
         seed = options.seed ?? 1
         isIPv6 = options.isIPv6 ?? false
         fork = (options.fork ?? (options.geth == nil ? .newest : .london)).name
+        applications = options.applications.isEmpty ? nil : options.applications
     }
 
     /// Reads the record of a folder; nil if there is none.

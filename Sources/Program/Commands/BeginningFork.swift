@@ -1,3 +1,4 @@
+import Applications
 import ArgumentParser
 import Chain
 import EthNode
@@ -23,20 +24,33 @@ extension Fork {
     }
 }
 
+extension NetworkDefinition {
+    /// The devnet, with these applications.
+    static func devnet(from fork: Fork, applications: [String]) throws(SetupError) -> NetworkDefinition {
+        var network = devnet(from: fork)
+        do throws(ApplicationSetupError) {
+            try network.genesis.addApplications(applications)
+        } catch {
+            throw SetupError("\(error)")
+        }
+        return network
+    }
+}
+
 extension NetworkOptions {
     /// The devnet, with the rules that the chain in the datadir has begun with; if there is none, with those of `--fork`.
     func devnet() throws(SetupError) -> NetworkDefinition {
-        let stored = Self.fork(ofDevnetAt: folder + "/chain")
+        let stored = self.fork(ofDevnetAt: folder + "/chain")
         if let stored, let fork, fork != stored {
             throw SetupError(
                 "--fork \(fork.name): the chain in \(datadir) has begun with the rules of \(stored.name); leave out the option, or "
                     + "use another --datadir")
         }
-        return .devnet(from: stored ?? fork ?? .newest)
+        return try .devnet(from: stored ?? fork ?? .newest, applications: applications.names)
     }
 
     /// The fork with which the devnet's chain in a folder has begun; nil if there is no chain, or another network's.
-    private static func fork(ofDevnetAt path: String) -> Fork? {
+    private func fork(ofDevnetAt path: String) -> Fork? {
         let folder = ChainFolder(path: path, columns: ChainFormat.columns) { _ in }
         // What can't be read is explained when the chain is opened.
         guard (try? folder.isPresent()) == true,
@@ -47,7 +61,8 @@ extension NetworkOptions {
         // The first release has written another format, and knew no other rules.
         guard let hash = try? ChainStore(store).identity()?.genesisHash else { return .london }
         let candidates = Fork.ofNewChains.filter { fork in
-            (try? GenesisState.block(of: NetworkDefinition.devnet(from: fork).genesis).hash) == hash
+            let network = try? NetworkDefinition.devnet(from: fork, applications: applications.names)
+            return network.flatMap { try? GenesisState.block(of: $0.genesis).hash } == hash
         }
         let forks = try? StoredForks(store)
         // Before London, genesis blocks are the same.

@@ -243,6 +243,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.metrics = metrics
         options.sidecars = sidecar
         options.nodeOptions = namedNodeOptions + nodeOptions
+        options.applications = try NodeCommand.parse(options.nodeOptions).network.applications.names
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout

@@ -1,3 +1,4 @@
+import Applications
 import ArgumentParser
 import Chain
 import Execution
@@ -16,7 +17,10 @@ struct GenesisCommand: ParsableCommand {
 
         func load() throws -> (genesis: Genesis, header: Header) {
             do {
-                let network = try genesis == "devnet" ? .devnet(from: .newest) : NetworkDefinition.named(genesis)
+                let applications = StarlingProgram.applications.map(\.name)
+                let network =
+                    try genesis == "devnet"
+                    ? .devnet(from: .newest, applications: applications) : NetworkDefinition.named(genesis)
                 for note in network.notes { warn(note) }
                 return (network.genesis, try GenesisState.block(of: network.genesis).header)
             } catch {

@@ -1,3 +1,4 @@
+import Applications
 import ArgumentParser
 import Chain
 import Consensus
@@ -45,6 +46,12 @@ extension GenesisCommand {
         var alloc: [String] = []
 
         @Option(
+            help: ArgumentHelp(
+                "Application of the chain, besides those that this program has itself. Can be repeated.",
+                valueName: "name"))
+        var application: [String] = []
+
+        @Option(
             help: ArgumentHelp("File to write, which must not exist. Default: standard output.", valueName: "file"),
             completion: .file())
         var output: String?
@@ -73,6 +80,11 @@ extension GenesisCommand {
             genesis.setAlloc(
                 try balances().map { GenesisAllocation(address: $0.key, account: GenesisAccount(balance: $0.value)) })
             genesis.begin(with: fork)
+            do throws(ApplicationSetupError) {
+                try genesis.addApplications(application + StarlingProgram.applications.map(\.name))
+            } catch {
+                throw ValidationError("--application: \(error)")
+            }
             let json = GenesisFile.json(genesis)
             do throws(GenesisFileError) {
                 // A genesis that a node would refuse isn't written.

@@ -112,6 +112,8 @@ struct NetworkOptions: ParsableArguments {
 
     @OptionGroup var overrides: ForkOptions
 
+    @OptionGroup var applications: ApplicationOptions
+
     @Option(help: ArgumentHelp("Folder for the chain and the node's key.", valueName: "folder"), completion: .directory)
     var datadir = "starling-data"
 

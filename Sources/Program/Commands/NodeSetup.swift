@@ -54,7 +54,7 @@ struct NodeSetup {
         let key = try Self.key(peers, folder: folder)
         signer = try Self.sealingKey(command, network, nodeKey: key)
         let choice = try ConsensusChoice(
-            network, key: signer, executor: try command.programs.executor(),
+            network, key: signer, executor: try command.executor(of: network),
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
         consensusProgram = command.programs.consensusPath
         isAddressGiven = peers.addr != nil

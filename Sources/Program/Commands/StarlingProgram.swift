@@ -1,3 +1,4 @@
+public import Applications
 import ArgumentParser
 public import Consensus
 public import DevP2P
@@ -14,6 +15,7 @@ public enum StarlingProgram {
     private struct Additions {
         var consensus: [any ConsensusPlugin.Type] = []
         var capabilities: [any Capability] = []
+        var applications: [any Application] = []
     }
 
     private static let additions = Mutex(Additions())
@@ -26,7 +28,18 @@ public enum StarlingProgram {
     public static func main(
         consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = []
     ) async {
-        additions.withLock { $0 = Additions(consensus: consensus, capabilities: capabilities) }
+        await main(consensus: consensus, capabilities: capabilities, applications: [])
+    }
+
+    /// As the other `main`, for a program with transactions of its own (docs/APPLICATIONS.md).
+    ///
+    /// - Parameter applications: those that a genesis file can name. The chains that this program makes have all of them.
+    public static func main(
+        consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = [], applications: [any Application]
+    ) async {
+        additions.withLock {
+            $0 = Additions(consensus: consensus, capabilities: capabilities, applications: applications)
+        }
         await RootCommand.runProgram()
     }
 
@@ -56,6 +69,8 @@ public enum StarlingProgram {
     }
 
     static var capabilities: [any Capability] { additions.withLock { $0.capabilities } }
+
+    static var applications: [any Application] { additions.withLock { $0.applications } }
 }
 
 struct RootCommand: AsyncParsableCommand {
@@ -69,7 +84,7 @@ struct RootCommand: AsyncParsableCommand {
         version: Version.full,
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
-            LoadCommand.self, PeersCommand.self, ReplayCommand.self,
+            LoadCommand.self, PeersCommand.self, ReplayCommand.self, AppCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self, ChaosCommand.self,
         ])

@@ -1,4 +1,5 @@
 // One import for a program that runs a node of its own: sockets, capabilities, a chain if it wants one, JSON-RPC, simulation.
+@_exported public import Applications
 @_exported public import Chain
 @_exported public import Commands
 @_exported public import Consensus

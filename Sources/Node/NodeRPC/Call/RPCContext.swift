@@ -1,3 +1,4 @@
+import Applications
 import Chain
 import EthNode
 import EthService
@@ -36,7 +37,7 @@ struct RPCContext: Sendable {
         (self.options, self.engine) = (options, engine)
         chain = ChainReader(
             store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
-            author: node.profile.author)
+            author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
         subscriptions = Subscriptions(node, chain, workers)
     }
 
@@ -87,7 +88,10 @@ struct RPCContext: Sendable {
     }
 
     /// Whether the node's own EVM executes calls. It also does so on a state that the node has without executing blocks.
-    var hasOwnEVM: Bool { node.profile.executor.map { $0 is EVMExecutor } ?? true }
+    var hasOwnEVM: Bool {
+        if let applications = chain.applications { return applications.contracts is EVMExecutor }
+        return node.profile.executor.map { $0 is EVMExecutor } ?? true
+    }
 
     /// Runs `body` on a thread for the node's own EVM.
     ///

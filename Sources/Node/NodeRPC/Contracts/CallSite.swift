@@ -1,3 +1,4 @@
+import Applications
 import Chain
 import EVM
 import Execution
@@ -62,11 +63,7 @@ struct CallSite {
         } catch {
             throw error.answer { "err: \($0) (supplied gas \(gasLimit))" }
         }
-        switch result.ending {
-        case .returned(let output): return output
-        case .reverted(let output): throw .reverted(output)
-        case .halted(let why): throw .failed(why)
-        }
+        return try result.ending.output()
     }
 
     /// Executes a call outside a block, and leaves the state as it is.
@@ -83,6 +80,7 @@ struct CallSite {
         if context.baseFee != nil, call.price(baseFee: context.baseFee).isZero { context.baseFee = .zero }
         if call.blobHashes != nil, call.maxFeePerBlobGas?.isZero ?? true { blobBaseFee = .zero }
         let transaction = try checked(call, nonce: call.nonce ?? 0, gasLimit: gasLimit)
+        if let result = try executeByApplication(transaction, tracer) { return result }
         return try execute(transaction, tracer, until: isEnough) { (site, options) throws(ExecutionError) in
             options.isDryRun = true
             return try EVMExecutor().execute(
@@ -95,6 +93,7 @@ struct CallSite {
         _ call: CallRequest, nonce: UInt64, gasLimit: UInt64, _ tracer: any Tracer
     ) throws(CallFailure) -> TransactionResult {
         let transaction = try checked(call, nonce: nonce, gasLimit: gasLimit)
+        if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
         return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
             options.isDryRun = true
             return try EVMExecutor().perform(
@@ -106,9 +105,30 @@ struct CallSite {
     mutating func replay(
         _ transaction: RecoveredTransaction, _ tracer: (any Tracer)?, until isEnough: @escaping () -> Bool
     ) throws(CallFailure) -> TransactionResult {
-        try execute(transaction, tracer, until: isEnough) { (site, options) throws(ExecutionError) in
+        if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
+        return try execute(transaction, tracer, until: isEnough) { (site, options) throws(ExecutionError) in
             try EVMExecutor().perform(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
+        }
+    }
+
+    /// Nil unless the transaction is an application's.
+    ///
+    /// - Parameter isKept: whether the state gets the changes.
+    private mutating func executeByApplication(
+        _ transaction: RecoveredTransaction, _ tracer: (any Tracer)?, isKept: Bool = false
+    ) throws(CallFailure) -> TransactionResult? {
+        guard let applications = chain.applications, applications.isForApplication(transaction.transaction) else {
+            return nil
+        }
+        guard tracer == nil else {
+            throw .failed(.failed("a transaction of an application doesn't run on the EVM, and can't be traced"))
+        }
+        return try execute(transaction, nil) { (site, _) throws(ExecutionError) in
+            let (context, config) = (site.context, site.config)
+            let result = try applications.execute(transaction, on: &site.state, in: context, gasUsed: 0, config: config)
+            if isKept { try site.state.apply(result.changes) }
+            return result
         }
     }
 
@@ -126,6 +146,19 @@ struct CallSite {
             options.isOver = isOver
             try (tracer as? any ResultTracer)?.begin(transaction, on: &state, in: context)
             return try body(&self, &options)
+        }
+    }
+}
+
+extension TransactionResult.Ending {
+    /// What a call has returned.
+    ///
+    /// - Throws: go-ethereum's error if it has failed.
+    func output() throws(RPCError) -> [UInt8] {
+        switch self {
+        case .returned(let output): return output
+        case .reverted(let output): throw .reverted(output)
+        case .halted(let why): throw .failed(why)
         }
     }
 }

@@ -1,3 +1,4 @@
+import Applications
 import Chain
 import Execution
 import Primitives
@@ -9,6 +10,7 @@ extension RPCMethod {
             "The result of a call after a block, on its state and in its context as the overrides change them."
         ) { (context, arguments) async throws(RPCError) in
             let call = try CallArguments(arguments)
+            if let answer = try await call.query(context) { return .data(answer) }
             guard context.hasOwnEVM else {
                 return .data(try await call.dryRun(context) { (run) throws(RPCError) in try run.output() })
             }
@@ -103,6 +105,15 @@ private struct CallArguments {
         var call = self
         call.block = await chain.nextBlock
         return call
+    }
+
+    /// The answer of the application that the call is for; nil if it is for another account.
+    func query(_ context: RPCContext) async throws(RPCError) -> [UInt8]? {
+        guard let address = request.to, context.chain.applications?.hasApplication(at: address) == true,
+            let name = address.applicationName
+        else { return nil }
+        guard accounts == nil, block == nil else { throw .failed("a query of an application takes no overrides") }
+        return try await ApplicationMethods.query(name, request.input, at: selector, context)
     }
 
     /// Has the node's own EVM work on the call.

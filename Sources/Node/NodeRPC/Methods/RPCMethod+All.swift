@@ -5,7 +5,7 @@ extension RPCMethod {
     public static let all: [RPCMethod] =
         web3 + net + ethNode + ethAccounts + ethChain + ethBlocks + ethTransactions + ethState + ethCalls + ethFees
         + ethSubscriptions + txpool + admin + debugRecords + debug + rpc + personal + testing + starling
-        + page
+        + ApplicationMethods.all + page
 
     /// The built-in namespaces, in the order of `all`.
     public static let namespaces: [String] = all.reduce(into: []) { names, method in

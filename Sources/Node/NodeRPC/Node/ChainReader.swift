@@ -1,3 +1,4 @@
+import Applications
 import Chain
 import Execution
 import KeyValue
@@ -12,6 +13,8 @@ struct ChainReader: Sendable {
     let isExecuted: Bool
     /// The account that has the fees of a block.
     let author: @Sendable (Header) -> Address
+    /// Nil if the chain has none.
+    var applications: ApplicationExecutor?
 
     /// - Throws: an internal error if the store fails.
     func load<Value>(_ body: () throws(StorageError) -> Value) throws(RPCError) -> Value {

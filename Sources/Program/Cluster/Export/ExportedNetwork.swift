@@ -67,8 +67,12 @@ package struct ExportedNetwork {
     }
 
     private func check() throws(ClusterError) {
-        guard options.sidecars.isEmpty, record.consensusName != External.title else {
-            throw .options("programs beside the nodes can't be exported; leave out --sidecar and --consensus external")
+        guard options.sidecars.isEmpty, record.consensusName != External.title,
+            !options.nodeOptionNames.contains("--application")
+        else {
+            throw .options(
+                "programs beside the nodes can't be exported; leave out --sidecar and --consensus external, and --application"
+            )
         }
         guard options.nodeOptionNames.isDisjoint(with: ["--metrics.addr", "--metrics.port"]) else {
             throw .options("leave out --metrics.addr and --metrics.port: the export sets them for its probes")

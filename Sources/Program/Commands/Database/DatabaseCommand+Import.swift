@@ -68,8 +68,10 @@ extension DatabaseCommand {
             try target.withChain(.making) { chain, network in
                 var chain = chain
                 chain.statesKept = states.length
+                let contracts = try ProgramOptions.executor(at: executor)
                 let choice = try ConsensusChoice(
-                    network, key: nil, executor: try ProgramOptions.executor(at: executor),
+                    network, key: nil,
+                    executor: try target.network.applications.executor(of: network.genesis, beside: contracts),
                     keepsUnexecuted: unexecuted || state != nil)
                 let importer = ChainImporter(
                     chain: chain, config: network.genesis.config, rules: choice.consensus.rules.forTrustedSource,

@@ -55,6 +55,8 @@ struct DevCommand: AsyncParsableCommand {
             valueName: "origin,…"))
     var corsDomain = ""
 
+    @OptionGroup var applications: ApplicationOptions
+
     @OptionGroup var config: ConfigOptions
 
     @Flag(

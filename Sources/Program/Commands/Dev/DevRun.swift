@@ -1,7 +1,9 @@
+import Applications
 import Chain
 import EthCrypto
 import EthNode
 import EthService
+import Execution
 import Files
 import Foundation
 import KeyValue
@@ -23,12 +25,17 @@ struct DevRun {
         guard let store = try openStore(until: signals) else { return }
         // A chain that is there keeps its first block.
         let first = try ChainStore(store).header(number: 0)
-        let genesis = Genesis.development(
+        var genesis = Genesis.development(
             chainID: command.chainID, timestamp: first?.timestamp ?? UInt64(max(0, Date().timeIntervalSince1970)),
             fork: command.fork)
+        try genesis.addApplications(command.applications.names)
+        var configuration = EthConfiguration.development(genesis)
+        configuration.executor = try configuration.executor.map {
+            try command.applications.executor(of: genesis, beside: $0)
+        }
         let service = NodeService(configuration: Self.configuration, store: store)
         do {
-            try await service.register(EthConfiguration.development(genesis))
+            try await service.register(configuration)
             try await service.start()
             let chain = try await DevelopmentChain(service)
             let server = RPCServer(

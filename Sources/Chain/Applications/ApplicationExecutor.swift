@@ -1,0 +1,113 @@
+public import Chain
+public import Execution
+public import Primitives
+
+/// The executor of a chain with applications: it gives each its transactions, and all others to an executor of contracts.
+public struct ApplicationExecutor: ContractExecutor {
+    /// Executes what isn't an application's.
+    package let contracts: any ContractExecutor
+    /// `contracts`, or what takes its place in a block that is made here.
+    private var blocks: any BlockExecutor
+    private var runs: [Address: ApplicationRun] = [:]
+    /// Whether the time for the block that is being made is over.
+    private var isLate: (@Sendable () -> Bool)?
+
+    /// - Parameters:
+    ///   - applications: at least those that the genesis names; the others aren't part of this chain. Of two with one name the first counts.
+    ///   - contracts: executes all other transactions.
+    /// - Throws: `missing`, `unsupportedFork`.
+    public init(
+        _ applications: [any Application], genesis: Genesis, contracts: any ContractExecutor = EVMExecutor()
+    ) throws(ApplicationSetupError) {
+        self.contracts = contracts
+        blocks = contracts
+        guard genesis.config.amsterdamTime == nil else { throw .unsupportedFork(.amsterdam) }
+        for name in genesis.applications {
+            guard let application = applications.first(where: { $0.name == name }),
+                let address = Address(application: name)
+            else { throw .missing(name) }
+            runs[address] = ApplicationRun(application: application, address: address)
+        }
+    }
+
+    /// The chain's applications, by ascending name.
+    package var names: [(name: String, address: Address)] {
+        runs.map { (name: $0.value.application.name, address: $0.key) }.sorted { $0.name < $1.name }
+    }
+
+    /// Whether this is the address of one of the chain's applications.
+    package func hasApplication(at address: Address) -> Bool { runs[address] != nil }
+
+    /// Whether an application executes this transaction.
+    package func isForApplication(_ transaction: Transaction) -> Bool { run(of: transaction) != nil }
+
+    /// Asks an application about a state.
+    ///
+    /// - Parameter gas: how much the answer may take.
+    /// - Returns: `returned` with the answer, `reverted` with the application's reason as `Error(string)`, or `halted`.
+    /// - Throws: `refused` if the chain has no such application; `executorFailed`; errors of the state.
+    public func query(
+        _ name: String, _ request: [UInt8], on state: inout WorldState, in context: BlockContext,
+        gas: UInt64 = 50_000_000
+    ) throws(ExecutionError) -> TransactionResult.Ending {
+        guard let run = Address(application: name).flatMap({ runs[$0] }) else {
+            throw .refused("this chain has no application \(name)")
+        }
+        return try run.query(request, on: &state, in: context, gas: gas)
+    }
+
+    public func execute(
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        gasUsed: UInt64, config: ChainConfig
+    ) throws(ExecutionError) -> TransactionResult {
+        let executor: any ContractExecutor = if let run = run(of: transaction.transaction) { run } else { contracts }
+        return try executor.execute(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+    }
+
+    public func apply(
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        gasUsed: UInt64, config: ChainConfig
+    ) throws(ExecutionError) -> Receipt {
+        guard let run = run(of: transaction.transaction) else {
+            return try blocks.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+        }
+        if let isLate, isLate() { throw .refused("the block's time is over") }
+        return try run.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+    }
+
+    public func check(
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig
+    ) throws(ExecutionError) {
+        try contracts.check(transaction, on: &state, in: context, config: config)
+        guard let run = transaction.transaction.to.flatMap({ runs[$0] }) else { return }
+        guard isForApplication(transaction.transaction) else {
+            throw .refused("\(run.application.name): an application takes no ether, blobs or authorizations")
+        }
+        try run.admit(transaction, on: &state, in: context, config: config)
+    }
+
+    public func callAsSystem(
+        _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
+    ) throws(ExecutionError) -> TransactionResult {
+        try blocks.callAsSystem(contract, input, on: &state, in: context, config: config)
+    }
+
+    public func forNewBlock(within time: Duration) -> any BlockExecutor {
+        var executor = self
+        executor.blocks = contracts.forNewBlock(within: time)
+        executor.isLate = (contracts as? EVMExecutor)?.timer?(time)
+        executor.runs = runs.mapValues { run in
+            guard let remote = run.application as? any RemoteApplication else { return run }
+            // One that hangs leaves time for the other transactions.
+            return ApplicationRun(
+                application: remote.forNewBlock(within: time / (runs.count + 1)), address: run.address)
+        }
+        return executor
+    }
+
+    /// Nil for a transaction with more than a payload too: it calls the account's code, which reverts.
+    private func run(of transaction: Transaction) -> ApplicationRun? {
+        guard transaction.value.isZero, transaction.type != .blob, transaction.type != .setCode else { return nil }
+        return transaction.to.flatMap { runs[$0] }
+    }
+}

@@ -1,0 +1,78 @@
+import Applications
+import ArgumentParser
+import Chain
+import EthService
+import Execution
+import Networks
+import Primitives
+
+/// The applications of a chain: the program's own, and programs outside the node (docs/APPLICATIONS.md).
+struct ApplicationOptions: ParsableArguments {
+    @Option(
+        name: .customLong("application"),
+        help: ArgumentHelp(
+            "Application of the chain, with the Unix socket of the program that runs it, such as "
+                + "Examples/application-program. Can be repeated.", valueName: "name@path"))
+    var given: [String] = []
+
+    private var programs: [(name: String, path: String)] {
+        given.map { text in
+            let name = text.prefix { $0 != "@" }
+            return (String(name), String(text.dropFirst(name.count + 1)))
+        }
+    }
+
+    /// The applications that a chain gets if this program makes its genesis.
+    var names: [String] { Set(programs.map(\.name) + StarlingProgram.applications.map(\.name)).sorted() }
+
+    func validate() throws {
+        for (text, program) in zip(given, programs) {
+            guard !program.path.isEmpty else {
+                throw ValidationError("--application \(text): write NAME@PATH, such as names@/run/names.sock")
+            }
+            guard Address(application: program.name) != nil else {
+                throw ValidationError("--application: \(ApplicationSetupError.invalidName(program.name))")
+            }
+            guard programs.count(where: { $0.name == program.name }) == 1 else {
+                throw ValidationError("--application: \(program.name) is given twice")
+            }
+        }
+    }
+
+    /// The executor of a chain: `contracts`, with the applications that the genesis names. A program outside takes the place of this
+    /// program's application of the same name.
+    func executor(of genesis: Genesis, beside contracts: any BlockExecutor) throws(SetupError) -> any BlockExecutor {
+        let named = genesis.applications
+        var applications: [any Application] = []
+        for (name, path) in programs {
+            guard named.contains(name) else {
+                throw SetupError(
+                    "--application \(name): the genesis doesn't name it; 'starling genesis new --application \(name)' writes one that does"
+                )
+            }
+            let application = SocketApplication(name: name, path: path)
+            do throws(ApplicationError) {
+                try application.probe()
+            } catch {
+                throw SetupError("--application \(name): \(error); start its program first")
+            }
+            applications.append(application)
+        }
+        guard !named.isEmpty, let contracts = contracts as? any ContractExecutor else { return contracts }
+        do throws(ApplicationSetupError) {
+            return try ApplicationExecutor(
+                applications + StarlingProgram.applications, genesis: genesis, contracts: contracts)
+        } catch {
+            guard case .missing(let name) = error else { throw SetupError("\(error)") }
+            throw SetupError(
+                "\(error): use the program that has it, or name its socket with --application \(name)@PATH")
+        }
+    }
+}
+
+extension NodeCommand {
+    /// The executor of `--executor` or the node's own, with the applications of the network.
+    func executor(of network: NetworkDefinition) throws(SetupError) -> any BlockExecutor {
+        try self.network.applications.executor(of: network.genesis, beside: try programs.executor())
+    }
+}
