@@ -44,23 +44,20 @@ final class ProgramTests {
         let node = try registry.add(SocketApplication(name: "names", path: socket))
         registry.simulation.run(for: .milliseconds(2_100))
         // More than the failures after which the maker of a block gives up, and they pay best.
-        for account in 0..<9 {
-            for nonce in UInt64(0)..<2 {
-                let text = "register n\(account)-\(nonce)"
-                #expect(try registry.send(text, from: account, nonce: nonce, tip: 3_000_000_000, at: 0) == nil)
-            }
+        for account in 0..<18 {
+            #expect(try registry.send("register n\(account)", from: account, tip: 3_000_000_000, at: 0) == nil)
         }
         try #require(node.chain.status.pendingCount == 18)
         if signal == SIGKILL { program.end() } else { program.signal(signal) }
-        #expect(try registry.send("register late", from: 9, at: 0)?.contains(socket) == true)
-        #expect(try registry.send("", from: 9, to: bob, at: 0) == nil)
+        #expect(try registry.send("register late", from: 19, at: 0)?.contains(socket) == true)
+        #expect(try registry.send("", from: 19, to: bob, at: 0) == nil)
         registry.settle()
         #expect(try registry.receipts(at: node).count == 1)
         #expect(node.chain.status.pendingCount == 18)
         guard signal == SIGKILL else { return }
         program = try Child.python(at: socket)
         registry.settle()
-        #expect(try registry.lookUp("n8-1", at: node) == "\(DevAccounts.address(8)) ")
+        #expect(try registry.lookUp("n8", at: node) == "\(DevAccounts.address(8)) ")
     }
 
     @Test("a node whose program is away blames nobody, and catches up")

@@ -15,6 +15,8 @@ struct Registry {
         let addresses = (0..<validators).map { DevAccounts.nodeKey($0).publicKey.address }.sorted()
         var genesis = Genesis.devnet(signers: addresses, period: 1)
         plugin.configure(&genesis, producers: addresses, period: 1)
+        let account = GenesisAccount(balance: UInt256(1_000_000_000_000_000_000))
+        genesis.setAlloc((0..<20).map { GenesisAllocation(address: DevAccounts.address($0), account: account) })
         try genesis.addApplications(["names"])
         (self.plugin, self.validators, self.genesis) = (plugin, validators, genesis)
     }
