@@ -224,11 +224,18 @@ let simulation = shelf(
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
             NodeLists Topics PeerBook Gossip Sync Faults NodeCore EthNode Links
             """),
+        .target(name: "CGuard"),
+        room(
+            "Trials",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P Consensus EthNode Links \
+            Simulator CGuard DequeModule
+            """),
         room(
             "Scenarios",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Gossip Faults NodeCore EthNode Files Links Simulator
+            Consensus PeerBook Gossip Faults NodeCore EthNode Files Links Simulator Trials
             """),
     ])
 
@@ -247,8 +254,8 @@ let program = shelf(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             NodeLists Sidecar Consensus PeerBook Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles \
-            Networks NodeNIO EthService Recording NodeRPC Links Swarm Simulator Scenarios Cluster Logging \
-            ArgumentParser Applications
+            Networks NodeNIO EthService Recording NodeRPC Links Swarm Simulator Trials Scenarios Cluster \
+            Logging ArgumentParser Applications
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         room(
@@ -256,7 +263,7 @@ let program = shelf(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             Sidecar Consensus PeerBook Gossip NodeCore EthNode RocksStore Networks NodeNIO EthService NodeRPC \
-            Simulator Commands Applications
+            Simulator Trials Commands Applications
             """),
         room(
             "StarlingServices",
@@ -326,6 +333,7 @@ let allTests = [
     tests("SyncTests", "Sync TestChains"),
     tests("TidyTests"),
     tests("TopicsTests", "Topics"),
+    tests("TrialsTests", "Trials"),
     tests("TrieTests", "SansIO Trie TestVectors"),
     tests("VotingTests", "HotStuff Rotation Stake", isGuest: true),
 ]

@@ -2,7 +2,8 @@ import Chain
 import EthCrypto
 import Primitives
 import RLP
-import Scenarios
+import SansIO
+import Trials
 
 @testable import QBFT
 
@@ -16,11 +17,35 @@ enum PlantedMistake: CaseIterable, Sendable {
     case trustsOneRoundChange
 }
 
+/// A direct message between two instances.
+struct Delivery {
+    let from, to: Int
+    let id: UInt8
+    var payload: [UInt8]
+
+    init(from: Int, to: Int, id: UInt8, _ payload: [UInt8]) {
+        (self.from, self.to, self.id, self.payload) = (from, to, id, payload)
+    }
+}
+
+extension TrialNetwork {
+    /// Lets other messages arrive in the place of each direct one that isn't lost.
+    func change(_ arrivals: @escaping (Delivery) -> [Delivery]) {
+        fate = { [fate, unowned self] sent, receiver in
+            let before = fate(sent, receiver)
+            guard before == .arrives, case .direct(let id) = sent.route else { return before }
+            for other in arrivals(Delivery(from: sent.sender.index, to: receiver.index, id: id, sent.bytes)) {
+                let transmission = Transmission(.direct(other.id), other.payload, kind: "", from: replicas[other.from])
+                deliver(transmission, to: replicas[other.to], at: now + .milliseconds(10))
+            }
+            return .lost
+        }
+    }
+}
+
 /// Plants a mistake from outside: the validators keep to the rules, but hear what they would hear if nobody did. For that it
 /// signs with everybody's key.
 struct Meddler {
-    private typealias Delivery = TwinsNetwork.Delivery
-
     private struct Place: Hashable {
         let instance: Int
         let height: UInt64
@@ -39,7 +64,7 @@ struct Meddler {
     }
 
     /// What arrives in the place of a message.
-    mutating func arrivals(of sent: TwinsNetwork.Delivery) -> [TwinsNetwork.Delivery] {
+    mutating func arrivals(of sent: Delivery) -> [Delivery] {
         guard let message = try? QBFTMessage(id: sent.id, payload: sent.payload[...]) else { return [sent] }
         do {
             switch (mistake, message.kind) {

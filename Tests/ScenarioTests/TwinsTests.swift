@@ -4,7 +4,9 @@ import Primitives
 import RLP
 import SansIO
 import Simulator
+import Storage
 import Testing
+import Trials
 
 @testable import Scenarios
 
@@ -13,9 +15,9 @@ struct TwinsTests {
     private static func campaign(_ validators: Int, _ mistake: PlantedMistake? = nil) throws -> TwinsCampaign {
         var campaign = try TwinsCampaign(QBFT.self, validators: validators)
         if let mistake {
-            campaign.prepare = { [keys = campaign.keys] network in
+            campaign.prepare = { [keys = campaign.committee.keys] network in
                 var meddler = Meddler(mistake, keys: keys)
-                network.change = { meddler.arrivals(of: $0) }
+                network.change { meddler.arrivals(of: $0) }
             }
         }
         return campaign
@@ -77,9 +79,17 @@ struct TwinsTests {
         let campaign = try Self.campaign(4)
         // Nobody hears the proposal of round 0, so that there are round changes.
         let loss = TwinsCase.Loss(round: 0, step: 0x12, kind: .heardOnlyBy, instances: 0b1)
-        let network = try campaign.network(TwinsCase(doubled: [], losses: way == "sends garbage" ? [] : [loss]))
+        let network = campaign.network(TwinsCase(doubled: [], losses: way == "sends garbage" ? [] : [loss]))
         let faulty = way == "removes proofs" ? 1 : 0
-        network.change = { sent in
+        defer { network.end() }
+        var (blamed, named) = (Set<Int>(), [ValidatorOffence]())
+        network.observer = { _, observation in
+            if case .blamed(let other, _) = observation { blamed.insert(other.index) }
+            if case .emitted(let event) = observation, case .offence(let offence)? = event as? QBFTEvent {
+                named.append(offence)
+            }
+        }
+        network.change { sent in
             guard sent.from == faulty else { return [sent] }
             var message = sent
             switch way {
@@ -89,14 +99,10 @@ struct TwinsTests {
             }
             return [message]
         }
-        let others = (0..<4).filter { $0 != faulty }
-        network.run(for: .seconds(60)) { others.allSatisfy { network.height(of: $0) > 5 } }
-        #expect(others.allSatisfy { network.height(of: $0) > 5 }, "\(others.map(network.height))")
-        #expect(TwinsCampaign.agree(others, network))
-        #expect(network.offences.allSatisfy { $0.of == faulty }, "\(network.offences)")
-        let named = network.events.compactMap { event -> ValidatorOffence? in
-            if case .offence(let offence)? = event.1 as? QBFTEvent { offence } else { nil }
-        }
+        let others = network.replicas.filter { $0.index != faulty }.map(\.chain)
+        #expect(network.run(for: .seconds(60)) { others.allSatisfy { $0.head.number > 5 } })
+        #expect(TwinsCampaign.agree(others))
+        #expect(blamed.isSubset(of: [faulty]))
         #expect(Set(named.map(\.kind)) == (way == "removes proofs" ? [.noProof] : []))
     }
 

@@ -6,6 +6,7 @@ struct HouseRulesTests {
     /// Rooms that may touch sockets, clocks, threads and files.
     static let drivers: Set<String> = [
         "Files", "BlockFiles", "Networks", "NodeNIO", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
+        "Trials",
         "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices",
     ]
 
@@ -94,6 +95,13 @@ struct HouseRulesTests {
             }
             guard !offering.contains(file.room) else { continue }
             for word in ["plainWith:", "SealV4"] { report(word, in: file, "outside the simulator") }
+        }
+    }
+
+    /// A stand-in for the curve accepts signatures that nobody has made.
+    @Test func onlyTrialsHaveOtherSignatures() {
+        for file in Checkout.sources where file.room != "Trials" {
+            report("standIn.withValue", in: file, "outside of a trial")
         }
     }
 

@@ -1,11 +1,14 @@
+public import ConsensusPort
 public import Primitives
 
 /// What a QBFT validator tells the program that runs it.
-public enum QBFTEvent: Hashable, Sendable, CustomStringConvertible {
+public enum QBFTEvent: Hashable, Accusation, CustomStringConvertible {
     /// A round after the first one has begun, because no block was committed in time.
     case round(QBFTRound)
     /// A validator has broken the protocol.
     case offence(ValidatorOffence)
+
+    public var accused: Address? { if case .offence(let offence) = self { offence.validator } else { nil } }
 
     /// One line for the log.
     public var description: String {

@@ -7,7 +7,7 @@ public import RLP
 ///
 /// Only its height, its round and its author's signature are decoded. The rest, which may be a whole block, stays encoded
 /// until it is known that a validator has signed it (`MessageCheck`).
-public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable {
+public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStringConvertible {
     /// The messages of QBFT. The other ids belong to older protocols.
     enum Kind: UInt8 {
         /// `[signed [height, round, block], [round change, ...], [prepare, ...]]`
@@ -40,6 +40,8 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable {
     private(set) var payload: [UInt8]
 
     var kind: Kind? { Kind(rawValue: id) }
+
+    public var description: String { "\(kind.map { "\($0)" } ?? "older") of block \(height), round \(round)" }
 
     /// Creates a message of signed fields, and unsigned ones if its kind has them.
     init<Content: SignedContent>(_ signed: Signed<Content>, _ others: (inout RLPWriter) -> Void = { _ in }) {

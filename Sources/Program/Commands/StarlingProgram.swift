@@ -48,8 +48,11 @@ public enum StarlingProgram {
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {
-        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + additions.withLock { $0.consensus }
+        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ownPlugins
     }
+
+    /// The consensus types that were passed to `main`.
+    static var ownPlugins: [any ConsensusPlugin.Type] { additions.withLock { $0.consensus } }
 
     /// The names of `plugins`.
     static var pluginNames: [String] { plugins.map { $0.title } }
@@ -86,6 +89,6 @@ struct RootCommand: AsyncParsableCommand {
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             LoadCommand.self, PeersCommand.self, ReplayCommand.self, AppCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
-            GenesisCommand.self, ConfigCommand.self, NewCommand.self, CompareCommand.self, ChaosCommand.self,
+            GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self, ChaosCommand.self,
         ])
 }

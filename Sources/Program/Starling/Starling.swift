@@ -25,3 +25,4 @@
 @_exported public import Sidecar
 @_exported public import Simulator
 @_exported public import Storage
+@_exported public import Trials

@@ -1,9 +1,11 @@
 public import Consensus
+import DevP2P
 import Dispatch
-package import EthCrypto
-import Primitives
+import KeyValue
 import SansIO
+import Storage
 import Synchronization
+package import Trials
 
 /// Runs many cases of the agreement between validators, some of whom run twice (`TwinsCase`), and checks each of them: no two
 /// honest validators have different final blocks, and once no more messages are lost, there are new blocks.
@@ -32,12 +34,10 @@ public struct TwinsCampaign: Sendable {
     /// The cases that are run before random ones: all with one loss, and those with two that decide most.
     public let systematic: [TwinsCase]
     private let cases: TwinsCases
-    private let consensus: any ConsensusPlugin.Type
     private let message: any RoundMessage.Type
-    /// Those of the validators, in the order of their addresses.
-    package let keys: [PrivateKey]
+    package let committee: Committee
     /// Called with the network of each case before it runs, for tests that plant a mistake.
-    package var prepare: @Sendable (TwinsNetwork) -> Void = { _ in }
+    package var prepare: @Sendable (TrialNetwork) -> Void = { _ in }
 
     /// How long the first block may take while messages are lost, and how long the next ones may take afterwards.
     private static let faultyTime = Duration.seconds(30)
@@ -50,14 +50,11 @@ public struct TwinsCampaign: Sendable {
             throw ScenarioError(
                 "\(consensus.title) can't be tested with twins: its validators don't agree in rounds (RoundMessage)")
         }
-        self.consensus = consensus
         self.message = message
         self.validators = validators
         cases = TwinsCases(validators: validators, steps: message.steps)
         systematic = cases.systematic
-        var random = NodeRandom(seed: 1, stream: 0x7477_696e)
-        keys = (0..<validators).map { _ in PrivateKey.generate(using: &random) }
-            .sorted { $0.publicKey.address < $1.publicKey.address }
+        committee = Committee(Contender(consensus), validators: validators)
     }
 
     private static func message<C: ConsensusDriver>(of consensus: C.Type) -> Any.Type { C.Message.self }
@@ -78,18 +75,13 @@ public struct TwinsCampaign: Sendable {
             let batch = (done..<min(count, done + Self.batch)).map { index in
                 index < systematic.count ? systematic[index] : cases.random(&random)
             }
-            let results = Mutex([Int: Result<Failure.Kind?, ScenarioError>]())
+            let results = Mutex([Int: Failure.Kind]())
             DispatchQueue.concurrentPerform(iterations: batch.count) { index in
-                let result: Result<Failure.Kind?, ScenarioError>
-                do throws(ScenarioError) { result = .success(try judge(batch[index])) } catch {
-                    result = .failure(error)
-                }
-                results.withLock { $0[index] = result }
+                let kind = judge(batch[index])
+                results.withLock { $0[index] = kind }
             }
-            for (index, result) in results.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
-                if let kind = try result.get() {
-                    return Failure(number: done + index + 1, kind: kind, twins: batch[index])
-                }
+            if let (index, kind) = results.withLock({ $0 }).min(by: { $0.key < $1.key }) {
+                return Failure(number: done + index + 1, kind: kind, twins: batch[index])
             }
             done += batch.count
             progress(done)
@@ -97,39 +89,45 @@ public struct TwinsCampaign: Sendable {
         return nil
     }
 
-    /// The drivers of a case, at its beginning.
-    package func network(_ twins: TwinsCase) throws(ScenarioError) -> TwinsNetwork {
-        let genesis = TwinsNetwork.genesis(consensus, keys)
-        let network = try TwinsNetwork(twins, keys: keys, genesis: genesis, message: message) { key in
-            guard let driver = consensus.init(genesis: genesis, key: key) else {
-                preconditionFailure("a consensus takes the genesis that it has configured")
+    /// The drivers of a case, at its beginning; the caller ends them. Only direct messages pass, so the instances decide by their
+    /// votes alone.
+    package func network(_ twins: TwinsCase) -> TrialNetwork {
+        let network = TrialNetwork(committee, faulty: twins.doubled, doubled: twins.doubled)
+        network.fate = { [message] sent, receiver in
+            guard case .direct(let id) = sent.route else { return .lost }
+            guard let decoded = try? message.init(id: id, payload: sent.bytes[...], version: 0), decoded.height == 1
+            else { return .arrives }
+            let isLost = twins.losses.contains {
+                $0.round == decoded.round && $0.step == id && $0.loses(from: sent.sender.index, to: receiver.index)
             }
-            return driver
+            return isLost ? .lost : .arrives
         }
         prepare(network)
+        network.begin()
         return network
     }
 
     /// Runs one case.
     ///
     /// - Returns: nil if all checkers hold.
-    package func judge(_ twins: TwinsCase) throws(ScenarioError) -> Failure.Kind? {
-        let network = try network(twins)
-        let honest = (0..<validators).filter { !twins.doubled.contains($0) }
-        _ = network.run(for: Self.faultyTime) { honest.allSatisfy { network.height(of: $0) > 0 } }
-        guard Self.agree(honest, network) else { return .safety }
-        network.heal()
-        let before = honest.map(network.height).max() ?? 0
-        let isAlive = network.run(for: Self.healedTime) { honest.allSatisfy { network.height(of: $0) > before } }
-        guard Self.agree(honest, network) else { return .safety }
+    package func judge(_ twins: TwinsCase) -> Failure.Kind? {
+        let network = network(twins)
+        defer { network.end() }
+        let honest = network.replicas.filter(\.isHonest).map(\.chain)
+        network.run(for: Self.faultyTime) { honest.allSatisfy { $0.head.number > 0 } }
+        guard Self.agree(honest) else { return .safety }
+        network.fate = { _, _ in .arrives }
+        network.reconnect()
+        let before = honest.map(\.head.number).max() ?? 0
+        let isAlive = network.run(for: Self.healedTime) { honest.allSatisfy { $0.head.number > before } }
+        guard Self.agree(honest) else { return .safety }
         return isAlive ? nil : .liveness
     }
 
-    /// Whether honest instances have the same blocks.
-    package static func agree(_ honest: [Int], _ network: TwinsNetwork) -> Bool {
-        let heights = honest.map(network.height)
-        return (0...(heights.max() ?? 0)).allSatisfy { number in
-            Set(honest.compactMap { network.hash(number, of: $0) }).count <= 1
+    /// Whether chains have the same blocks.
+    package static func agree(_ chains: [ReplicaChain]) -> Bool {
+        (0...(chains.map(\.head.number).max() ?? 0)).allSatisfy { number in
+            Set(chains.compactMap { try? $0.store.canonicalHash(number) }).count <= 1
         }
     }
 }

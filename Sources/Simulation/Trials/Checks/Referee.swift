@@ -1,0 +1,98 @@
+import Chain
+import Consensus
+import DevP2P
+import Execution
+import KeyValue
+import Primitives
+import SansIO
+import Storage
+
+/// What a checker has found.
+struct Finding: Hashable, Sendable {
+    let kind: ConsensusVerdict.Failure.Kind
+    /// One sentence, without its full stop.
+    let text: String
+}
+
+/// Watches the honest instances of a trial, and keeps the first thing that mustn't happen.
+struct Referee {
+    private(set) var finding: Finding?
+    /// The final blocks by height, each with the instance that has had it first.
+    private var finals: [(block: ChainHead, by: Int)] = []
+    /// What an honest driver has said last about why it makes no block.
+    private(set) var complaint: String?
+
+    var hasFinalBlocks: Bool { finals.count > 1 }
+
+    mutating func find(_ kind: ConsensusVerdict.Failure.Kind, _ text: String) {
+        finding = finding ?? Finding(kind: kind, text: text)
+    }
+
+    mutating func note(_ observation: Observation, at replica: Replica) {
+        guard replica.isHonest else { return }
+        switch observation {
+        case .finalized(let block): finalized(block, at: replica)
+        case .blamed(let other, let clause) where other.isHonest:
+            find(.blame, "\(replica.name) blames \(other.name) \(clause), though \(other.name) is honest")
+        case .emitted(let event as any Accusation):
+            let network = replica.network
+            guard let index = event.accused.flatMap(network.committee.addresses.firstIndex), network.replicas[index].isHonest
+            else { return }
+            find(.blame, "\(replica.name) accuses \(network.replicas[index].name), which is honest: \(event)")
+        case .judged(let message, let verdict): judged(message, verdict, at: replica)
+        case .stored(let block, let source?):
+            guard let forgery = source.forgery, forgery.isUnsigned, case .block(let sent) = source.route, sent.hash == block.hash
+            else { return }
+            find(.unsignedBlock, "\(replica.name) takes a block \(block.number) that anybody could have made: \(forgery.text)")
+        case .complained(let why): complaint = "\(replica.name) says: \(why)"
+        default: break
+        }
+    }
+
+    private mutating func finalized(_ block: ChainHead, at replica: Replica) {
+        // Down to the highest block that is known to be final; the hash of that one covers the rest.
+        var branch = [block]
+        while let last = branch.last, last.number >= finals.count,
+            let parent = try? replica.chain.store.head(last.header.parentHash)
+        {
+            branch.append(parent)
+        }
+        for block in branch.reversed() {
+            guard block.number < finals.count else {
+                finals.append((block, replica.index))
+                continue
+            }
+            let (first, index) = finals[Int(block.number)]
+            guard first.hash != block.hash else { continue }
+            let (one, other) = (MessageNames.words(for: first.header), MessageNames.words(for: block.header))
+            return index == replica.index
+                ? find(.conflict, "\(one) was final at \(replica.name), which undoes it for \(other)")
+                : find(.conflict, "\(one) is final at \(replica.network.replicas[index].name), and \(other) at \(replica.name)")
+        }
+    }
+
+    /// Who accepts a message of a topic relays it, and who rejects one blames the relay.
+    private mutating func judged(_ message: Transmission, _ verdict: TopicVerdict, at replica: Replica) {
+        if verdict == .accept { message.acceptedBy = message.acceptedBy ?? replica }
+        if verdict == .reject { message.rejectedBy = message.rejectedBy ?? replica }
+        guard let judge = message.rejectedBy else { return }
+        if message.sender.isHonest, !message.isRelayed {
+            find(.blame, "\(judge.name) rejects a \(message.kind) of \(message.sender.name), which is honest")
+        } else if let relay = message.sender.isHonest ? message.sender : message.acceptedBy {
+            find(.disagreement, "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and blames it for relaying")
+        }
+    }
+
+    /// A node that comes a day later, and has only the blocks, must find them valid.
+    mutating func admitNewcomer(to replica: Replica) {
+        let (committee, source) = (replica.network.committee, replica.chain.store)
+        let store = ChainStore(MemoryStore())
+        guard let rules = committee.contender.driver(committee.genesis, nil)?.rules,
+            (try? GenesisState.commit(committee.genesis, into: store)) != nil
+        else { return find(.disagreement, "a node without a key can't follow the chain") }
+        let blocks = (0..<replica.chain.head.number).compactMap { try? source.canonicalHash($0 + 1).flatMap(source.block) }
+        let importer = ChainImporter(chain: store, config: committee.genesis.config, rules: rules, executor: TransferExecutor())
+        guard let failure = importer.importBlocks(blocks, now: replica.unixTime + .seconds(86_400)).failure else { return }
+        find(.disagreement, "a node that comes a day later refuses the chain of \(replica.name) at \(failure.error)")
+    }
+}

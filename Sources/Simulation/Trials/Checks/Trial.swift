@@ -1,0 +1,175 @@
+import CGuard
+import Consensus
+import EthCrypto
+import Primitives
+import SansIO
+import Storage
+
+/// One run of a schedule: the faults, the healing, and the time until all honest validators have new blocks.
+///
+/// Unchecked: it runs on one thread, and another one reads it only after that has ended, trapped, or got stuck in a driver.
+final class Trial: @unchecked Sendable {
+    struct Outcome: Sendable {
+        var finding: Finding?
+        /// The time from the healing until all had a new block, which is final if the consensus has such.
+        var recovery: Duration?
+        var hasFinalBlocks = false
+        var forgeries = 0
+        /// The most signatures of a forgery that were checked at once.
+        var signatureChecks = 0
+        var coverage = Coverage()
+        var chart = ""
+    }
+
+    /// What a trial is for.
+    struct Terms: Sendable {
+        /// Whether new blocks count only if they are final.
+        var needsFinality = false
+        /// The number of new blocks that all honest validators need after the healing.
+        var blocks: UInt64 = 1
+        var hasCoverage = false
+        /// The most rows of the chart; 0 for none.
+        var chartRows = 0
+        /// Whether a trap ends the process, with the runtime's backtrace.
+        var isUnguarded = false
+    }
+
+    let network: TrialNetwork
+    /// Sees all that happens, beside the referee.
+    var observer: ((Replica, Observation) -> Void)?
+    /// Ends the trial early, without a finding.
+    var isEnough: () -> Bool = { false }
+    /// The processor time that it may take, in seconds, and its number of events.
+    var limits = (seconds: 20, steps: 500_000)
+
+    private let schedule: Schedule
+    private let terms: Terms
+    private let signatures = TrialSignatures()
+    private let saboteur: Saboteur
+    private var referee = Referee()
+    private var chart: SequenceChart?
+    private var outcome = Outcome()
+    /// Whether something has happened that `recover` waits for.
+    private var hasChanged = false
+
+    /// How long the honest validators may take for each new block, in virtual time.
+    static let patience = Duration.seconds(180)
+
+    init(_ schedule: Schedule, _ committee: Committee, _ terms: Terms) {
+        (self.schedule, self.terms) = (schedule, terms)
+        let faulty = schedule.faulty.validators
+        network = TrialNetwork(committee, faulty: faulty, doubled: schedule.hasTwins ? faulty : [], seed: schedule.seed)
+        saboteur = Saboteur(schedule, network, signatures)
+        chart = terms.chartRows > 0 ? SequenceChart(maxRows: terms.chartRows) : nil
+    }
+
+    /// The most signatures that a node may check for one message or header.
+    static func maxSignatureChecks(validators: Int) -> Int { 8 * validators + 32 }
+
+    func run() -> Outcome {
+        var ending = Int32(guard_returned)
+        if terms.isUnguarded {
+            play()
+        } else {
+            // A thread that has trapped keeps the trial.
+            let body: @convention(c) (UnsafeMutableRawPointer) -> Void = {
+                Unmanaged<Trial>.fromOpaque($0).takeRetainedValue().play()
+            }
+            ending = guard_run(body, Unmanaged.passRetained(self).toOpaque(), Int32(limits.seconds))
+        }
+        switch Int(ending) {
+        case guard_returned: break
+        case guard_no_thread: play()
+        case guard_stuck: referee.find(.endless, "a driver or its rules are stuck at \(Words.time(network.elapsed))")
+        default: referee.find(.trap, "a node traps (signal \(ending)) at \(Words.time(network.elapsed))")
+        }
+        (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
+        outcome.forgeries = saboteur.forger.made.count
+        outcome.chart = chart?.text(of: network, isStandstill: referee.finding?.kind == .standstill) ?? ""
+        if ending == guard_returned { network.end() }
+        return outcome
+    }
+
+    private func play() {
+        Signature.standIn.withValue(signatures) {
+            network.fate = { [saboteur] in saboteur.fate(of: $0, $1) }
+            network.observer = { [unowned self] in note($1, at: $0) }
+            network.begin()
+            guard !network.run(for: .milliseconds(schedule.healing), until: { isOver }) else { return }
+            heal()
+            recover()
+            if referee.finding == nil, let replica = network.replicas.first(where: \.isHonest) {
+                referee.admitNewcomer(to: replica)
+            }
+        }
+    }
+
+    private func note(_ observation: Observation, at replica: Replica) {
+        switch observation {
+        case .headMoved, .finalized: hasChanged = true
+        case .emitted(let breakdown as any DriverBreakdown): referee.find(.trap, "at \(replica.name), \(breakdown)")
+        default: break
+        }
+        chart?.note(observation, at: replica)
+        referee.note(observation, at: replica)
+        if terms.hasCoverage, network.elapsed < schedule.healing + 1000 { outcome.coverage.note(observation, at: replica) }
+        observer?(replica, observation)
+        saboteur.note(observation)
+    }
+
+    /// Called after each event.
+    private var isOver: Bool {
+        if let (number, count) = signatures.takeChecks() {
+            outcome.signatureChecks = max(outcome.signatureChecks, count)
+            if count > Self.maxSignatureChecks(validators: schedule.validators) {
+                let forged = saboteur.forger.made[Int(number) - 1]
+                referee.find(.cost, "a node checks \(count) signatures of one \(forged.kind): \(forged.forgery?.text ?? "")")
+            }
+        }
+        if network.steps > limits.steps {
+            referee.find(.cost, "the nodes never come to rest: \(network.steps) events by \(Words.time(network.elapsed))")
+        }
+        return referee.finding != nil || isEnough()
+    }
+
+    /// Twins end. So do the faulty validators, unless the rules say that the chain needs them.
+    private func heal() {
+        let honest = network.replicas.filter(\.isHonest)
+        let needed = honest.first.flatMap { $0.chain.producers?.needed } ?? 0
+        chart?.heal(at: network.elapsed)
+        for replica in network.replicas where !replica.isHonest && (replica.isTwin || needed <= honest.count) {
+            replica.observe(.suffered("falls silent"))
+            replica.stop()
+        }
+        network.reconnect()
+    }
+
+    private func recover() {
+        let honest = network.replicas.filter(\.isHonest)
+        let (start, base) = (network.now, honest.map(\.chain.head.number).max() ?? 0)
+        func height(_ replica: Replica) -> UInt64 {
+            terms.needsFinality ? replica.chain.finalized?.number ?? 0 : replica.chain.head.number
+        }
+        func hasReached(_ number: UInt64) -> Bool {
+            defer { hasChanged = false }
+            guard hasChanged, honest.allSatisfy({ height($0) >= number }) else { return false }
+            return terms.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }
+        }
+        for number in base + 1...base + terms.blocks {
+            guard network.run(for: Self.patience, until: { isOver || hasReached(number) }) else {
+                let states = honest.prefix(8).map { replica in
+                    "\(replica.name) has " + MessageNames.words(for: replica.chain.head.header)
+                        + (terms.needsFinality ? ", final \(height(replica))" : "")
+                }
+                let what = terms.needsFinality ? "new final block" : "new block"
+                let text = "not all have a \(what) in \(Self.patience.components.seconds) s without faults: "
+                return referee.find(.standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
+            }
+            guard !isOver else { return }
+            outcome.recovery = outcome.recovery ?? network.now - start
+        }
+    }
+}
+
+/// An event by which a driver says that it can't go on, such as one whose program has died. It counts as a trap.
+package protocol DriverBreakdown: Sendable {}

@@ -1,0 +1,197 @@
+public import Consensus
+import Dispatch
+import SansIO
+import Synchronization
+
+/// What a search for the mistakes of a consensus has found (docs/VERDICT.md). In a test:
+///
+///     let verdict = ConsensusVerdict(of: Rotation.self, schedules: 500)
+///     #expect(verdict.holds, "\(verdict)")
+///
+/// It needs nothing of the consensus but its type. A trap in it is a failure like others, and doesn't end the process.
+public struct ConsensusVerdict: Sendable {
+    /// A schedule in which the consensus fails.
+    public struct Failure: Hashable, Sendable {
+        /// What can go wrong.
+        public enum Kind: String, Hashable, Sendable, CaseIterable {
+            case conflict = "two final blocks of one height"
+            case blame = "an honest validator is blamed"
+            case standstill = "the chain stands still"
+            case trap = "a node traps"
+            case disagreement = "nodes judge the same differently"
+            case unsignedBlock = "anybody can make a block"
+            case cost = "the work has no bound"
+            case endless = "a call never returns"
+        }
+
+        /// What has gone wrong.
+        public let kind: Kind
+        /// One sentence on how it has shown.
+        public let finding: String
+        /// The fewest steps found that lead to it, in words.
+        public let steps: [String]
+        /// The sequence chart of these steps.
+        public let chart: String
+        /// The options with which the command `verdict` repeats it.
+        public let options: [String]
+        /// The number of schedules that it took to find it.
+        public let number: Int
+    }
+
+    /// How long to search, and how.
+    package struct Plan: Sendable {
+        /// The time for all of it; nil for no limit.
+        package var time: Duration?
+        package var schedules = Int.max
+        package var seed: UInt64 = 1
+        /// The numbers of validators with which the pace is measured, beside four.
+        package var sizes = [7, 25, 100]
+        /// Whether to use what trials show. Plain random testing doesn't.
+        package var isGuided = true
+        /// Whether to look for other kinds of failures after the first one.
+        package var keepsGoing = false
+
+        package init() {}
+    }
+
+    /// What the trials of a search have added up to.
+    package struct Tally: Sendable {
+        package internal(set) var schedules = 0
+        var systematic = 0
+        var states = 0
+        var forgeries = 0
+        var signatureChecks = 0
+        var recoveries: [Duration] = []
+        /// The time until the search has ended.
+        package internal(set) var time = Duration.zero
+
+        mutating func add(_ outcome: Trial.Outcome, isSystematic: Bool) {
+            schedules += 1
+            systematic += isSystematic ? 1 : 0
+            forgeries += outcome.forgeries
+            signatureChecks = max(signatureChecks, outcome.signatureChecks)
+            if let recovery = outcome.recovery { recoveries.append(recovery) }
+        }
+    }
+
+    /// The name of the consensus.
+    public let title: String
+    /// One for each kind that was found.
+    public private(set) var failures: [Failure] = []
+    /// With 4, 7, 25 and 100 validators, as far as there was time.
+    public private(set) var paces: [Pace] = []
+    /// Whether the consensus declares blocks final. If not, its safety is only that no honest validator is blamed.
+    public private(set) var hasFinalBlocks = false
+    package private(set) var tally = Tally()
+
+    /// Whether nothing was found.
+    public var holds: Bool { failures.isEmpty }
+
+    /// The time from the healing of the network until all honest validators had a new block, which is final if there are such.
+    public var recovery: Percentiles? { Percentiles(tally.recoveries) }
+
+    /// The share of the time that is kept for measuring the pace.
+    private static let paceShare = 0.2
+
+    /// Tries a number of schedules on all cores, and measures the pace of four validators. The same seed gives the same verdict.
+    public init(of consensus: any ConsensusPlugin.Type, schedules: Int, seed: UInt64 = 1) {
+        var plan = Plan()
+        (plan.schedules, plan.seed, plan.sizes) = (schedules, seed, [])
+        self.init(of: Contender(consensus), plan)
+    }
+
+    /// - Parameter progress: called now and then with the share that is done, and what is going on.
+    package init(of contender: Contender, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
+        let start = ContinuousClock.now
+        title = contender.plugin.title
+        guard let bench = begin(contender, deadline: plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) }) else {
+            tally.time = start.duration(to: .now)
+            return
+        }
+        var search = Search(bench, seed: plan.seed, isGuided: plan.isGuided)
+        let searchTime = plan.time.map { $0 * (plan.sizes.isEmpty ? 1 : 1 - Self.paceShare) }
+        // Each trap leaves a thread behind.
+        while search.tally.schedules < plan.schedules, searchTime.map({ start.duration(to: .now) < $0 }) ?? true,
+            search.found.allSatisfy({ plan.keepsGoing && ![.trap, .endless].contains($0.finding.kind) })
+        {
+            search.advance(by: plan.schedules - search.tally.schedules)
+            let done = plan.time.map { start.duration(to: .now) / $0 } ?? 0
+            let text = "\(Words.count(search.tally.schedules)) schedules, \(Words.count(search.tally.states)) states"
+            progress(max(done, Double(search.tally.schedules) / Double(plan.schedules)), text)
+        }
+        tally = search.tally
+        tally.time = start.duration(to: .now)
+        for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
+            progress(1, "shrinking a failure")
+            let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 1000
+            add(finding, in: bench.shrink(schedule, failing: finding.kind, attempts: attempts), number: number, bench)
+        }
+        guard holds, !plan.sizes.isEmpty else { return }
+        progress(1 - Self.paceShare, "measuring the pace")
+        measure(contender, plan.sizes, deadline: plan.time.map { .now + $0 * Self.paceShare })
+    }
+
+    /// Runs one schedule, as a failure has named it.
+    ///
+    /// - Parameter isUnguarded: whether a trap ends the process, with the runtime's backtrace.
+    /// - Returns: the failure, or nil and the chart.
+    package static func `repeat`(
+        _ text: String, with contender: Contender, isUnguarded: Bool = false
+    ) throws(ScheduleError) -> (failure: Failure?, chart: String) {
+        guard let schedule = Schedule(text) else { throw ScheduleError(description: "it isn't a schedule") }
+        if let why = schedule.unfairness { throw ScheduleError(description: why) }
+        var bench = Bench(contender)
+        guard bench.usesWeights || !schedule.isWeighted else { throw ScheduleError(description: "this consensus has no weights") }
+        bench.needsFinality = bench.run(Schedule()) { $0.blocks = 30 }.hasFinalBlocks
+        let outcome = bench.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
+        return (outcome.finding.map { Failure($0, schedule, chart: outcome.chart, number: 1) }, outcome.chart)
+    }
+
+    /// Lets four validators run without faults, which shows whether there are final blocks.
+    ///
+    /// - Returns: nil if that has failed.
+    private mutating func begin(_ contender: Contender, deadline: ContinuousClock.Instant?) -> Bench? {
+        var bench = Bench(contender)
+        let calm = bench.run(Schedule()) { $0.blocks = 30 }
+        (hasFinalBlocks, bench.needsFinality) = (calm.hasFinalBlocks, calm.hasFinalBlocks)
+        if let finding = calm.finding {
+            add(finding, in: Schedule(healing: finding.kind == .standstill ? 30_000 : 0), number: 0, bench)
+        } else {
+            measure(contender, [4], deadline: deadline)
+        }
+        return holds ? bench : nil
+    }
+
+    private mutating func measure(_ contender: Contender, _ sizes: [Int], deadline: ContinuousClock.Instant?) {
+        let results = Mutex([(pace: Pace, outcome: Trial.Outcome)]())
+        let largestFirst = sizes.sorted(by: >)
+        DispatchQueue.concurrentPerform(iterations: sizes.count) { [hasFinalBlocks] index in
+            let result = PaceMeter.measure(contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, deadline: deadline)
+            results.withLock { $0.append(result) }
+        }
+        for (pace, outcome) in results.withLock({ $0 }).sorted(by: { $0.pace.validators < $1.pace.validators }) {
+            paces.append(pace)
+            guard let finding = outcome.finding, holds else { continue }
+            let options = ["--schedules", "0", "--validators", "\(pace.validators)"]
+            let step = "\(pace.validators) validators run without faults, on links of 20 to 80 ms."
+            failures.append(Failure(kind: finding.kind, finding: finding.text, steps: [step], chart: "", options: options, number: 0))
+        }
+    }
+
+    private mutating func add(_ finding: Finding, in schedule: Schedule, number: Int, _ bench: Bench) {
+        let outcome = finding.kind == .endless ? nil : bench.run(schedule) { $0.chartRows = 60 }
+        failures.append(Failure(outcome?.finding ?? finding, schedule, chart: outcome?.chart ?? "", number: number))
+    }
+}
+
+extension ConsensusVerdict.Failure {
+    fileprivate init(_ finding: Finding, _ schedule: Schedule, chart: String, number: Int) {
+        self.init(
+            kind: finding.kind, finding: finding.text, steps: schedule.steps, chart: chart, options: ["--repeat", "\(schedule)"], number: number)
+    }
+}
+
+/// Why a text can't be run as a schedule, as a clause.
+package struct ScheduleError: Error, CustomStringConvertible {
+    package let description: String
+}

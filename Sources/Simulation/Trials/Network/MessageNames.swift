@@ -1,0 +1,68 @@
+import Chain
+import Consensus
+import DevP2P
+import Primitives
+import RLP
+
+/// Names the messages of any driver, for faults that concern one sort, and for charts.
+struct MessageNames {
+    private let type: any VersionedMessage.Type
+    private let version: UInt64
+    private var kinds: [UInt8: String] = [:]
+
+    init<Driver: ConsensusDriver>(_ driver: Driver.Type) {
+        (type, version) = (Driver.Message.self, Driver.name.version)
+    }
+
+    /// The name of the message's case, or the first word of its description.
+    mutating func kind(id: UInt8, _ payload: [UInt8]) -> String {
+        if let kind = kinds[id] { return kind }
+        if type == PlainMessage.self { return Self.sort(of: payload) }
+        let message = try? type.init(id: id, payload: payload[...], version: version)
+        let isNamed = message.map { $0 is any CustomStringConvertible || Mirror(reflecting: $0).displayStyle == .enum }
+        let word = message.map { "\($0)".prefix { $0.isLetter } } ?? ""
+        let kind = isNamed == true && !word.isEmpty ? String(word) : "message\(id)"
+        kinds[id] = kind
+        return kind
+    }
+
+    /// The first word in a message of any format, or else what it looks like.
+    static func sort(of bytes: [UInt8]) -> String {
+        let (prefix, item, _) = Item.parts(of: bytes)
+        return word(in: item, depth: 0) ?? prefix.last.map { "message\($0)" }
+            ?? (item.isHeader ? "header" : item.children.first?.isHeader == true ? "proposal" : "list\(item.children.count)")
+    }
+
+    private static func word(in item: Item, depth: Int) -> String? {
+        guard case .bytes(let bytes) = item else {
+            guard depth < 2, !item.isHeader else { return nil }
+            return item.children.prefix(3).lazy.compactMap { word(in: $0, depth: depth + 1) }.first
+        }
+        let isWord = (3...24).contains(bytes.count) && bytes.allSatisfy { (0x61...0x7a).contains($0 | 0x20) || $0 == 0x2f }
+        return isWord ? String(decoding: bytes, as: UTF8.self) : nil
+    }
+
+    /// The kind of a transmission, and what it is about.
+    func words(for transmission: Transmission) -> String {
+        switch transmission.route {
+        case .block(let block): return Self.words(for: block.header)
+        case .direct(let id):
+            if let message = (try? type.init(id: id, payload: transmission.bytes[...], version: version))
+                as? any RoundMessage
+            {
+                let block = Self.header(in: Item.parts(of: transmission.bytes).item).map { " #" + $0.hash.hex.prefix(4) }
+                return "\(transmission.kind), block \(message.height)\(block ?? ""), round \(message.round)"
+            }
+        case .topic: break
+        }
+        let header = Self.header(in: Item.parts(of: transmission.bytes).item)
+        return transmission.kind + (header.map { ", " + Self.words(for: $0) } ?? "")
+    }
+
+    /// The number, and the beginning of the hash.
+    static func words(for header: Header) -> String { "block \(header.number) #\(header.hash.hex.prefix(4))" }
+
+    private static func header(in item: Item) -> Header? {
+        item.isHeader ? try? Header(rlp: item.rlp) : item.children.lazy.compactMap(header).first
+    }
+}

@@ -1,0 +1,67 @@
+extension ConsensusVerdict: CustomStringConvertible {
+    /// The report for people.
+    public var description: String { report(command: "verdict --consensus \(title)") }
+
+    /// - Parameter command: the one that judges this consensus.
+    package func report(command: String) -> String {
+        let count = "\(Words.count(tally.schedules)) schedules"
+        let searched = "\(count), \(Words.count(tally.systematic)) of them systematic, reached \(Words.count(tally.states)) states"
+        let head = holds ? "\(title) holds: \(searched)." : "\(title) FAILS\(tally.schedules > 0 ? ", after \(count)" : "")."
+        let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
+        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    private var summary: String {
+        let recovery = recovery.map {
+            "all have a new \(hasFinalBlocks ? "final block" : "block, and one head,") \(Words.seconds($0.p50)) s after healing "
+                + "(p95 \(Words.seconds($0.p95)) s, at most \(Words.seconds($0.max)) s)"
+        }
+        let safety = hasFinalBlocks ? "no two final blocks of a height, none undone" : "IT DECLARES NO BLOCK FINAL"
+        let rules =
+            "\(Words.count(tally.forgeries)) forgeries: no trap, equal verdicts, at most \(tally.signatureChecks) checks of "
+            + "a forger's signatures for one"
+        let rows: [(name: String, kinds: [Failure.Kind], text: String)] = [
+            ("safety", [.conflict, .blame], safety + "; no honest validator blamed"),
+            ("liveness", [.standstill], recovery ?? ""),
+            ("rules", [.trap, .disagreement, .unsignedBlock, .cost, .endless], rules),
+        ]
+        return rows.compactMap { name, kinds, text in
+            let failed = failures.map(\.kind).filter(kinds.contains).map(\.rawValue)
+            guard !failed.isEmpty || tally.schedules > 0 else { return nil }
+            let result = !failed.isEmpty ? "FAIL  " + failed.joined(separator: "; ") : holds ? "ok    " + text : "      nothing so far"
+            return "  " + Words.padded(name, to: 10) + result
+        }.joined(separator: "\n")
+    }
+
+    private var table: String {
+        func cell(_ times: Percentiles?) -> String {
+            times.map { [$0.p50, $0.p95, $0.p99].map(Words.seconds).joined(separator: " / ") } ?? "-"
+        }
+        let titles = ["validators", "blocks", "s between blocks", "s until final", "messages a block", "bytes a block"]
+        let rows =
+            [titles]
+            + paces.map { pace in
+                let sizes = pace.interval == nil ? ["-", "-"] : [Words.count(pace.messages), Words.bytes(pace.bytes)]
+                return [Words.count(pace.validators), "\(pace.blocks)", cell(pace.interval), cell(pace.finality)] + sizes
+            }
+        let widths = titles.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
+        let lines = rows.map { row in zip(row, widths).map { Words.padded($0, to: $1 + 2, isLeft: false) }.joined() }
+        let isCut = paces.contains { $0.interval == nil || hasFinalBlocks && $0.finality == nil }
+        return (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
+            + (isCut ? ["There was no time for all of it: give more --seconds, or --schedules in their place."] : []))
+            .joined(separator: "\n")
+    }
+}
+
+extension ConsensusVerdict.Failure {
+    /// - Parameter command: the one that judges this consensus.
+    package func text(command: String) -> String {
+        let numbered = steps.enumerated().map { "  \($0 + 1). \($1)" }
+        let again = "To repeat it:\n  \(command) " + options.map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
+        let hint = kind == .trap && options.contains("--repeat") ? "\nWith --backtrace the trap ends the program, and Swift names its line." : ""
+        return [
+            "\(kind.rawValue.prefix(1).uppercased())\(kind.rawValue.dropFirst()): \(finding).", numbered.joined(separator: "\n"),
+            chart, again + hint,
+        ].filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+}

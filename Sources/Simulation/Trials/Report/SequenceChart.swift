@@ -1,0 +1,99 @@
+import Chain
+import DevP2P
+import Storage
+
+/// Draws a trial: a column for each instance, a row for what happens, with time going down. What several do at once is one row.
+///
+///     time   A   A2  B   C   D
+///     1.001  ●───×───▶───▶───×   proposal, block 1 #ab12, round 0
+struct SequenceChart {
+    private struct Row {
+        let time: Int
+        /// By the index of an instance.
+        var marks: [Int: Character]
+        let text: String
+        /// For a transmission, the sender with all whom it reaches. Rows are one if these are equal.
+        var circle: Set<Int>?
+    }
+
+    private let maxRows: Int
+    private var rows: [Row] = []
+    /// The number of rows before the healing.
+    private var healed: Int?
+
+    private static let legend = "● sends   ▶ receives   × lost   ~ held back   ■ new head   ★ final   ! other events"
+    /// The rows that show a standstill after the healing.
+    private static let rowsOfStandstill = 16
+
+    init(maxRows: Int) { self.maxRows = maxRows }
+
+    mutating func heal(at time: Int) {
+        if !rows.isEmpty { rows.append(Row(time: time, marks: [:], text: "the network heals")) }
+        healed = rows.count
+    }
+
+    mutating func note(_ observation: Observation, at replica: Replica) {
+        let (network, index) = (replica.network, replica.index)
+        func row(_ mark: Character, _ text: String) -> Row { Row(time: network.elapsed, marks: [index: mark], text: text) }
+        switch observation {
+        case .sent(let transmission, let fates):
+            // Nodes offer their heads again and again.
+            guard !transmission.isRelayed || fates.contains(where: { $0.fate == .arrives }) else { return }
+            var row = row("●", Self.words(for: transmission))
+            for (receiver, fate) in fates { row.marks[receiver.index] = fate == .arrives ? "▶" : fate == .lost ? "×" : "~" }
+            row.circle = Set(row.marks.filter { "●▶".contains($0.value) }.keys)
+            add(row)
+        case .arrivedLate(let transmission):
+            add(row("▶", "late, from \(transmission.sender.name): " + Self.words(for: transmission)))
+        case .headMoved(let head, let dropped):
+            let text = MessageNames.words(for: head.header)
+            guard dropped > 0 || !rows.suffix(8).contains(where: { $0.marks[index] == "★" && $0.text.hasPrefix(text) }) else { return }
+            add(row("■", text + " is the head" + (dropped > 0 ? ", in place of \(dropped)" : "")))
+        case .finalized(let block): add(row("★", MessageNames.words(for: block.header) + " is final"))
+        case .blamed(let other, _): add(row("!", "blames \(other.name)"))
+        case .judged(let message, .reject): add(row("!", "rejects a \(message.kind) of \(message.sender.name)"))
+        case .complained(let why): add(row("!", "says: " + why.prefix(100)))
+        case .suffered(let text): add(row("!", text))
+        case .built, .stored, .judged, .emitted, .reacted: break
+        }
+    }
+
+    /// A forgery isn't decoded: that may be what traps.
+    private static func words(for transmission: Transmission) -> String {
+        guard let forgery = transmission.forgery else { return transmission.sender.network.names.words(for: transmission) }
+        return "forged \(transmission.kind): \(forgery.text)"
+    }
+
+    private mutating func add(_ row: Row) {
+        let earlier = rows.indices.reversed().prefix { row.time - rows[$0].time < Wave.length && $0 >= healed ?? 0 }
+        guard let index = earlier.first(where: { rows[$0].text == row.text && rows[$0].circle == row.circle }) else {
+            return rows.append(row)
+        }
+        rows[index].marks.merge(row.marks) { $1 == "●" ? $1 : $0 }
+    }
+
+    /// - Parameter isStandstill: whether nothing new happens at the end.
+    func text(of network: TrialNetwork, isStandstill: Bool) -> String {
+        let columns = network.replicas.sorted { ($0.validator, $0.index) < ($1.validator, $1.index) }
+        let shown = isStandstill ? rows.prefix((healed ?? 0) + Self.rowsOfStandstill) : rows[...]
+        var lines = shown.map { line($0, columns.map(\.index)) }
+        if lines.count > maxRows {
+            let left = maxRows / 3..<lines.count - 2 * maxRows / 3
+            lines.replaceSubrange(left, with: ["     … \(left.count) rows; --repeat shows them"])
+        }
+        let title = "  time  " + columns.map { Words.padded($0.name, to: 4) }.joined()
+        return ([String(title.dropLast(columns.last?.isTwin == true ? 2 : 3))] + lines + ["", Self.legend]).joined(separator: "\n")
+    }
+
+    private func line(_ row: Row, _ columns: [Int]) -> String {
+        let marked = columns.indices.filter { row.marks[columns[$0]] != nil }
+        let sender = columns.firstIndex { row.marks[$0] == "●" } ?? 0
+        let span = row.marks.isEmpty ? 0..<columns.count - 1 : row.circle == nil ? 0..<0 : (marked.first ?? 0)..<(marked.last ?? 0)
+        let rule = row.marks.isEmpty ? "═" : "─"
+        let cells = columns.indices.map { place in
+            let mark = row.marks[columns[place]] ?? (row.marks.isEmpty ? "╪" : span.contains(place) ? "─" : "│")
+            return String(mark == "▶" && place < sender ? "◀" : mark) + String(repeating: span.contains(place) ? rule : " ", count: 3)
+        }
+        return Words.padded(Words.moment(row.time), to: 6, isLeft: false) + "  " + cells.joined() + row.text
+    }
+}

@@ -1,0 +1,139 @@
+/// One step of a schedule: what goes wrong, for whom, and when.
+struct Fault: Hashable, Sendable {
+    enum Action: Hashable, Sendable {
+        /// Messages never arrive.
+        case lose
+        /// Messages arrive when the fault ends.
+        case hold
+        /// Messages arrive, and again when the fault ends.
+        case replay
+        /// A faulty validator sends altered copies of messages.
+        case forge(Manner)
+        /// Nodes are down, and keep all that they have written.
+        case stop
+        /// Nodes are down, and lose what they haven't written durably.
+        case cut
+        /// Faulty validators are down, and lose their disks.
+        case wipe
+        /// Clocks are ahead by so many milliseconds.
+        case clock(Int)
+        /// The jobs of drivers end when the fault does, the last one first.
+        case slowJobs
+        /// The chains of nodes do nothing.
+        case slowChain
+
+        var isOfMessages: Bool {
+            switch self {
+            case .lose, .hold, .replay, .forge: true
+            case .stop, .cut, .wipe, .clock, .slowJobs, .slowChain: false
+            }
+        }
+    }
+
+    /// Who signs a forgery.
+    enum Signer: String, CaseIterable, Sendable {
+        case nobody
+        /// The faulty validator signs the message; what it quotes keeps its signatures.
+        case faulty
+        case faultyThroughout = "throughout"
+        case strangers
+
+        func words(_ faulty: String) -> String {
+            switch self {
+            case .nobody: "not signed again"
+            case .faulty: "signed by \(faulty)"
+            case .faultyThroughout: "each signature by \(faulty)"
+            case .strangers: "signed by strangers"
+            }
+        }
+    }
+
+    struct Manner: Hashable, Sendable {
+        var signer: Signer
+        /// The number of fields that change.
+        var alterations: Int
+        /// Chooses the fields. With an odd one the forgery comes after the original, otherwise before.
+        var seed: UInt32
+    }
+
+    /// Which messages a fault concerns.
+    enum Subject: Hashable, Sendable {
+        case all
+        /// Those of drivers.
+        case messages
+        /// The blocks that nodes relay.
+        case blocks
+        case kind(String)
+    }
+
+    var action: Action
+    var subject = Subject.all
+    /// The senders. Nil for a split: then the fault concerns what passes between `to` and the others, in both directions.
+    var from: Instances? = .all
+    /// The receivers, or the nodes.
+    var to: Instances
+    /// In milliseconds since the genesis. It concerns the messages that are sent then. No fault lasts beyond the healing.
+    var time: Range<Int>
+
+    /// The end of a fault that lasts until the network heals.
+    static let never = 1_000_000
+
+    /// Whether it concerns a message of a sender that is sent at this time, for any receiver.
+    func concerns(_ message: Transmission, at now: Int) -> Bool {
+        guard time.contains(now), from?.contains(message.sender.member) ?? true else { return false }
+        return switch subject {
+        case .all: true
+        case .messages: !message.isBlock
+        case .blocks: message.isBlock
+        case .kind(let kind): message.kind == kind
+        }
+    }
+
+    func separates(_ sender: Instances, from receiver: Instances) -> Bool {
+        from == nil ? to.contains(sender) != to.contains(receiver) : to.contains(receiver)
+    }
+}
+
+// The form in commands: `lose prepare all>B,C 1010-1020`, `hold all A,C| 1000-`, `cut B 1030-1100`.
+extension Fault: LosslessStringConvertible {
+    private static let plain: [Action] = [.lose, .hold, .replay, .stop, .cut, .wipe, .slowJobs, .slowChain]
+
+    var description: String {
+        let verb =
+            switch action {
+            case .forge(let manner): "forge:\(manner.signer.rawValue):\(manner.alterations):\(manner.seed)"
+            case .clock(let offset): "clock:\(offset)"
+            case .lose, .hold, .replay, .stop, .cut, .wipe, .slowJobs, .slowChain: "\(action)"
+            }
+        let what = if case .kind(let kind) = subject { kind } else { "\(subject)" }
+        let whom = action.isOfMessages ? what + " " + (from.map { "\($0)>\(to)" } ?? "\(to)|") : "\(to)"
+        return "\(verb) \(whom) \(time.lowerBound)-\(time.upperBound >= Self.never ? "" : "\(time.upperBound)")"
+    }
+
+    init?(_ text: String) {
+        let words = text.split(separator: " ").map(String.init)
+        guard let action = words.first.flatMap(Self.action), words.count == (action.isOfMessages ? 4 : 3) else {
+            return nil
+        }
+        let times = words[words.count - 1].split(separator: "-", omittingEmptySubsequences: false)
+        let sides = words[words.count - 2].split(separator: ">").map { Instances(String($0.prefix { $0 != "|" })) }
+        guard times.count == 2, let start = Int(times[0]), let end = times[1].isEmpty ? Self.never : Int(times[1]),
+            start < end, end <= Self.never, let to = sides.last ?? nil, sides.count <= 2, let first = sides[0]
+        else { return nil }
+        self.init(action: action, to: to, time: start..<end)
+        guard action.isOfMessages else { return }
+        from = sides.count == 2 ? first : nil
+        subject = [Subject.all, .messages, .blocks].first { "\($0)" == words[1] } ?? .kind(words[1])
+    }
+
+    private static func action(_ word: String) -> Action? {
+        let parts = word.split(separator: ":").map(String.init)
+        if parts.count == 2, parts[0] == "clock", let offset = Int32(parts[1]) { return .clock(Int(offset)) }
+        if parts.count == 4, parts[0] == "forge", let signer = Signer(rawValue: parts[1]), let count = UInt8(parts[2]),
+            let seed = UInt32(parts[3])
+        {
+            return .forge(Manner(signer: signer, alterations: Int(count), seed: seed))
+        }
+        return plain.first { "\($0)" == word }
+    }
+}

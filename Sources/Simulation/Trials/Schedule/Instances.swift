@@ -1,0 +1,66 @@
+/// A set of the instances of a trial: the validators A to H, in the order of their addresses, and their twins A2 to H2.
+struct Instances: OptionSet, Hashable, Sendable {
+    let rawValue: UInt16
+
+    static let maxValidators = 8
+    static let all = Instances(rawValue: .max)
+
+    init(rawValue: UInt16) { self.rawValue = rawValue }
+
+    /// One instance; none for a validator after H.
+    init(validator: Int, isTwin: Bool = false) {
+        rawValue = validator < Self.maxValidators ? 1 << UInt16(validator + (isTwin ? Self.maxValidators : 0)) : 0
+    }
+
+    /// The first validators.
+    init(first count: Int) { rawValue = (1 << UInt16(min(count, Self.maxValidators))) - 1 }
+
+    var count: Int { rawValue.nonzeroBitCount }
+
+    /// The twins of these validators.
+    var twins: Instances { Instances(rawValue: rawValue << UInt16(Self.maxValidators)) }
+
+    /// Each instance as a set of its own.
+    var members: [Instances] { (0..<16).map { Instances(rawValue: 1 << $0) }.filter(contains) }
+
+    /// All subsets but the empty one and the whole.
+    var parts: [Instances] {
+        Array(sequence(first: rawValue) { $0 == 0 ? nil : ($0 - 1) & rawValue }.dropFirst().dropLast().reversed())
+            .map(Instances.init)
+    }
+
+    /// The validators, without twins.
+    var validators: [Int] { (0..<Self.maxValidators).filter { contains(Instances(validator: $0)) } }
+
+    static func name(of validator: Int, isTwin: Bool = false) -> String {
+        (validator < 26 ? String(UnicodeScalar(UInt8(0x41 + validator))) : "V\(validator + 1)") + (isTwin ? "2" : "")
+    }
+
+    /// In the order of the chart: each twin after its validator.
+    var names: [String] {
+        (0..<Self.maxValidators).flatMap { validator in
+            [false, true].filter { contains(Instances(validator: validator, isTwin: $0)) }
+                .map { Self.name(of: validator, isTwin: $0) }
+        }
+    }
+
+    /// Such as "A, A2 and C".
+    var words: String {
+        let names = names
+        guard let last = names.last else { return "nobody" }
+        return names.count == 1 ? last : names.dropLast().joined(separator: ", ") + " and " + last
+    }
+}
+
+extension Instances: LosslessStringConvertible {
+    var description: String { self == .all ? "all" : isEmpty ? "none" : names.joined(separator: ",") }
+
+    init?(_ text: String) {
+        self = text == "all" ? .all : []
+        guard text != "all", text != "none" else { return }
+        for name in text.split(separator: ",") {
+            guard let member = Self.all.members.first(where: { $0.names == [String(name)] }) else { return nil }
+            formUnion(member)
+        }
+    }
+}

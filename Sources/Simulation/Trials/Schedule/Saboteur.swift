@@ -1,0 +1,119 @@
+import Primitives
+import SansIO
+import Simulator
+import Storage
+
+/// Makes the faults of a schedule happen in a network.
+final class Saboteur {
+    private(set) var forger: Forger
+
+    private let schedule: Schedule
+    private unowned let network: TrialNetwork
+    /// The number of messages that each fault has forged, by its index.
+    private var forged: [Int]
+    /// The number of faults that keep each instance down.
+    private var outages: [Int]
+    /// The newest blocks.
+    private var blocks: [ChainHead] = []
+
+    /// The number of messages that one fault forges.
+    private static let maxForgeries = 8
+
+    init(_ schedule: Schedule, _ network: TrialNetwork, _ signatures: TrialSignatures) {
+        (self.schedule, self.network) = (schedule, network)
+        forger = Forger(network.committee, signatures)
+        forged = schedule.faults.map { _ in 0 }
+        outages = network.replicas.map { _ in 0 }
+        for fault in schedule.faults where !fault.action.isOfMessages && fault.time.lowerBound < schedule.healing {
+            for replica in network.replicas where fault.to.contains(replica.member) {
+                // Between a message and the end of a job that began with it.
+                network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
+            }
+        }
+    }
+
+    private func end(of fault: Fault) -> Instant { network.moment(min(fault.time.upperBound, schedule.healing)) }
+
+    // MARK: Nodes
+
+    private func begin(_ fault: Fault, _ replica: Replica) {
+        let end = end(of: fault)
+        switch fault.action {
+        case .stop, .cut, .wipe:
+            outages[replica.index] += 1
+            replica.stop()
+            if fault.action == .cut { replica.disk.loseUnsynced() }
+            if fault.action == .wipe { replica.disk = SimulatedDisk() }
+            replica.observe(.suffered(fault.action == .stop ? "stops" : fault.action == .cut ? "loses power" : "loses its disk"))
+            network.at(end) {
+                self.outages[replica.index] -= 1
+                guard self.outages[replica.index] == 0 else { return }
+                replica.observe(.suffered("starts again"))
+                replica.start()
+            }
+        case .clock(let offset):
+            replica.observe(.suffered("its clock is set \(offset < 0 ? "back" : "ahead")"))
+            replica.moveClock(by: .milliseconds(offset))
+            network.at(end) {
+                replica.observe(.suffered("its clock is set right"))
+                replica.moveClock(by: .milliseconds(-offset))
+            }
+        case .slowJobs: replica.jobsStalled = max(replica.jobsStalled, end)
+        case .slowChain: replica.chain.stalled = max(replica.chain.stalled, end)
+        case .lose, .hold, .replay, .forge: break
+        }
+    }
+
+    // MARK: Messages
+
+    func fate(of transmission: Transmission, _ receiver: Replica) -> Fate {
+        let now = network.elapsed
+        guard now < schedule.healing else { return .arrives }
+        var held: Instant?
+        for fault in schedule.faults
+        where (fault.action == .lose || fault.action == .hold) && fault.concerns(transmission, at: now)
+            && fault.separates(transmission.sender.member, from: receiver.member)
+        {
+            guard fault.action == .hold else { return .lost }
+            held = max(held ?? network.now, end(of: fault))
+        }
+        return held.map { .held(until: $0 + network.latency(transmission.sender, receiver)) } ?? .arrives
+    }
+
+    func note(_ observation: Observation) {
+        switch observation {
+        case .stored(let block, _): if !blocks.contains(where: { $0.hash == block.hash }) { blocks = blocks.suffix(5) + [block] }
+        case .sent(let transmission, _) where transmission.forgery == nil && !transmission.isRelayed:
+            let now = network.elapsed
+            guard now < schedule.healing else { return }
+            for (index, fault) in schedule.faults.enumerated() where fault.concerns(transmission, at: now) {
+                if fault.action == .replay { replay(transmission, fault) }
+                if case .forge(let manner) = fault.action { forge(transmission, fault, index, manner) }
+            }
+        default: break
+        }
+    }
+
+    private func replay(_ transmission: Transmission, _ fault: Fault) {
+        for receiver in network.replicas
+        where receiver !== transmission.sender && fault.separates(transmission.sender.member, from: receiver.member) {
+            let moment = end(of: fault) + network.latency(transmission.sender, receiver)
+            network.deliver(transmission, to: receiver, at: moment, isLate: true)
+        }
+    }
+
+    private func forge(_ original: Transmission, _ fault: Fault, _ index: Int, _ manner: Fault.Manner) {
+        let sender = original.sender
+        guard forged[index] < Self.maxForgeries,
+            let faulty = sender.isHonest ? network.replicas.first(where: { !$0.isHonest }) : sender
+        else { return }
+        let random = NodeRandom(seed: UInt64(manner.seed), stream: UInt64(forged[index]))
+        forged[index] += 1
+        let receivers = network.replicas.filter { $0 !== faulty && $0.isRunning && fault.to.contains($0.member) }
+        let moment = network.now + .milliseconds(manner.seed.isMultiple(of: 2) ? 5 : 15)
+        for forgery in forger.forge(original, manner, by: faulty, blocks: blocks, random: random) {
+            faulty.observe(.sent(forgery, receivers.map { ($0, .arrives) }))
+            for receiver in receivers { network.deliver(forgery, to: receiver, at: moment) }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+/// All that decides one trial: the validators, which of them are faulty, and what goes wrong until the network heals.
+struct Schedule: Hashable, Sendable {
+    var validators = 4
+    /// Whether the validators have the unequal weights of `Committee`.
+    var isWeighted = false
+    /// They have less than a third of the weight, and stop when the network heals, if the consensus can do without them.
+    var faulty: Instances = []
+    /// Whether each faulty validator runs twice.
+    var hasTwins = false
+    /// The seed of the nodes' own randomness, and of the time of the genesis, on which their turns may depend.
+    var seed: UInt64 = 0
+    /// When the network heals, in milliseconds since the genesis.
+    var healing = 0
+    var faults: [Fault] = []
+
+    /// The latest healing of the search.
+    static let maxHealing = 30_000
+
+    var instances: Instances { Instances(first: validators).union(hasTwins ? faulty.twins : []) }
+    var honest: Instances { Instances(first: validators).subtracting(faulty) }
+
+    /// The schedule with a fault more, and enough time for it.
+    func adding(_ fault: Fault) -> Schedule {
+        var schedule = self
+        schedule.faults.append(fault)
+        let end = fault.time.upperBound >= Fault.never ? fault.time.lowerBound + 1 : fault.time.upperBound
+        schedule.healing = min(Self.maxHealing, max(healing, end))
+        return schedule
+    }
+
+    /// Why no consensus needs to stand it; nil if it is fair.
+    var unfairness: String? {
+        guard (1...Instances.maxValidators).contains(validators) else {
+            return "it needs 1 to \(Instances.maxValidators) validators"
+        }
+        let weights = Committee.weights(of: validators, isWeighted: isWeighted)
+        guard Instances(first: validators).contains(faulty),
+            3 * faulty.validators.reduce(0, { $0 + weights[$1] }) < weights.reduce(0, +)
+        else { return "the faulty validators must have less than a third of the weight" }
+        let isHonestWiped = faults.contains { $0.action == .wipe && !$0.to.isDisjoint(with: honest) }
+        return isHonestWiped ? "only faulty validators lose their disks" : nil
+    }
+}
+
+// The form in commands: `4 faulty=A twins heal=3000; lose blocks all>all 0-`.
+extension Schedule: LosslessStringConvertible {
+    var description: String {
+        let head = [
+            "\(validators)", isWeighted ? "weighted" : nil, faulty.isEmpty ? nil : "faulty=\(faulty)",
+            hasTwins ? "twins" : nil, seed == 0 ? nil : "seed=\(seed)", "heal=\(healing)",
+        ]
+        return ([head.compactMap(\.self).joined(separator: " ")] + faults.map(\.description)).joined(separator: "; ")
+    }
+
+    init?(_ text: String) {
+        let parts = text.split(separator: ";").map(String.init)
+        guard let head = parts.first?.split(separator: " "), let count = head.first.flatMap({ Int($0) }) else { return nil }
+        self.init(validators: count, faults: parts.dropFirst().compactMap(Fault.init))
+        guard faults.count == parts.count - 1 else { return nil }
+        for word in head.dropFirst() {
+            let value = String(word.drop { $0 != "=" }.dropFirst())
+            switch word.prefix(while: { $0 != "=" }) {
+            case "weighted": isWeighted = true
+            case "twins": hasTwins = true
+            case "faulty": if let value = Instances(value) { faulty = value } else { return nil }
+            case "seed": if let value = UInt64(value) { seed = value } else { return nil }
+            case "heal": if let value = Int(value), (0..<Fault.never).contains(value) { healing = value } else { return nil }
+            default: return nil
+            }
+        }
+    }
+}

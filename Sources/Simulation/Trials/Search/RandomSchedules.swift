@@ -1,0 +1,181 @@
+import SansIO
+
+/// Draws schedules: new ones, and variations of one that has reached a rare state.
+struct RandomSchedules {
+    let usesWeights: Bool
+    /// The steps of the schedule that is varied. Faults aim at them; without any, they come at any time.
+    var waves: [Wave] = []
+    var random: NodeRandom
+
+    /// A new schedule.
+    mutating func fresh() -> Schedule {
+        var schedule = Schedule(validators: random.pick([4, 4, 4, 4, 4, 4, 4, 5, 6, 7]))
+        schedule.isWeighted = usesWeights && random.below(3) == 0
+        schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        (schedule.hasTwins, schedule.seed) = (random.below(4) > 0, UInt64(random.below(1000)))
+        var time = 0
+        for _ in 0...random.below(6) {
+            time = moment(after: time)
+            schedule = step(schedule, at: time)
+        }
+        return prolonged(schedule, after: time)
+    }
+
+    /// - Parameter pivot: the time at which the schedule has reached the state.
+    mutating func variation(of schedule: Schedule, at pivot: Int) -> Schedule {
+        var schedule = schedule
+        guard random.below(4) > 0 else { return tweaked(schedule) }
+        // The same until then, and otherwise from then on.
+        var time = moment(after: max(0, pivot - random.pick([0, 0, 15, 40])))
+        schedule.faults = schedule.faults.filter { $0.time.lowerBound <= time }.map { fault in
+            var fault = fault
+            if schedule.healing <= time, fault.time.upperBound > schedule.healing, fault.time.lowerBound < schedule.healing {
+                fault.time = fault.time.lowerBound..<schedule.healing
+            }
+            return fault
+        }
+        for number in 0...random.pick([0, 0, 0, 1, 1, 2, 3]) {
+            if number > 0 { time = moment(after: time) }
+            schedule = step(schedule, at: time)
+        }
+        return prolonged(schedule, after: time)
+    }
+
+    /// The schedule with forgeries of some of its steps from a time on.
+    mutating func forgeries(in schedule: Schedule, since: Int = 0) -> Schedule {
+        var schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        // Nodes take most from the validator whose turn it is.
+        let own = waves.filter { !$0.senders.isDisjoint(with: schedule.faulty) }
+        for _ in 0...random.pick([1, 5, 12, 20]) {
+            let isOwn = random.below(3) > 0 && !own.isEmpty
+            let candidates = (isOwn ? own : waves).filter { $0.start >= since }
+            // Each kind has the same chance, however rare its messages are.
+            let kinds = Set(candidates.map(\.kind)).sorted()
+            guard !kinds.isEmpty else { continue }
+            let kind = random.pick(kinds)
+            let wave = random.pick(candidates.filter { $0.kind == kind })
+            let receivers = random.below(3) > 0 ? .all : some(of: schedule.instances)
+            var fault = Fault(action: .forge(manner()), subject: .kind(kind), from: isOwn ? schedule.faulty : .all, to: receivers, time: wave.time)
+            schedule = schedule.adding(fault)
+            guard isOwn, random.below(3) == 0 else { continue }
+            // In the place of the original.
+            fault.action = .lose
+            schedule = schedule.adding(fault)
+        }
+        return schedule
+    }
+
+    // MARK: Faults
+
+    private mutating func step(_ schedule: Schedule, at time: Int) -> Schedule {
+        switch random.below(waves.isEmpty ? 2 : 3) {
+        case 0: repartitioned(schedule, at: time)
+        case 1: adding(to: schedule, at: time)
+        default: ambushed(schedule, at: time)
+        }
+    }
+
+    /// Only some hear a step, and the others don't learn what these make of it.
+    private mutating func ambushed(_ schedule: Schedule, at time: Int) -> Schedule {
+        let hearers = random.below(4) == 0 ? some(of: schedule.instances) : random.pick(schedule.instances.members)
+        let (others, next) = (schedule.instances.subtracting(hearers), time + Wave.length)
+        let end = random.pick([next + 900, next + 1900, next + 2900, next + 4900, Fault.never])
+        let (subject, from): (Fault.Subject, Instances?) = random.pick([(.blocks, hearers), (.all, hearers), (.all, nil)])
+        return schedule.adding(Fault(action: .lose, to: others, time: time..<next))
+            .adding(Fault(action: .lose, subject: subject, from: from, to: others, time: next..<end))
+    }
+
+    /// Ends the lasting splits, and begins another one.
+    private mutating func repartitioned(_ schedule: Schedule, at time: Int) -> Schedule {
+        var schedule = schedule
+        for (index, fault) in schedule.faults.enumerated()
+        where fault.from == nil && fault.time.lowerBound < time && time < fault.time.upperBound {
+            schedule.faults[index].time = fault.time.lowerBound..<time
+        }
+        guard random.below(10) > 0 else { return schedule }
+        let action: Fault.Action = random.below(4) == 0 ? .hold : .lose
+        return schedule.adding(Fault(action: action, from: nil, to: side(in: schedule), time: time..<Fault.never))
+    }
+
+    private mutating func adding(to schedule: Schedule, at time: Int) -> Schedule {
+        let length = random.pick([Wave.length, Wave.length, 100, 500, 1000, 2000, 4000])
+        var fault = Fault(action: .lose, to: some(of: schedule.instances), time: time..<time + length)
+        switch random.below(20) {
+        case 0..<8: break
+        case 8..<11: fault.action = .hold
+        case 11: fault.action = .replay
+        case 12, 13: fault.action = .forge(manner())
+        case 14..<17: fault.action = random.pick([.cut, .cut, .stop])
+        case 17: fault.action = .clock(random.pick([-2900, -1100, -400, 400, 1100, 2900]))
+        case 18: fault.action = random.pick([.slowJobs, .slowChain])
+        default: (fault.action, fault.to) = (.wipe, schedule.instances.subtracting(schedule.honest))
+        }
+        guard fault.action.isOfMessages else {
+            if fault.action != .wipe, random.below(2) == 0 { fault.to = random.pick(schedule.honest.members) }
+            // A step lasts some milliseconds.
+            let start = time + (waves.isEmpty ? 0 : random.below(3))
+            fault.time = start..<start + length
+            return schedule.adding(fault)
+        }
+        if random.below(3) == 0 { fault.from = some(of: schedule.instances) }
+        let kind = waves.first { $0.start >= time }.map { Fault.Subject.kind($0.kind) } ?? .all
+        fault.subject = random.pick([.all, .all, .messages, .blocks, kind, kind])
+        if fault.subject == .blocks, fault.action == .lose, random.below(2) == 0 {
+            (fault.to, fault.time) = (.all, time..<Fault.never)
+        }
+        return schedule.adding(fault)
+    }
+
+    private mutating func tweaked(_ schedule: Schedule) -> Schedule {
+        var schedule = schedule
+        guard !schedule.faults.isEmpty, random.below(3) > 0 else {
+            return adding(to: schedule, at: waves.isEmpty ? 0 : random.pick(waves).start)
+        }
+        let index = random.below(schedule.faults.count)
+        let fault = schedule.faults[index]
+        switch random.below(3) {
+        case 0: schedule.faults.remove(at: index)
+        case 1 where fault.action != .wipe:
+            schedule.faults[index].to.formSymmetricDifference(random.pick(schedule.instances.members))
+        default: schedule.faults[index].time = fault.time.lowerBound..<moment(after: fault.time.lowerBound) + 1
+        }
+        return schedule
+    }
+
+    private mutating func manner() -> Fault.Manner {
+        let signer: Fault.Signer = random.pick([.faulty, .faulty, .faulty, .faultyThroughout, .faultyThroughout, .nobody, .strangers])
+        let alterations = random.pick(signer == .strangers ? [0, 0, 1] : signer == .nobody ? [1] : [0, 1, 1, 1, 1, 2])
+        return Fault.Manner(signer: signer, alterations: alterations, seed: UInt32(random.below(100_000)))
+    }
+
+    // MARK: Times and sets
+
+    /// One of the next steps, or a whole second, at which most protocols begin something.
+    private mutating func moment(after time: Int) -> Int {
+        guard !waves.isEmpty else { return time + random.below(2500) }
+        let later = waves.filter { $0.start >= time }
+        guard !later.isEmpty, random.below(4) > 0 else { return (time / 1000 + 1 + random.pick([0, 0, 1, 2])) * 1000 }
+        return later[random.below(min(later.count, random.pick([2, 4, 10])))].start
+    }
+
+    private mutating func prolonged(_ schedule: Schedule, after time: Int) -> Schedule {
+        var schedule = schedule
+        schedule.healing = min(Schedule.maxHealing, time + random.pick([100, 1100, 2100, 3100, 5100, 8100]))
+        return schedule
+    }
+
+    /// One instance, all but one, or any part.
+    private mutating func some(of instances: Instances) -> Instances {
+        switch random.below(4) {
+        case 0: random.pick(instances.members)
+        case 1: instances.subtracting(random.pick(instances.members))
+        default: Instances(rawValue: UInt16(truncatingIfNeeded: random.next())).intersection(instances)
+        }
+    }
+
+    /// One side of a split. Twins are mostly on different ones.
+    private mutating func side(in schedule: Schedule) -> Instances {
+        guard schedule.hasTwins, random.below(4) > 0 else { return some(of: schedule.instances) }
+        return some(of: schedule.honest).union(schedule.faulty)
+    }
+}

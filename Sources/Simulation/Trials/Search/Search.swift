@@ -1,0 +1,127 @@
+import Consensus
+import Dispatch
+import SansIO
+import Synchronization
+
+/// Looks for a schedule in which a consensus fails: systematic ones first, then variations of those that have reached rare states,
+/// and forgeries all along. The same seed gives the same schedules, on any number of cores.
+struct Search {
+    /// The simplest schedule that is known to reach a state.
+    private struct Way {
+        var schedule: Schedule
+        var waves: [Wave]
+        var state: Coverage.Visit
+        /// The number of trials that have reached the state, and of the attempts to go on from it.
+        var visits = 1
+
+        /// The lower, the sooner the search goes on from here.
+        var rank: Int { 1000 * (visits + 1) / ((1 + state.danger) * (1 + state.danger)) }
+        /// Twins, few validators and an early time leave most room for what comes next.
+        var burden: (Int, Int, Int) { (schedule.hasTwins ? 0 : 1, schedule.validators, state.time) }
+    }
+
+    private enum Stage { case systematic, random, forgeries }
+
+    private(set) var tally = ConsensusVerdict.Tally()
+    /// The first schedule for each kind of failure.
+    private(set) var found: [(schedule: Schedule, finding: Finding, number: Int)] = []
+
+    private let bench: Bench
+    private let isGuided: Bool
+    private var systematic: ArraySlice<Schedule>
+    private var source: RandomSchedules
+    /// The steps of four validators without faults.
+    private let calm: [Wave]
+    private var ways: [Way] = []
+    private var places: [UInt64: Int] = [:]
+
+    private static let batch = 32
+    /// The number of steps at which systematic faults aim.
+    private static let systematicSteps = 6
+
+    /// - Parameter isGuided: if not, each schedule is drawn without a look at other trials.
+    init(_ bench: Bench, seed: UInt64, isGuided: Bool) {
+        (self.bench, self.isGuided) = (bench, isGuided)
+        source = RandomSchedules(usesWeights: bench.usesWeights, random: NodeRandom(seed: seed))
+        calm = bench.run(Schedule(healing: 8000)) { $0.hasCoverage = true }.coverage.waves
+        let schedules = SystematicSchedules(waves: Array(calm.prefix(Self.systematicSteps)), usesWeights: bench.usesWeights)
+        systematic = isGuided ? schedules.all[...] : []
+    }
+
+    /// Runs some more schedules, side by side.
+    mutating func advance(by limit: Int) {
+        let batch = (0..<min(limit, Self.batch)).map { next(tally.schedules + $0) }
+        let outcomes = Mutex([Trial.Outcome](repeating: Trial.Outcome(), count: batch.count))
+        DispatchQueue.concurrentPerform(iterations: batch.count) { [bench, isGuided] index in
+            // Each further one would leave a thread that never ends.
+            guard !outcomes.withLock({ $0[..<index].contains { $0.finding?.kind == .endless } }) else { return }
+            let outcome = bench.run(batch[index].schedule) { $0.hasCoverage = isGuided && batch[index].stage != .forgeries }
+            outcomes.withLock { $0[index] = outcome }
+        }
+        for ((schedule, stage), outcome) in zip(batch, outcomes.withLock { $0 }) {
+            tally.add(outcome, isSystematic: stage == .systematic)
+            if let finding = outcome.finding {
+                if !found.contains(where: { $0.finding.kind == finding.kind }) { found.append((schedule, finding, tally.schedules)) }
+            } else {
+                learn(schedule, outcome.coverage)
+            }
+        }
+        tally.states = ways.count
+    }
+
+    private mutating func next(_ number: Int) -> (schedule: Schedule, stage: Stage) {
+        guard isGuided else { return (source.fresh(), .random) }
+        let isForgery = number % 4 == 3
+        if !isForgery, let schedule = systematic.popFirst() { return (schedule, .systematic) }
+        guard !ways.isEmpty, source.random.below(isForgery ? 3 : 8) > 0 else {
+            source.waves = calm
+            return isForgery ? (source.forgeries(in: Schedule()), .forgeries) : (source.fresh(), .random)
+        }
+        let index = (0..<source.random.pick([4, 16, 64])).map { _ in source.random.below(ways.count) }.min { ways[$0].rank < ways[$1].rank } ?? 0
+        ways[index].visits += 1
+        let way = ways[index]
+        source.waves = way.waves
+        return isForgery
+            ? (source.forgeries(in: way.schedule, since: way.state.time - 50), .forgeries) : (source.variation(of: way.schedule, at: way.state.time), .random)
+    }
+
+    private mutating func learn(_ schedule: Schedule, _ coverage: Coverage) {
+        for (state, visit) in coverage.states.sorted(by: { $0.key < $1.key }) {
+            let way = Way(schedule: schedule, waves: coverage.waves, state: visit)
+            guard let index = places[state] else {
+                places[state] = ways.count
+                ways.append(way)
+                continue
+            }
+            let known = ways[index]
+            if way.burden < known.burden { ways[index] = way }
+            ways[index].visits = known.visits + 1
+        }
+    }
+}
+
+/// Runs the trials of one consensus.
+struct Bench: Sendable {
+    let contender: Contender
+    /// Whether the consensus declares blocks final.
+    var needsFinality = false
+    /// By the number of validators less one, without weights and with them.
+    private let committees: [[Committee]]
+
+    init(_ contender: Contender) {
+        self.contender = contender
+        committees = (1...Instances.maxValidators).map { count in
+            [false, true].map { Committee(contender, validators: count, isWeighted: $0) }
+        }
+    }
+
+    var usesWeights: Bool { contender.plugin.usesWeights }
+
+    func run(_ schedule: Schedule, _ adjust: (inout Trial.Terms) -> Void = { _ in }) -> Trial.Outcome {
+        // A chain without final blocks may go on for a round of its validators, and then stand.
+        var terms = Trial.Terms(needsFinality: needsFinality, blocks: needsFinality ? 1 : UInt64(schedule.validators))
+        adjust(&terms)
+        let committee = committees[schedule.validators - 1][schedule.isWeighted ? 1 : 0]
+        return Trial(schedule, committee.later(by: schedule.seed % 1000), terms).run()
+    }
+}

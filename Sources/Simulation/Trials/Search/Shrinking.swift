@@ -1,0 +1,66 @@
+extension Bench {
+    /// The simplest schedule found that fails in the same way: with the fewest faults, each as small and short as it can be.
+    ///
+    /// - Parameter attempts: the most trials that it may take.
+    func shrink(_ schedule: Schedule, failing kind: ConsensusVerdict.Failure.Kind, attempts: Int) -> Schedule {
+        var (best, tried) = (schedule, Set([schedule]))
+        while let simpler = best.simplifications.first(where: { candidate in
+            tried.count < attempts && candidate.unfairness == nil && tried.insert(candidate).inserted
+                && run(candidate).finding?.kind == kind
+        }) {
+            best = simpler
+        }
+        return best
+    }
+}
+
+extension Schedule {
+    /// Schedules that are simpler in one way, those that gain most first.
+    fileprivate var simplifications: [Schedule] {
+        func changed(_ change: (inout Schedule) -> Void) -> Schedule {
+            var schedule = self
+            change(&schedule)
+            return schedule
+        }
+        let count = faults.count
+        let parts = (count > 3 ? [0..<count / 2, count / 2..<count] : []) + (0..<count).reversed().map { $0..<$0 + 1 }
+        let fewer = parts.map { part in changed { $0.faults.removeSubrange(part) } }
+        let plainer =
+            [changed { $0.hasTwins = false }, changed { $0.isWeighted = false }, changed { $0.seed = 0 }]
+            + (validators > 4 ? [changed { $0.validators -= 1 }] : [])
+            + faulty.members.map { member in changed { ($0.faulty, $0.hasTwins) = ($0.faulty.subtracting(member), $0.hasTwins && $0.faulty != member) } }
+        let sooner = [healing / 2, healing - 1000].filter { $0 >= 0 }.map { time in changed { $0.healing = time } }
+        let smaller = faults.indices.flatMap { index in
+            faults[index].simplifications(among: instances, until: healing).map { fault in changed { $0.faults[index] = fault } }
+        }
+        return fewer + plainer + sooner + smaller
+    }
+}
+
+extension Fault {
+    fileprivate func simplifications(among instances: Instances, until healing: Int) -> [Fault] {
+        var all: [Fault] = []
+        func add(_ change: (inout Fault) -> Void) {
+            all.append(self)
+            change(&all[all.count - 1])
+        }
+        if action == .hold { add { $0.action = .lose } }
+        if action == .cut || action == .wipe { add { $0.action = .stop } }
+        if case .forge(var manner) = action, manner.alterations > 0 {
+            manner.alterations -= 1
+            add { $0.action = .forge(manner) }
+        }
+        let length = min(time.upperBound, healing) - time.lowerBound
+        for shorter in [Wave.length, 100, 1000] where shorter < length {
+            add { $0.time = time.lowerBound..<time.lowerBound + shorter }
+        }
+        if length > 1000 { add { $0.time = time.lowerBound + 1000..<time.upperBound } }
+        guard let from else { return all }
+        let (senders, receivers) = (from.intersection(instances), to.intersection(instances))
+        for member in receivers.members where receivers.count > 1 { add { $0.to = receivers.subtracting(member) } }
+        // "All" is simpler to read than most of them, but a forgery is of one message.
+        guard case .forge = action else { return all }
+        for member in senders.members where senders.count > 1 { add { $0.from = member } }
+        return all
+    }
+}

@@ -1,0 +1,116 @@
+/// The schedules that every search begins with: the few faults that break most protocols, at each step and for each validator.
+///
+/// Twins are from Bano and others, *Twins: BFT Systems Made Robust* (2020).
+struct SystematicSchedules {
+    /// The first steps of four validators without faults.
+    let waves: [Wave]
+    let usesWeights: Bool
+
+    private static let always = 0..<Fault.never
+
+    var all: [Schedule] { absences + partitions + clocks + restarts + swings + losses }
+
+    /// As many faulty validators as there may be, neighbours in the order of their addresses. Of four, each is faulty once.
+    private var setups: [Schedule] {
+        (4...7).flatMap { count in
+            (usesWeights ? [false, true] : [false]).flatMap { isWeighted in
+                (count == 4 && !isWeighted ? [0, 1, 2, 3] : [0, 1]).map { first in
+                    Schedule(validators: count, isWeighted: isWeighted).withFaulty(from: Array(first..<count))
+                }
+            }
+        }
+    }
+
+    private var twinsOfFour: [Schedule] {
+        (0..<4).map { Schedule(faulty: Instances(validator: $0), hasTwins: true, healing: 5000) }
+    }
+
+    private static func split(_ side: Instances, _ action: Fault.Action = .lose, _ time: Range<Int> = always) -> Fault {
+        Fault(action: action, from: nil, to: side, time: time)
+    }
+
+    /// The faulty validators never speak, or each message comes twice.
+    private var absences: [Schedule] {
+        setups
+            + [Schedule(healing: 4000).adding(Fault(action: .replay, to: .all, time: 0..<3500))]
+    }
+
+    /// The network falls into two parts, each of which has the faulty validators.
+    private var partitions: [Schedule] {
+        setups.flatMap { setup in
+            var twins = setup
+            (twins.hasTwins, twins.healing) = (true, 9000)
+            let honest = setup.honest.members
+            let sides = setup.validators == 4 ? setup.honest.parts : (1..<honest.count).map { Instances(honest[..<$0]) }
+            return (sides + [[]]).map { twins.adding(Self.split($0.union(setup.faulty))) }
+        }
+    }
+
+    private var clocks: [Schedule] {
+        Instances(first: 4).members.flatMap { node in
+            [-2500, 2500].flatMap { offset in
+                [1500..<1600, 500..<4500].map { Schedule().adding(Fault(action: .clock(offset), to: node, time: $0)) }
+            }
+        }
+    }
+
+    /// One validator, or all, lose power in a step.
+    private var restarts: [Schedule] {
+        waves.flatMap { wave in
+            (Instances(first: 4).members + [.all]).map { nodes in
+                Schedule().adding(Fault(action: .cut, to: nodes, time: wave.start..<wave.start + 100))
+            }
+        }
+    }
+
+    /// A validator hears one twin, restarts, and then hears the other one.
+    private var swings: [Schedule] {
+        twinsOfFour.flatMap { setup in
+            setup.honest.members.flatMap { swing in
+                setup.honest.subtracting(swing).members.flatMap { ally in
+                    (1...4).map { second in
+                        let (start, early) = (1000 * second, ally.union(setup.faulty))
+                        let late = setup.instances.subtracting(early).subtracting(swing)
+                        var schedule = setup
+                        schedule.healing = start + 3000
+                        schedule.faults = [
+                            Fault(action: .lose, from: early, to: late, time: start..<Fault.never),
+                            Fault(action: .lose, from: late, to: early, time: start..<Fault.never),
+                            Fault(action: .hold, from: late, to: swing, time: start..<start + 200),
+                            Fault(action: .lose, subject: .blocks, to: .all, time: start..<start + 500),
+                            Fault(action: .lose, from: early, to: swing, time: start + 25..<Fault.never),
+                            Fault(action: .cut, to: swing, time: start + 25..<start + 100),
+                        ]
+                        return schedule
+                    }
+                }
+            }
+        }
+    }
+
+    /// One validator alone hears a step, and is cut off afterwards. The others may lose power too.
+    private var losses: [Schedule] {
+        twinsOfFour.flatMap { setup in
+            waves.flatMap { wave in
+                setup.honest.members.flatMap { hearer in
+                    let (others, next) = (setup.instances.subtracting(hearer), wave.time.upperBound)
+                    var schedule = setup.adding(Fault(action: .lose, to: others, time: wave.time))
+                        .adding(Self.split(hearer, .lose, next..<Fault.never))
+                    schedule.healing = next + 8000
+                    return [schedule, schedule.adding(Fault(action: .cut, to: others, time: next + 100..<next + 200))]
+                }
+            }
+        }
+    }
+}
+
+extension Schedule {
+    /// Makes these validators faulty, in their order, as far as a consensus must stand it.
+    func withFaulty(from validators: [Int]) -> Schedule {
+        validators.reduce(self) { schedule, validator in
+            var more = schedule
+            more.faulty.formUnion(Instances(validator: validator))
+            return more.unfairness == nil ? more : schedule
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import SansIO
+import Testing
+
+@testable import Trials
+
+@Suite("Schedules and their text")
+struct ScheduleTests {
+    private static let waves = (0..<12).map { Wave(start: 1000 + 11 * $0, kind: $0 % 2 == 0 ? "vote" : "block", senders: .all) }
+
+    private static func drawn(_ count: Int) -> [Schedule] {
+        var source = RandomSchedules(usesWeights: true, waves: waves, random: NodeRandom(seed: 3))
+        return (0..<count).flatMap { _ in
+            let fresh = source.fresh()
+            return [fresh, source.variation(of: fresh, at: 1030), source.forgeries(in: fresh)]
+        } + SystematicSchedules(waves: waves, usesWeights: true).all
+    }
+
+    @Test func eachIsFairAndReadsBack() {
+        for schedule in Self.drawn(500) {
+            #expect(schedule.unfairness == nil, "\(schedule)")
+            #expect(Schedule("\(schedule)") == schedule)
+        }
+    }
+
+    @Test func stepsAreSentences() throws {
+        let schedule = try #require(Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
+        #expect(
+            schedule.steps == [
+                "The validators are A, B, C and D. A is faulty, and runs twice: also as A2.",
+                "From 0 s to 3 s messages and blocks between A and C on one side and the others are lost.",
+                "At 1.010 s \"vote\" messages of A2 to B and D are held back.", "From 1.030 s to 1.100 s B has no power.",
+                "At 3 s the faults end, and the faulty stop if the rules can do without them.",
+            ])
+    }
+
+    @Test(arguments: [
+        "", "four", "4 faulty=Z", "4 heal=-1", "4 quickly", "4; lose", "4; lose all all>all 5-5", "4; lose all > 0-",
+        "4; cut B 0-99999999999999999999", "4; clock:99999999999 B 0-", "4; forge:me:1:1 all all>all 0-",
+    ])
+    func otherTextsAreRefused(text: String) { #expect(Schedule(text) == nil) }
+
+    @Test(arguments: ["0", "9", "3 faulty=A", "4 faulty=A,B", "4 weighted faulty=C", "4 faulty=E", "4 faulty=A; wipe B 0-5"])
+    func noConsensusNeedsToStand(text: String) throws { #expect(try #require(Schedule(text)).unfairness != nil) }
+}

@@ -1,0 +1,149 @@
+import Chain
+import Consensus
+import DevP2P
+import EthCrypto
+import Primitives
+import SansIO
+import Storage
+import Synchronization
+import Testing
+
+@testable import Trials
+
+/// The flaws of `Chief`.
+private enum Flaw: Sendable {
+    case none
+    /// Each validator makes blocks, which are final at once.
+    case allLead
+    case trapsAtRestart
+    case stuckAtRestart
+    case restless
+    /// Blocks older than an hour are invalid.
+    case forgetful
+}
+
+private let isReleased = Atomic(false)
+
+/// The first validator makes all blocks.
+private struct Chief: ConsensusPlugin {
+    typealias Message = NoMessages
+    static let name = CapabilityName("chief", version: 1)
+
+    struct Rules: ConsensusRules {
+        let validators: GenesisValidators
+        var flaw = Flaw.none
+        var isFinalAtOnce: Bool { flaw == .allLead }
+
+        func author(of header: Header) -> Address { header.beneficiary }
+
+        func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
+            BlockProducers(all: validators.accounts, next: validators.accounts, needed: validators.accounts.count)
+        }
+
+        func verify(_ header: Header, parent: ChainHead, chain: ChainStore, now: Instant) throws(ConsensusError) -> VerifiedHeader {
+            let sealed = try SealedHeader(header)
+            guard sealed.isSealedByAuthor, validators.contains(sealed.author),
+                flaw != .forgetful || now.unixSeconds < header.timestamp + 3600
+            else { throw .brokenRule(.timestamp) }
+            try validators.check(sealed, parent: parent, now: now)
+            return VerifiedHeader(author: sealed.author)
+        }
+    }
+
+    var rules: Rules
+    var chain = ChainPort()
+    let key: PrivateKey?
+
+    init?(genesis: Genesis, key: PrivateKey?) {
+        guard let validators = GenesisValidators(genesis, title: Self.title) else { return nil }
+        (rules, self.key) = (Rules(validators: validators), key)
+    }
+
+    static func with(_ flaw: Flaw) -> Contender {
+        var contender = Contender(Self.self)
+        contender.driver = { genesis, key in
+            var driver = Chief(genesis: genesis, key: key)
+            driver?.rules.flaw = flaw
+            return driver
+        }
+        return contender
+    }
+
+    mutating func started(_ node: inout CapabilityContext<Self>) {
+        if rules.flaw == .trapsAtRestart { _ = 0 - chain.head.number }
+        while rules.flaw == .stuckAtRestart, chain.head.number > 0, !isReleased.load(ordering: .relaxed) {}
+        node.deadline = node.now + .seconds(1)
+    }
+
+    mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
+        node.deadline = rules.flaw == .restless ? node.now : node.now + .seconds(1)
+        guard let author = key?.publicKey.address, rules.flaw != .restless else { return }
+        let turn = rules.flaw == .allLead && chain.head.number > 0 && node.peers.count < 3
+        guard author == rules.validators.accounts[0] || turn else { return }
+        chain.build(BlockDraft(parent: chain.head.hash, timestamp: node.unixTime.unixSeconds, author: author, content: nil))
+    }
+
+    mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
+        if case .built(let built, _) = response, let key { chain.commit(built.block.sealed(by: key)) }
+    }
+}
+
+@Suite("Verdicts; Tests/Mistakes has fifty more")
+struct VerdictTests {
+    private func verdict(_ flaw: Flaw, schedules: Int = 400) -> ConsensusVerdict {
+        var plan = ConsensusVerdict.Plan()
+        (plan.schedules, plan.sizes) = (schedules, [])
+        return ConsensusVerdict(of: Chief.with(flaw), plan)
+    }
+
+    @Test(arguments: [QBFT.self, Clique.self] as [any ConsensusPlugin.Type])
+    func theIncludedOnesHold(consensus: any ConsensusPlugin.Type) throws {
+        let verdict = ConsensusVerdict(of: consensus, schedules: 150)
+        #expect(verdict.holds, "\(verdict)")
+        #expect(verdict.hasFinalBlocks == (consensus == QBFT.self))
+        #expect(verdict.tally.schedules == 150 && verdict.tally.forgeries > 100 && verdict.recovery != nil)
+    }
+
+    @Test func theSameSeedGivesTheSameReport() {
+        let reports = [1, 1, 2].map { "\(ConsensusVerdict(of: Clique.self, schedules: 100, seed: $0))" }
+        #expect(reports[0] == reports[1] && reports[0] != reports[2])
+    }
+
+    @Test func thePaceIsThatOfTheProtocol() throws {
+        let pace = try #require(ConsensusVerdict(of: QBFT.self, schedules: 0).paces.first)
+        let (interval, finality) = (try #require(pace.interval), try #require(pace.finality))
+        #expect(pace.validators == 4 && pace.blocks == 100)
+        #expect((.milliseconds(950) ... .milliseconds(1050)).contains(interval.p50))
+        // Three steps on links of 20 to 80 ms.
+        #expect(finality.p50 > .milliseconds(60) && finality.max < .milliseconds(270))
+        // A proposal, then prepares and commits of all to all, and the block to those who haven't committed it.
+        #expect((27...30).contains(pace.messages))
+    }
+
+    @Test func aConflictIsShrunkDrawnAndRepeated() throws {
+        let failure = try #require(verdict(.allLead).failures.first)
+        #expect(failure.kind == .conflict && failure.steps.count <= 3, "\(failure.steps)")
+        #expect(failure.chart.split(separator: "\n").count { $0.contains("★") && $0.contains("is final") } >= 2)
+        let again = try ConsensusVerdict.repeat(failure.options[1], with: Chief.with(.allLead)).failure
+        #expect(again?.finding == failure.finding)
+        #expect(try ConsensusVerdict.repeat(failure.options[1], with: Chief.with(.none)).failure == nil)
+    }
+
+    @Test func aTrapIsAFailure() throws {
+        let failure = try #require(verdict(.trapsAtRestart).failures.first)
+        #expect(failure.kind == .trap && failure.steps.count == 3 && failure.steps[1].hasSuffix("is stopped."), "\(failure.steps)")
+    }
+
+    @Test func soIsACallThatDoesNotReturn() throws {
+        let schedule = try #require(Schedule("4 heal=3000; stop B 2500-2600"))
+        let trial = Trial(schedule, Committee(Chief.with(.stuckAtRestart), validators: 4), Trial.Terms())
+        trial.limits.seconds = 1
+        defer { isReleased.store(true, ordering: .relaxed) }
+        #expect(trial.run().finding?.kind == .endless)
+    }
+
+    @Test(arguments: [(Flaw.restless, ConsensusVerdict.Failure.Kind.cost), (.forgetful, .disagreement)])
+    fileprivate func flawsThatNeedNoFault(flaw: Flaw, kind: ConsensusVerdict.Failure.Kind) {
+        #expect(verdict(flaw, schedules: 0).failures.map(\.kind) == [kind])
+    }
+}
