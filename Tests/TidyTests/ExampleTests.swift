@@ -7,6 +7,12 @@ struct ExampleTests {
     /// The maximum number of lines of all Swift files of an example.
     static let limit = 150
 
+    /// Examples that may have more lines, how many, and why.
+    static let exceptions: [String: (lines: Int, reason: String)] = [
+        "HotStuff": (235, "two kinds of votes with their proofs, and timers that bring validators into one round"),
+        "Stake": (160, "a chain that grows without a quorum, and finality on top of it"),
+    ]
+
     static let package = Checkout.text("Package.swift") ?? ""
     static let folders: [String] = {
         let files = Checkout.paths(in: "Examples").map { $0.split(separator: "/") }
@@ -33,6 +39,6 @@ struct ExampleTests {
         guard !files.isEmpty else { return }
         #expect(Self.package.contains("path: \"Examples/\(folder)\""), "Package.swift has no target for \(folder)")
         let lines = files.reduce(0) { $0 + $1.lines.count }
-        #expect(lines <= Self.limit, "Examples/\(folder) has \(lines) lines")
+        #expect(lines <= Self.exceptions[folder]?.lines ?? Self.limit, "Examples/\(folder) has \(lines) lines")
     }
 }

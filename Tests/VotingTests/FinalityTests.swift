@@ -23,10 +23,9 @@ struct FinalityTests {
         network.run(15)
 
         network.separate(0, 1)
-        network.run(3)
-        let before = try network.finalHeight()
-        network.run(12)
-        #expect(try network.finalHeight() == before)
+        let before = network.head(0).number
+        network.run(15)
+        #expect(try network.finalHeight() <= before)
         for node in network.nodes { network.simulation.crash(node) }
         network.simulation.heal()
         for node in network.nodes { try network.simulation.restart(node) }

@@ -51,8 +51,7 @@ extension EthNode {
             }
         let job = ChainJob(
             store: node.store, genesis: configuration.genesis, networkID: configuration.networkID, rules: node.rules,
-            forkChoice: node.forkChoice,
-            executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
+            forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
             targetGasLimit: configuration.targetGasLimit, head: chain.head,
             transactions: transactions.needed(for: work, head: chain.head), executions: chain.executions,
             keptState: chain.keptState, senders: transactions.pool.senders, now: node.unixTime)

@@ -60,6 +60,21 @@ struct FinalityTests {
         #expect(node.importer.setHead(genesis.hash, now: node.now).failure?.error.reason == .finalized)
     }
 
+    @Test(
+        "a safe block, and one that the driver has set, hold against a branch that the rules prefer",
+        arguments: [true, false])
+    func decided(isSafe: Bool) throws {
+        let node = try CliqueFixture(signers: "AB")
+        let (light, heavy) = try branches(node)
+        try node.add(light)
+        var (importer, port) = (node.importer, ChainPort())
+        if isSafe { try importer.declare(.safe, light.hash) } else { port.setHead(light.hash) }
+        importer.forkChoice = port.forkChoice
+        let outcome = importer.importBlocks([heavy], now: node.now)
+        #expect(outcome.failure == nil && outcome.newHead == nil)
+        #expect(importer.setHead(heavy.hash, now: node.now).newHead?.hash == heavy.hash)
+    }
+
     @Test("only canonical blocks are declared, and never an older one than before")
     func declared() throws {
         let node = try CliqueFixture(signers: "AB")
