@@ -142,7 +142,8 @@ let consensus = shelf(
         room(
             "Consensus",
             """
-            Primitives SansIO KeyValue EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport Clique QBFT
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport \
+            Clique QBFT
             """),
     ])
 
@@ -193,8 +194,8 @@ let node = shelf(
         room(
             "EthService",
             """
-            Primitives SansIO RLP Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus Gossip \
-            NodeCore EthNode NodeNIO NIOCore NIOPosix
+            Primitives SansIO RLP EthCrypto Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus \
+            Gossip NodeCore EthNode NodeNIO NIOCore NIOPosix
             """),
         room(
             "Recording",
@@ -308,6 +309,7 @@ let allTests = [
     tests("OwnChainTests", "OwnChain", isGuest: true),
     tests("PeerBookTests", "PeerBook"),
     tests("PrimitivesTests", "Primitives SansIO"),
+    tests("ProgramTests", "EthService Simulator"),
     tests("RLPTests", "SansIO RLP TestVectors"),
     tests("RLPxTests", "RLPx TestVectors"),
     tests("RecordingTests", "StarlingMain TestChains"),

@@ -49,11 +49,21 @@ struct OwnConsensusTests {
     }
 
     /// Examples/consensus-program decides on the blocks of four nodes.
-    @Test func aProgramOutsideDecides() throws {
+    @Test(arguments: [("round_robin.py", "external"), ("streamlet.py", "program")])
+    func aProgramOutsideDecides(file: String, consensus: String) throws { try decide("python3", file, consensus) }
+
+    @Test(.enabled(if: hasNode, "node is missing (Debian's package nodejs)"))
+    func aProgramInJavaScriptDecides() throws { try decide("node", "streamlet.js", "program") }
+
+    private static let hasNode = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").contains {
+        FileManager.default.isExecutableFile(atPath: $0 + "/node")
+    }
+
+    private func decide(_ interpreter: String, _ file: String, _ consensus: String) throws {
         let socket = "/tmp/starling-turns-\(UUID().uuidString.prefix(8)).sock"
         let program = Process()
         program.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        program.arguments = ["python3", Self.root.path + "/Examples/consensus-program/round_robin.py", socket]
+        program.arguments = [interpreter, Self.root.path + "/Examples/consensus-program/" + file, socket]
         let output = Pipe()
         program.standardOutput = output
         try program.run()
@@ -66,7 +76,7 @@ struct OwnConsensusTests {
         let options = [
             "--block-time", "1", "--until-block", "4", "--timeout", "60", "--", "--consensus-program", socket,
         ]
-        let (status, text) = try run("starling", ["cluster", "--consensus", "external"] + options)
+        let (status, text) = try run("starling", ["cluster", "--consensus", consensus] + options)
         #expect(status == 0 && text.contains("Every node has block 4"), "\(text.suffix(1000))")
     }
 

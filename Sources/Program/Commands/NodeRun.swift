@@ -111,8 +111,8 @@ struct NodeRun {
         guard let path = setup.consensusProgram else { return nil }
         guard let program = try await ConsensusProgram(path: path, deciding: service) else {
             throw SetupError(
-                "--consensus-program is for chains with the consensus \(ConsensusProgram.consensus); \(setup.network.name) has "
-                    + "another one")
+                "--consensus-program is for chains with the consensus \(ProgramOptions.consensusNames); "
+                    + "\(setup.network.name) has another one")
         }
         return Task { [log] in await program.run { log.logger.info("consensus: \($0)") } }
     }

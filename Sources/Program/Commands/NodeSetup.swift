@@ -96,7 +96,8 @@ struct NodeSetup {
         configuration.bindHost = address
         try Self.setNodes(peers, network, in: &configuration)
         self.node = configuration
-        warnings = [Self.bootnodeWarning(peers, configuration.node)].compactMap(\.self)
+        warnings = [Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus)]
+            .compactMap(\.self)
         reservations = try peers.capability.map(Self.reservation)
     }
 

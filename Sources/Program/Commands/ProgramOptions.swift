@@ -1,4 +1,5 @@
 import ArgumentParser
+import Consensus
 import EthService
 import Execution
 
@@ -15,8 +16,19 @@ struct ProgramOptions: ParsableArguments {
         name: .customLong("consensus-program"),
         help: ArgumentHelp(
             "Unix socket of a program that decides on this node's blocks, such as Examples/consensus-program. For chains with "
-                + "the consensus \(ConsensusProgram.consensus).", valueName: "path"), completion: .file())
+                + "the consensus \(Self.consensusNames).", valueName: "path"), completion: .file())
     var consensusPath: String?
+
+    /// The consensus that programs decide on, for sentences.
+    static var consensusNames: String {
+        ConsensusProgram.plugins.map { $0.title }.joined(separator: ", ") + " or " + ConsensusProgram.consensus
+    }
+
+    /// A warning if a validator lacks the program that its consensus needs.
+    func warning(for consensus: any ConsensusDriver) -> String? {
+        guard consensusPath == nil, consensus is any ProgramPlugin, consensus.producer != nil else { return nil }
+        return "this validator neither proposes nor votes without --consensus-program"
+    }
 
     /// The executor of `--executor`, or the node's own.
     func executor() throws(SetupError) -> any BlockExecutor { try Self.executor(at: executorPath) }

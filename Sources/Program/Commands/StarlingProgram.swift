@@ -1,6 +1,7 @@
 import ArgumentParser
 public import Consensus
 public import DevP2P
+import EthService
 import Foundation
 import NodeRPC
 import Synchronization
@@ -35,7 +36,8 @@ public enum StarlingProgram {
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {
-        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + additions.withLock { $0.consensus }
+        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ConsensusProgram.plugins
+            + additions.withLock { $0.consensus }
     }
 
     /// The names of `plugins`.

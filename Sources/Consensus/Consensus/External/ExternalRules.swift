@@ -26,7 +26,9 @@ public struct ExternalRules: ConsensusRules {
     public func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader {
+        // Each seal costs the recovery of a key.
         guard producers.accounts.contains(header.beneficiary), header.difficulty == 1,
+            header.bft.map({ $0.seals.count <= producers.accounts.count }) == true,
             header.bftSealers == [header.beneficiary]
         else { throw .brokenRule(.listedAuthor) }
         try producers.check(header, parent: parent, now: now)

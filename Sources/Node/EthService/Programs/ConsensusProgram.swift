@@ -1,4 +1,4 @@
-import Consensus
+package import Consensus
 import EthNode
 import NIOCore
 import NIOPosix
@@ -7,15 +7,19 @@ public import NodeNIO
 import Sidecar
 import Storage
 
-/// Lets a program behind a Unix socket decide on the blocks of a node whose chain has the consensus `External`
-/// (docs/OUT-OF-PROCESS.md; Examples/consensus-program).
+/// Lets a program behind a Unix socket decide on the blocks of a node whose chain has the consensus `program`, `program-solo`
+/// or `external` (docs/CONSENSUS-PROGRAM.md; Examples/consensus-program).
 ///
 /// The program may come and go. Meanwhile the node follows the chain, and makes no blocks.
 public struct ConsensusProgram: Sendable {
     private typealias Writer = NIOAsyncChannelOutboundWriter<ByteBuffer>
 
-    /// The name of the consensus in genesis files and on command lines.
+    /// The name in genesis files and on command lines of the consensus whose programs exchange frames.
     public static let consensus = External.title
+    /// The consensus whose programs are whole drivers, and exchange lines.
+    package static let plugins: [any ProgramPlugin.Type] = [
+        ProgramConsensus<QuorumSealing>.self, ProgramConsensus<AuthorSealing>.self,
+    ]
 
     /// The delay before the next attempt to connect.
     private static let pause = Duration.seconds(1)
@@ -24,15 +28,17 @@ public struct ConsensusProgram: Sendable {
 
     private let path: String
     private let service: NodeService
-    private let consensus: External
+    /// Nil if the program is a whole driver.
+    private let external: External?
 
     /// - Parameters:
     ///   - path: of the socket that the program listens on.
     ///   - service: a running node.
     /// - Returns: nil if the node's chain has another consensus, or if it has none.
     public init?(path: String, deciding service: NodeService) async throws(NodeServiceError) {
-        guard let consensus = try await service.chain({ $0.configuration.consensus }) as? External else { return nil }
-        (self.path, self.service, self.consensus) = (path, service, consensus)
+        let consensus = try await service.chain { $0.configuration.consensus }
+        guard consensus is External || consensus is any ProgramPlugin else { return nil }
+        (self.path, self.service, external) = (path, service, consensus as? External)
     }
 
     /// Serves the program until the task is cancelled, or until the node stops. If the connection is lost, a new one is opened.
@@ -65,12 +71,13 @@ public struct ConsensusProgram: Sendable {
                 }
             }
         connected()
+        guard let consensus = external else { return try await ConsensusExchange(service: service).run(on: channel) }
         let events = service.events(of: EthNode.self)
         try await channel.executeThenClose { inbound, outbound in
             try await Self.write(.attached(consensus), to: outbound)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await tellHeads(events, to: outbound) }
-                group.addTask { try await carryOut(inbound, outbound) }
+                group.addTask { try await carryOut(inbound, outbound, for: consensus) }
                 // Whichever ends first ends the other.
                 defer { group.cancelAll() }
                 try await group.next()
@@ -103,7 +110,9 @@ public struct ConsensusProgram: Sendable {
     }
 
     /// Carries out the program's requests, one after the other.
-    private func carryOut(_ inbound: NIOAsyncChannelInboundStream<ByteBuffer>, _ writer: Writer) async throws {
+    private func carryOut(
+        _ inbound: NIOAsyncChannelInboundStream<ByteBuffer>, _ writer: Writer, for consensus: External
+    ) async throws {
         var frames = SidecarFrames(maxBytes: Self.maxFrameBytes)
         do {
             for try await piece in inbound {

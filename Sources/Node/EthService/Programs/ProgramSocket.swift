@@ -30,16 +30,18 @@ struct ProgramSocket: Sendable {
     private let path: String
     private let descriptor: Descriptor
     private var frames: SidecarFrames
+    private var lines: ProgramLines
 
     /// Connects to the program.
     ///
     /// - Parameters:
-    ///   - maxFrameBytes: the size of the largest frame that the program may send.
+    ///   - maxFrameBytes: the size of the largest frame or line that the program may send.
     ///   - deadline: when to give up if the program is there and takes no connections.
     /// - Throws: `lost` or `late`, with the reason.
     init(path: String, maxFrameBytes: Int, before deadline: ContinuousClock.Instant) throws(ProgramError) {
         self.path = path
         frames = SidecarFrames(maxBytes: maxFrameBytes)
+        lines = ProgramLines(maxBytes: maxFrameBytes)
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         let bytes = Array(path.utf8)
@@ -77,6 +79,11 @@ struct ProgramSocket: Sendable {
         let count = UInt32(clamping: parts.reduce(1) { $0 + $1.count }).bigEndian
         var frame = withUnsafeBytes(of: count) { Array($0) } + [kind]
         for part in parts { frame += part }
+        try send(frame, before: deadline)
+    }
+
+    /// Sends bytes as they are.
+    func send(_ frame: [UInt8], before deadline: ContinuousClock.Instant) throws(ProgramError) {
         var sent = 0
         while sent < frame.count {
             let new = frame.withUnsafeBytes { all in
@@ -102,13 +109,26 @@ struct ProgramSocket: Sendable {
             } catch {
                 throw .broken("the program at \(path) sends \(error)")
             }
-            var piece = [UInt8](repeating: 0, count: 1 << 14)
+            frames.append(try receivePiece(before: deadline))
+        }
+    }
+
+    /// Waits for the next line.
+    ///
+    /// - Returns: the line without its end.
+    mutating func receiveLine(before deadline: ContinuousClock.Instant) throws(ProgramError) -> [UInt8] {
+        while true {
+            if let line = try lines.next() { return line }
+            lines.append(try receivePiece(before: deadline))
+        }
+    }
+
+    private func receivePiece(before deadline: ContinuousClock.Instant) throws(ProgramError) -> ArraySlice<UInt8> {
+        var piece = [UInt8](repeating: 0, count: 1 << 14)
+        while true {
             let new = piece.withUnsafeMutableBytes { recv(descriptor.number, $0.baseAddress, $0.count, Self.flags) }
-            if new > 0 {
-                frames.append(piece[..<new])
-            } else {
-                try wait(for: POLLIN, before: deadline, hasEnded: new == 0)
-            }
+            if new > 0 { return piece[..<new] }
+            try wait(for: POLLIN, before: deadline, hasEnded: new == 0)
         }
     }
 

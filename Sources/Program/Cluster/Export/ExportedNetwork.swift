@@ -67,8 +67,11 @@ package struct ExportedNetwork {
     }
 
     private func check() throws(ClusterError) {
-        guard options.sidecars.isEmpty, record.consensusName != External.title else {
-            throw .options("programs beside the nodes can't be exported; leave out --sidecar and --consensus external")
+        let programs = [External.title, QuorumSealing.title, AuthorSealing.title]
+        guard options.sidecars.isEmpty, !programs.contains(record.consensusName) else {
+            throw .options(
+                "programs beside the nodes can't be exported; leave out --sidecar and --consensus "
+                    + programs.joined(separator: ", "))
         }
         guard options.nodeOptionNames.isDisjoint(with: ["--metrics.addr", "--metrics.port"]) else {
             throw .options("leave out --metrics.addr and --metrics.port: the export sets them for its probes")

@@ -1,0 +1,242 @@
+package import Chain
+package import ConsensusPort
+package import DevP2P
+package import EthCrypto
+package import Primitives
+import SansIO
+import Storage
+
+/// What a block of a `ProgramConsensus` needs. A genesis chooses it by the name of the consensus.
+package protocol ProgramSealing: Sendable {
+    static var title: String { get }
+    static var needsQuorum: Bool { get }
+}
+
+/// The seals of more than two thirds of the weight.
+package enum QuorumSealing: ProgramSealing {
+    package static let title = "program"
+    package static let needsQuorum = true
+}
+
+/// The seal of its author.
+package enum AuthorSealing: ProgramSealing {
+    package static let title = "program-solo"
+    package static let needsQuorum = false
+}
+
+/// A `ProgramConsensus` with any sealing.
+package protocol ProgramPlugin: ConsensusPlugin {
+    /// The program, if the driver is to wait for each answer. Otherwise one may attach by `ProgramMethod`s.
+    var link: (any ProgramLink)? { get set }
+}
+
+/// The driver of a consensus that is a program outside the node (docs/CONSENSUS-PROGRAM.md). It turns what happens into events
+/// for the program, and carries out the requests of the answers. Keys, signatures, encodings and the disk stay here.
+///
+/// Without a program it still checks and relays the validators' messages.
+package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
+    package typealias Message = NoMessages
+    package typealias JobResult = ProgramJobResult
+    /// Why the driver has given up on a linked program.
+    package typealias Event = ProgramFault
+
+    package static var name: CapabilityName { CapabilityName("program", version: 1) }
+    package static var title: String { Sealing.title }
+    package static var versions: [UInt64] { [] }
+    static var topic: Topic { Topic("program/messages") }
+
+    /// The maximum number of events for a linked program in one call. More come only from one that answers each failure with
+    /// the request that has failed.
+    private static var maxTurns: Int { 10_000 }
+
+    package let rules: ProgramRules
+    package var chain = ChainPort()
+    package var link: (any ProgramLink)?
+    /// Nil unless this node is a validator.
+    let key: PrivateKey?
+    /// Nil while there is no program.
+    var life: ProgramLife?
+    var blocks = ProgramBlocks()
+    /// The stamp of this node's last message.
+    var stamp: UInt64 = 0
+    /// Whether a job runs. Requests and events wait for it.
+    var isWorking = false
+    /// The number of requests to the chain that have no response yet.
+    var unanswered = 0
+    private var rates = MessageRates()
+    /// The head of which the program knows, and whether the node was syncing.
+    private var shown = (head: Hash32(), isSyncing: false)
+    /// Waits for the next event.
+    private var reader: ReplyTo<Result<ConsensusValue, ConsensusCallError>>?
+    /// Why the last life has ended.
+    private var fault = ProgramFault("no program is attached")
+
+    package init?(genesis: Genesis, key: PrivateKey?) {
+        guard let rules = ProgramRules(genesis, title: Self.title, needsQuorum: Sealing.needsQuorum) else { return nil }
+        self.rules = rules
+        self.key = key.flatMap { rules.weight(of: $0.publicKey.address) > 0 ? $0 : nil }
+    }
+
+    package var producer: Address? { key?.publicKey.address }
+
+    // MARK: What happens
+
+    package mutating func started(_ node: inout CapabilityContext<Self>) {
+        node.subscribe(to: Self.topic)
+        if let link {
+            // The simulator restarts a node with a copy of the same driver.
+            link.close()
+            life = ProgramLife()
+        }
+        advance(&node)
+    }
+
+    package mutating func stopping(_ node: inout CapabilityContext<Self>) {
+        link = nil
+        end(ProgramFault("the node stops"), &node)
+    }
+
+    package mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
+        if let life, case .asked = life.state, life.told + ProgramLimits.patience <= node.now {
+            end(ProgramFault("it hasn't answered within \(ProgramLimits.patience.components.seconds) seconds"), &node)
+        }
+        advance(&node)
+    }
+
+    package mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
+        blocks.headMoved(to: chain.head.number)
+        guard life?.hasStarted == true, shown != (chain.head.hash, chain.isSyncing) else { return }
+        shown = (chain.head.hash, chain.isSyncing)
+        tell(.head(chain), &node)
+        advance(&node)
+    }
+
+    package mutating func transactionsReady(_ node: inout CapabilityContext<Self>) {
+        life?.hasNewTransactions = true
+        advance(&node)
+    }
+
+    package mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
+        unanswered -= 1
+        if case .built(let built, _) = response { blocks.keepOwn(built.block) }
+        tell(.response(response), &node)
+        advance(&node)
+    }
+
+    package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        defer { advance(&node) }
+        do { return try take(message.bytes, now: node.now) ? .accept : .ignore } catch { return .reject }
+    }
+
+    /// Checks a message, this node's own too, and keeps it for the program.
+    ///
+    /// - Returns: false if its author sends too much.
+    /// - Throws: if no node that has checked it would have relayed it.
+    mutating func take(_ bytes: [UInt8], now: Instant) throws(ProgramFault) -> Bool {
+        let envelope = try ProgramMessage.Envelope(bytes, rules)
+        let (author, stamp) = (envelope.main.author, envelope.main.statement.stamp)
+        guard rates.admits(stamp: stamp, bytes: bytes.count, quotes: envelope.quoteCount, by: author, now: now) else {
+            return false
+        }
+        let message = try envelope.opened(rules)
+        if let block = message.block { blocks.keep(block, from: author) }
+        life?.append(message, bytes: bytes.count)
+        return true
+    }
+
+    // MARK: The exchange
+
+    package mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+        switch (ProgramMethod(rawValue: call.method), call.arguments.first) {
+        case (.event, _) where life != nil && reader == nil:
+            reader = call.receiver
+            return advance(&node)
+        case (.event, _): return node.reply(.failure(.failed(fault.description)), to: call.receiver)
+        case (.attach, _):
+            end(ProgramFault("another program has attached"), &node)
+            life = ProgramLife()
+        case (.answer, .string(let text)): take(answer: Array(text.utf8), &node)
+        case (.detach, _): end(ProgramFault("it has ended"), &node)
+        case (.answer, _), (nil, _):
+            return node.reply(.failure(.failed("the consensus has no method \(call.method)")), to: call.receiver)
+        }
+        node.reply(.success(.null), to: call.receiver)
+        advance(&node)
+    }
+
+    /// Carries out requests and hands out events, until something has to be waited for.
+    mutating func advance(_ node: inout CapabilityContext<Self>) {
+        var turns = 0
+        node.deadline = nil
+        while !isWorking, let state = life?.state {
+            switch state {
+            case .new:
+                // Nothing that an earlier life has asked for may reach this one.
+                guard unanswered == 0 else { return }
+                load(&node)
+            case .asked:
+                node.deadline = life.map { $0.told + ProgramLimits.patience }
+                return
+            case .loaded, .idle:
+                if let request = life?.requests.first {
+                    carryOut(request, &node)
+                    continue
+                }
+                guard link != nil || reader != nil else { return }
+                guard let event = nextEvent(&node) else {
+                    node.deadline = life?.nextTimer
+                    return
+                }
+                turns += 1
+                turns > Self.maxTurns ? end(ProgramFault("it never comes to rest"), &node) : ask(event, &node)
+            }
+        }
+    }
+
+    private mutating func nextEvent(_ node: inout CapabilityContext<Self>) -> ProgramEvent? {
+        guard case .loaded(let record) = life?.state else { return life?.nextEvent(now: node.now) }
+        shown = (chain.head.hash, chain.isSyncing)
+        life?.hasNewTransactions = chain.hasTransactions
+        return .started(rules, account: producer, seed: node.random.bytes(32), record, chain)
+    }
+
+    private mutating func ask(_ event: ProgramEvent, _ node: inout CapabilityContext<Self>) {
+        life?.asked(at: node.now)
+        let line = event.line(at: node.unixTime)
+        if let link {
+            do { take(answer: try link.answer(to: line), &node) } catch { end(error, &node) }
+        } else if let reader = reader.take() {
+            node.reply(.success(.string(String(decoding: line, as: UTF8.self))), to: reader)
+        }
+    }
+
+    private mutating func take(answer: [UInt8], _ node: inout CapabilityContext<Self>) {
+        guard case .asked = life?.state else {
+            return end(ProgramFault("it has sent a line that answers no event"), &node)
+        }
+        do {
+            let requests = try ProgramRequest.all(in: answer)
+            life?.requests = requests[...]
+            life?.state = .idle
+        } catch {
+            end(error, &node)
+        }
+    }
+
+    /// Keeps an event for the program. Before its start there are none but messages.
+    mutating func tell(_ event: ProgramEvent, _ node: inout CapabilityContext<Self>) {
+        guard life?.hasStarted == true else { return }
+        do { try life?.append(event) } catch { end(error, &node) }
+    }
+
+    /// Gives up on the program, with what is left of its requests.
+    mutating func end(_ fault: ProgramFault, _ node: inout CapabilityContext<Self>) {
+        guard life != nil else { return }
+        (life, self.fault) = (nil, fault)
+        if let link {
+            link.close()
+            node.emit(fault)
+        }
+        if let reader = reader.take() { node.reply(.failure(.failed(fault.description)), to: reader) }
+    }
+}

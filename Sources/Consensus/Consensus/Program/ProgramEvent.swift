@@ -1,0 +1,130 @@
+import Chain
+import ConsensusPort
+import EthCrypto
+import Primitives
+import RLP
+import SansIO
+import Storage
+
+/// An event for a consensus program (docs/CONSENSUS-PROGRAM.md).
+struct ProgramEvent: Sendable {
+    typealias Members = KeyValuePairs<String, ConsensusValue>
+
+    let name: String
+    private var members: [ConsensusValue.Member]
+
+    private init(_ name: String, _ members: Members = [:]) {
+        self.name = name
+        self.members = members.map { ConsensusValue.Member($0, $1) }
+    }
+
+    /// The line without its end.
+    func line(at time: Instant) -> [UInt8] {
+        let now = ConsensusValue.number(Double(max(0, time.nanoseconds / 1_000_000)))
+        return ProgramJSON.text(.object([.init("event", .string(name)), .init("now", now)] + members))
+    }
+
+    static func lastLine(_ text: String) -> [UInt8] {
+        ProgramJSON.text(["event": .string("error"), "text": .string(text)])
+    }
+
+    static func started(
+        _ rules: ProgramRules, account: Address?, seed: [UInt8], _ record: ProgramRecord, _ chain: ChainPort
+    ) -> Self {
+        let validators = rules.validators.accounts.map { account -> ConsensusValue in
+            ["account": .data(account), "weight": .integer(rules.weight(of: account))]
+        }
+        var event = Self(
+            "started",
+            [
+                "version": .integer(1), "account": account.map { .data($0) } ?? .null, "validators": .list(validators),
+                "quorum": .integer(rules.quorum), "period": .integer(rules.validators.period),
+                "sealing": .string(rules.needsQuorum ? "quorum" : "author"), "seed": .bytes(seed),
+                "record": .json(record.text), "blocks": .list(record.blocks.map { .block($0.header, $0.hash) }),
+            ])
+        event.members += head(chain).members
+        return event
+    }
+
+    static func head(_ chain: ChainPort) -> Self {
+        func block(_ head: ChainHead?) -> ConsensusValue { head.map { .block($0.header, $0.hash) } ?? .null }
+        return Self(
+            "head",
+            [
+                "head": block(chain.head), "safe": block(chain.safe), "final": block(chain.finalized),
+                "syncing": .bool(chain.isSyncing),
+            ])
+    }
+
+    static func timer(_ name: String) -> Self { Self("timer", ["name": .string(name)]) }
+
+    static let transactions = Self("transactions")
+
+    static func message(_ message: ProgramMessage) -> Self {
+        func members(_ checked: ProgramStatement.Checked) -> [ConsensusValue.Member] {
+            let statement = checked.statement
+            return [
+                .init("author", .data(checked.author)), .init("kind", .string(statement.kind)),
+                .init("round", .integer(statement.round)),
+                .init("block", statement.header.map { .block($0, $0.hash) } ?? .null),
+                .init("seal", statement.seal.map { .bytes($0.bytes) } ?? .null), .init("data", .json(statement.data)),
+                .init("signed", .bytes(checked.quote)),
+            ]
+        }
+        let rest: [ConsensusValue.Member] = [
+            .init("body", .bool(message.block != nil)),
+            .init("quotes", .list(message.quotes.map { .object(members($0)) })),
+        ]
+        return Self("message", ["message": .object(members(message.main) + rest)])
+    }
+
+    static func built(_ block: Block) -> Self { Self("built", ["block": .block(block.header, block.hash)]) }
+
+    static func judged(_ block: Block) -> Self { Self("judged", ["block": .block(block.header, block.hash)]) }
+
+    static func ancestors(_ heads: [ChainHead]) -> Self {
+        Self("ancestors", ["blocks": .list(heads.map { .block($0.header, $0.hash) })])
+    }
+
+    static func failed(_ request: String, _ block: Hash32?, _ error: some CustomStringConvertible) -> Self {
+        Self(
+            "failed",
+            ["request": .string(request), "block": block.map { .data($0) } ?? .null, "error": .string("\(error)")])
+    }
+
+    static func response(_ response: ChainResponse) -> Self {
+        func outcome(_ request: ProgramRequest, _ hash: Hash32, _ error: ImportError?) -> Self {
+            if let error { return .failed(request.name, hash, error) }
+            return Self("done", ["request": .string(request.name), "block": .data(hash)])
+        }
+        return switch response {
+        case .built(let built, _): .built(built.block)
+        case .notBuilt(let error, let draft): .failed("build", draft.parent, error)
+        case .judged(let block, nil): .judged(block)
+        case .judged(let block, let error): outcome(.judge(block.hash), block.hash, error)
+        case .committed(let block, let error), .inserted(let block, _, let error):
+            outcome(.commit(block.hash, round: 0, seals: []), block.hash, error)
+        case .headSet(let hash, let error): outcome(.setHead(hash), hash, error)
+        case .declared(let finality, let hash, let error): outcome(.declare(finality, hash), hash, error)
+        }
+    }
+}
+
+extension ConsensusValue {
+    fileprivate static func integer(_ value: UInt64) -> Self { .number(Double(value)) }
+
+    fileprivate static func bytes(_ bytes: [UInt8]) -> Self { .string("0x" + Hex.encode(bytes)) }
+
+    /// Null if the text is empty, or no JSON.
+    fileprivate static func json(_ text: [UInt8]) -> Self {
+        text.isEmpty ? .null : (try? ProgramJSON.read(text)) ?? .null
+    }
+
+    fileprivate static func block(_ header: Header, _ hash: Hash32) -> Self {
+        [
+            "hash": .data(hash), "parent": .data(header.parentHash), "number": .integer(header.number),
+            "timestamp": .integer(header.timestamp), "author": .data(header.beneficiary),
+            "content": .json(ProgramRules.content(of: header)),
+        ]
+    }
+}

@@ -1,0 +1,124 @@
+import ConsensusPort
+import EthCrypto
+import Primitives
+import Storage
+
+/// A request in the answer of a consensus program (docs/CONSENSUS-PROGRAM.md).
+enum ProgramRequest: Sendable {
+    case timer(String, after: Duration?)
+    case build(parent: Hash32, timestamp: UInt64, content: [UInt8], allowsEmptyBlock: Bool)
+    case judge(Hash32)
+    case send(Sending)
+    case commit(Hash32, round: UInt64, seals: [Signature])
+    case setHead(Hash32)
+    case declare(Finality, Hash32)
+    case ancestors(Hash32, count: Int)
+    case save(record: [UInt8], blocks: [Hash32])
+    case mute([String])
+    case report(String)
+
+    /// A message to all validators.
+    struct Sending: Sendable {
+        var kind: String
+        var round: UInt64
+        var block: Hash32?
+        var hasBody: Bool
+        var hasSeal: Bool
+        /// JSON.
+        var data: [UInt8]
+        /// Encoded `ProgramStatement`s.
+        var quotes: [[UInt8]]
+    }
+
+    private static let maxRequests = 256
+    private static let maxAncestors: UInt64 = 256
+    private static let maxRecordBytes = 1 << 20
+    private static let maxSavedBlocks = 4
+
+    /// The name in the protocol.
+    var name: String {
+        switch self {
+        case .timer: "timer"
+        case .build: "build"
+        case .judge: "judge"
+        case .send: "send"
+        case .commit: "commit"
+        case .setHead: "set_head"
+        case .declare(let finality, _): finality == .safe ? "declare_safe" : "declare_final"
+        case .ancestors: "ancestors"
+        case .save: "save"
+        case .mute: "mute"
+        case .report: "report"
+        }
+    }
+
+    /// The blocks that must be at hand, whole.
+    var blocks: [Hash32] {
+        switch self {
+        case .judge(let hash), .commit(let hash, _, _): [hash]
+        case .send(let sending): sending.block.map { [$0] } ?? []
+        case .save(_, let blocks): blocks
+        case .timer, .build, .setHead, .declare, .ancestors, .mute, .report: []
+        }
+    }
+
+    /// The requests of an answer.
+    ///
+    /// - Throws: if any is malformed, or if the program says that it has failed.
+    static func all(in answer: [UInt8]) throws(ProgramFault) -> [ProgramRequest] {
+        guard case .list(let values) = try ProgramJSON.read(answer, depth: ProgramJSON.maxDepth + 2),
+            values.count <= maxRequests
+        else { throw ProgramFault("an answer must be a list of at most \(maxRequests) requests") }
+        return try values.map { (value) throws(ProgramFault) in
+            var fields = try RequestFields(value)
+            let request = try ProgramRequest(&fields)
+            try fields.expectEnd()
+            return request
+        }
+    }
+
+    private init(_ fields: inout RequestFields) throws(ProgramFault) {
+        switch fields.request {
+        case "timer":
+            let after = try fields.optional("after", .integer).map { Duration.milliseconds(max(1, $0)) }
+            self = .timer(try fields.required("name", .name), after: after)
+        case "build":
+            self = try .build(
+                parent: fields.required("parent", .hash), timestamp: fields.required("timestamp", .integer),
+                content: fields.json("content", limit: ProgramRules.maxContentBytes),
+                allowsEmptyBlock: fields.optional("empty", .flag) ?? true)
+        case "judge": self = .judge(try fields.required("block", .hash))
+        case "send": self = .send(try Self.sending(&fields))
+        case "commit":
+            self = try .commit(
+                fields.required("block", .hash), round: fields.optional("round", .integer) ?? 0,
+                seals: fields.list("seals", .seal))
+        case "set_head": self = .setHead(try fields.required("block", .hash))
+        case "declare_safe": self = .declare(.safe, try fields.required("block", .hash))
+        case "declare_final": self = .declare(.finalized, try fields.required("block", .hash))
+        case "ancestors":
+            self = try .ancestors(
+                fields.required("block", .hash), count: Int(min(fields.required("count", .integer), Self.maxAncestors)))
+        case "save":
+            self = try .save(
+                record: fields.json("record", limit: Self.maxRecordBytes),
+                blocks: fields.list("blocks", .hash, limit: Self.maxSavedBlocks))
+        case "mute": self = .mute(try fields.list("events", .name, limit: 16))
+        case "report": self = .report(String(try fields.required("text", .text).prefix(256)))
+        case "crash": throw ProgramFault("it has failed: \(try fields.required("text", .text).suffix(4096))")
+        default: throw ProgramFault("there is no request '\(fields.request)'")
+        }
+    }
+
+    private static func sending(_ fields: inout RequestFields) throws(ProgramFault) -> Sending {
+        let sending = try Sending(
+            kind: fields.required("kind", .name), round: fields.optional("round", .integer) ?? 0,
+            block: fields.optional("block", .hash), hasBody: fields.optional("body", .flag) ?? false,
+            hasSeal: fields.optional("seal", .flag) ?? false,
+            data: fields.json("data", limit: ProgramStatement.maxDataBytes), quotes: fields.list("quotes", .bytes))
+        guard sending.block != nil || !sending.hasBody && !sending.hasSeal else {
+            throw ProgramFault("send: 'body' and 'seal' need a 'block'")
+        }
+        return sending
+    }
+}

@@ -1,0 +1,104 @@
+import Chain
+import EthCrypto
+import Primitives
+import RLP
+
+/// What a validator signs of a message. Others can quote it as evidence.
+///
+///     [kind, stamp, round, data, [header?], seal]
+struct ProgramStatement: Sendable {
+    /// A statement whose signatures are those of a validator.
+    struct Checked: Sendable {
+        let statement: ProgramStatement
+        let author: Address
+        /// `[statement, signature, hash of the attachments]`
+        let quote: [UInt8]
+    }
+
+    static let maxKindBytes = 64
+    static let maxDataBytes = 4096
+
+    /// Grows with each message of its author, so that one which is sent again has other bytes.
+    var stamp: UInt64
+    var kind: String
+    var round: UInt64
+    /// JSON; empty for null.
+    var data: [UInt8]
+    /// Without seals.
+    var header: Header?
+    /// The author's seal of the header in the round.
+    var seal: Signature?
+
+    /// Checks a statement that a message quotes.
+    static func checked(quote: ArraySlice<UInt8>, _ rules: ProgramRules) throws(ProgramFault) -> Checked {
+        let (content, signature, attachments): (ArraySlice<UInt8>, ArraySlice<UInt8>, Hash32)
+        do throws(RLPError) {
+            var reader = RLPReader(quote)
+            var list = try reader.readList()
+            (content, signature, attachments) = (try list.readRaw(), try list.readBytes(), try list.read())
+            guard reader.isAtEnd, list.isAtEnd else { throw .trailingBytes }
+        } catch {
+            throw ProgramFault("a quote is malformed")
+        }
+        return try checked(content, signature: signature, attachments: attachments, rules)
+    }
+
+    /// - Parameter attachments: the hash of the message's quotes and body, which nobody but the author may change.
+    /// - Complexity: the recovery of two public keys at most.
+    static func checked(
+        _ content: ArraySlice<UInt8>, signature bytes: ArraySlice<UInt8>, attachments: Hash32, _ rules: ProgramRules
+    ) throws(ProgramFault) -> Checked {
+        // With a high s, anybody could make a second message of one.
+        guard let signature = Signature(bytes), signature.hasLowS,
+            let author = try? signature.recover(rules.digest(of: content, attachments: attachments)).address,
+            rules.weight(of: author) > 0
+        else { throw ProgramFault("a message or quote isn't signed by a validator") }
+        guard let statement = try? ProgramStatement(rlp: content) else {
+            throw ProgramFault("a statement is malformed")
+        }
+        guard statement.round <= ProgramJSON.maxInteger, statement.header.map(rules.isPresentable) ?? true else {
+            throw ProgramFault("a round or a header is out of range")
+        }
+        if !statement.data.isEmpty { _ = try ProgramJSON.read(statement.data) }
+        if let seal = statement.seal {
+            guard let header = statement.header, rules.signer(of: seal, header, round: statement.round) == author else {
+                throw ProgramFault("a seal isn't that of the message's author")
+            }
+        }
+        var quote = RLPWriter()
+        quote.list { list in
+            list.writeRaw(content)
+            list.write(bytes)
+            list.write(attachments)
+        }
+        return Checked(statement: statement, author: author, quote: quote.bytes)
+    }
+}
+
+extension ProgramStatement: RLPEncodable, RLPDecodable {
+    func encode(to writer: inout RLPWriter) {
+        writer.list { list in
+            list.write(kind.utf8)
+            list.write(stamp)
+            list.write(round)
+            list.write(data)
+            list.write(list: header.map { [$0] } ?? [])
+            list.write(seal?.bytes ?? [])
+        }
+    }
+
+    init(from reader: inout RLPReader) throws(RLPError) {
+        var list = try reader.readList()
+        guard let kind = String(validating: try list.readBytes(limit: Self.maxKindBytes), as: UTF8.self) else {
+            throw .invalidValue
+        }
+        self.kind = kind
+        stamp = try list.read()
+        round = try list.read()
+        data = Array(try list.readBytes(limit: Self.maxDataBytes))
+        header = try list.readList(of: Header.self, limit: 1).first
+        let sealBytes = try list.readBytes()
+        seal = Signature(sealBytes)
+        guard seal != nil || sealBytes.isEmpty, list.isAtEnd else { throw .invalidValue }
+    }
+}

@@ -1,0 +1,104 @@
+import ConsensusPort
+import EthCrypto
+import Primitives
+
+/// The members of a program's request, which are taken one by one. Null is as good as absent.
+struct RequestFields {
+    /// A type of member.
+    struct Form<Value> {
+        /// What a member must be, for errors.
+        let words: String
+        let read: (ConsensusValue) -> Value?
+    }
+
+    private(set) var request = "a request"
+    private var members: [ConsensusValue.Member]
+
+    init(_ value: ConsensusValue) throws(ProgramFault) {
+        guard case .object(let members) = value else { throw ProgramFault("a request must be an object") }
+        self.members = members
+        request = try required("request", .name)
+    }
+
+    private mutating func take(_ name: String) -> ConsensusValue {
+        members.firstIndex { $0.name == name }.map { members.remove(at: $0).value } ?? .null
+    }
+
+    private func fault(_ name: String, _ words: String) -> ProgramFault {
+        ProgramFault("\(request): '\(name)' must be \(words)")
+    }
+
+    mutating func optional<Value>(_ name: String, _ form: Form<Value>) throws(ProgramFault) -> Value? {
+        let value = take(name)
+        guard value != .null else { return nil }
+        guard let read = form.read(value) else { throw fault(name, form.words) }
+        return read
+    }
+
+    mutating func required<Value>(_ name: String, _ form: Form<Value>) throws(ProgramFault) -> Value {
+        guard let value = try optional(name, form) else { throw fault(name, form.words) }
+        return value
+    }
+
+    /// Empty if the member is absent.
+    mutating func list<Value>(_ name: String, _ form: Form<Value>, limit: Int = 2048) throws(ProgramFault) -> [Value] {
+        let list = Form<[Value]>(words: "a list of at most \(limit), each \(form.words)") { value in
+            guard case .list(let elements) = value, elements.count <= limit else { return nil }
+            let values = elements.compactMap(form.read)
+            return values.count == elements.count ? values : nil
+        }
+        return try optional(name, list) ?? []
+    }
+
+    /// The text of any value; empty for null.
+    mutating func json(_ name: String, limit: Int) throws(ProgramFault) -> [UInt8] {
+        let value = take(name)
+        let text = value == .null ? [] : ProgramJSON.text(value)
+        guard text.count <= limit else { throw fault(name, "at most \(limit) bytes of JSON") }
+        return text
+    }
+
+    /// A misspelled member must not be ignored.
+    func expectEnd() throws(ProgramFault) {
+        if let member = members.first { throw ProgramFault("\(request) has no member '\(member.name.prefix(64))'") }
+    }
+}
+
+extension RequestFields.Form {
+    fileprivate init(text words: String, _ read: @escaping (String) -> Value?) {
+        self.init(words: words) { if case .string(let text) = $0 { read(text) } else { nil } }
+    }
+}
+
+extension RequestFields.Form where Value == String {
+    static var text: Self { Self(text: "a string") { $0 } }
+    static var name: Self {
+        Self(text: "a string of at most \(ProgramStatement.maxKindBytes) bytes") {
+            $0.utf8.count <= ProgramStatement.maxKindBytes ? $0 : nil
+        }
+    }
+}
+
+extension RequestFields.Form where Value == UInt64 {
+    static var integer: Self {
+        Self(words: "a whole number, not negative") {
+            if case .number(let number) = $0 { UInt64(exactly: number) } else { nil }
+        }
+    }
+}
+
+extension RequestFields.Form where Value == Bool {
+    static var flag: Self { Self(words: "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } }
+}
+
+extension RequestFields.Form where Value == Hash32 {
+    static var hash: Self { Self(text: "the hash of a block") { Hash32(hex: $0) } }
+}
+
+extension RequestFields.Form where Value == Signature {
+    static var seal: Self { Self(text: "the 'seal' of a message") { [UInt8](hex: $0).flatMap { Signature($0) } } }
+}
+
+extension RequestFields.Form where Value == [UInt8] {
+    static var bytes: Self { Self(text: "the 'signed' of a message") { [UInt8](hex: $0) } }
+}

@@ -1,0 +1,117 @@
+import Chain
+import Consensus
+import EthCrypto
+import EthNode
+import EthService
+import Execution
+import NodeCore
+import NodeRecord
+import Primitives
+import SansIO
+import Simulator
+import Storage
+import Testing
+
+/// The programs of Examples, in lockstep with whole nodes in the simulator.
+@Suite("Consensus programs in virtual time", .timeLimit(.minutes(2)))
+struct SimulatedProgramTests {
+    /// Four validators, which run the programs in turn.
+    private func network(_ programs: [LockstepProgram], genesis: Genesis = Committee.genesis()) throws -> Simulation {
+        let simulation = Simulation(seed: 1)
+        var contacts: [NodeContact] = []
+        for (index, key) in Committee.keys.enumerated() {
+            let driver = try #require(programs[index % programs.count].driver(genesis: genesis, key: key))
+            var configuration = ChainNodeConfiguration(
+                key: DevAccounts.nodeKey(index), clientID: "node\(index)", genesis: genesis, networkID: 1,
+                consensus: driver, executor: TransferExecutor(), advertisedIP: .v4(0x0a00_0001 + UInt32(index)),
+                udpPort: 30303, tcpPort: 30303)
+            configuration.node.discoveryEnabled = false
+            configuration.node.staticPeers = contacts.map { .contact($0) }
+            let node = configuration.node
+            contacts.append(
+                NodeContact(publicKey: node.key.publicKey, ip: node.advertisedIP, udpPort: 30303, tcpPort: 30303))
+            try simulation.add(configuration)
+        }
+        return simulation
+    }
+
+    private func finals(_ nodes: some Sequence<SimulatedNode>) throws -> [UInt64] {
+        try nodes.map { try ChainStore($0.store).newest(.finalized)?.number ?? 0 }
+    }
+
+    private func faults(_ simulation: Simulation) -> [String] {
+        simulation.nodes.flatMap(\.events).compactMap {
+            if case .capability(_, let fault as ProgramFault) = $0 { fault.description } else { nil }
+        }
+    }
+
+    /// - Returns: the last head.
+    @discardableResult
+    private func runStreamlet(_ files: [String]) throws -> Hash32 {
+        let programs = try files.map { try ExampleProgram($0) }
+        defer { programs.forEach { $0.end() } }
+        let simulation = try network(programs.map { LockstepProgram(path: $0.path) })
+        let nodes = simulation.nodes
+        simulation.run(for: .seconds(12))
+        #expect(try finals(nodes).allSatisfy { $0 >= 5 })
+
+        for node in nodes.prefix(2) { simulation.setSide(1, of: node) }
+        simulation.block(from: 0, to: 1)
+        simulation.block(from: 1, to: 0)
+        simulation.run(for: .seconds(2))
+        let parted = nodes.map(\.chain.status.head.number)
+        simulation.run(for: .seconds(5))
+        #expect(nodes.map(\.chain.status.head.number) == parted, "neither half is a quorum")
+
+        simulation.heal()
+        for node in nodes.suffix(2) { simulation.crash(node) }
+        try simulation.restart(nodes[2])
+        simulation.run(for: .seconds(40))
+        let last = try finals(nodes.prefix(3))
+        #expect(last.allSatisfy { $0 >= parted[0] + 5 }, "three of four go on: \(last)")
+        #expect(Set(try nodes.prefix(3).map { try ChainStore($0.store).canonicalHash(last.min() ?? 0) }).count == 1)
+        #expect(faults(simulation) == [])
+        return nodes[0].chain.status.head.hash
+    }
+
+    @Test func streamletInPythonRepeatsItsRun() throws {
+        #expect(try runStreamlet(["streamlet.py"]) == runStreamlet(["streamlet.py"]))
+    }
+
+    @Test(
+        .enabled(if: ExampleProgram.hasNode, "node is missing (Debian's package nodejs)"),
+        arguments: [["streamlet.js"], ["streamlet.js", "streamlet.py"]])
+    func streamletInJavaScript(_ files: [String]) throws { try runStreamlet(files) }
+
+    @Test func anExceptionIsReportedWithItsText() throws {
+        let program = try ExampleProgram(methods: "def on_started(self, record, blocks): {}['lacking']")
+        let lockstep = LockstepProgram(path: program.path)
+        let simulation = try network([lockstep])
+        simulation.run(for: .seconds(1))
+        #expect(faults(simulation).count { $0.hasSuffix("KeyError: 'lacking'\n") } == 4 && !lockstep.isLost)
+        program.end()
+    }
+
+    @Test func aProgramThatDiesIsLost() throws {
+        let program = try ExampleProgram("streamlet.py")
+        let lockstep = LockstepProgram(path: program.path)
+        let simulation = try network([lockstep])
+        simulation.run(for: .seconds(2))
+        #expect(!lockstep.isLost)
+        program.end()
+        simulation.run(for: .seconds(2))
+        #expect(lockstep.isLost && faults(simulation).count == 4)
+    }
+
+    @Test func aProgramThatNeverRestsIsGivenUp() throws {
+        let program = try ExampleProgram(
+            methods: """
+                def on_started(self, *_): self.send("a", quotes=["0x00"])
+                def on_failed(self, *_): self.on_started()
+                """)
+        let simulation = try network([LockstepProgram(path: program.path)])
+        simulation.run(for: .seconds(1))
+        #expect(Set(faults(simulation)) == ["it never comes to rest"])
+        program.end()
+    }
+}
