@@ -49,7 +49,7 @@ class Consensus:
     account: str | None  # None if this node is no validator.
     validators: list[str]  # Ascending.
     weights: dict[str, int]
-    quorum: int  # More than two thirds of all weights.
+    quorum: int  # Two thirds of all weights, rounded up.
     period: int  # The minimum time between the timestamps of blocks, in seconds.
     random: random.Random
     head: Block
@@ -83,8 +83,8 @@ class Consensus:
     def on_ancestors(self, blocks: list[Block]) -> None:
         """The answer to `ancestors`, newest first."""
 
-    def on_done(self, request: str, block: str) -> None:
-        """`commit`, `set_head`, `declare_safe` or `declare_final` has succeeded."""
+    def on_done(self, request: str, block: str | None) -> None:
+        """`commit`, `set_head`, `choose_head`, `declare_safe` or `declare_final` has succeeded."""
 
     def on_failed(self, request: str, block: str | None, error: str) -> None:
         """A request has failed."""
@@ -122,8 +122,12 @@ class Consensus:
         self._ask("commit", block=block, seals=list(seals), round=round)
 
     def set_head(self, block: str) -> None:
-        """Makes a stored block the head."""
+        """Makes a stored block the head, and holds it against longer branches."""
         self._ask("set_head", block=block)
+
+    def choose_head(self, votes: dict[str, int] | None = None) -> None:
+        """Ends that hold: the branch with the most weight by `votes` wins, or else the longest."""
+        self._ask("choose_head", votes=votes)
 
     def declare_safe(self, block: str) -> None:
         """Declares a block of the head's chain safe."""
@@ -146,7 +150,7 @@ class Consensus:
         self._ask("report", text=text)
 
     def has_quorum(self, accounts: Iterable[str]) -> bool:
-        """Whether these validators have more than two thirds of the weight."""
+        """Whether these validators have two thirds of the weight."""
         return sum(self.weights[account] for account in set(accounts)) >= self.quorum
 
     def __init_subclass__(cls) -> None:

@@ -75,6 +75,11 @@ final class Desk {
 
     var head: ChainHead { host.chain.head }
 
+    var builder: BlockBuilder {
+        BlockBuilder(
+            chain: chain, config: genesis.config, executor: TransferExecutor(), targetGasLimit: genesis.gasLimit)
+    }
+
     /// The lines that the program has got since the last call.
     func lines() -> [[UInt8]] {
         link.state.withLock { state in
@@ -171,12 +176,11 @@ final class Desk {
     }
 
     private func response(to request: ChainRequest) -> ChainResponse? {
-        let importer = ChainImporter(chain: chain, config: genesis.config, rules: rules, executor: TransferExecutor())
+        var importer = ChainImporter(chain: chain, config: genesis.config, rules: rules, executor: TransferExecutor())
+        importer.forkChoice = host.chain.forkChoice
         defer { host.chain.head = (try? chain.head()) ?? head }
         switch request {
         case .build(let draft):
-            let builder = BlockBuilder(
-                chain: chain, config: genesis.config, executor: TransferExecutor(), targetGasLimit: genesis.gasLimit)
             guard let parent = try? chain.head(draft.parent),
                 let built = try? builder.build(on: parent, transactions: [], draft: draft)
             else { return .notBuilt(.unknownParent, draft) }

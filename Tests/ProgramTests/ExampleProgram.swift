@@ -19,17 +19,20 @@ final class ExampleProgram: Sendable {
     }
 
     /// A subclass of the examples' `Consensus`.
-    convenience init(methods: String, at path: String? = nil) throws {
+    convenience init(methods: String) throws {
         let body = methods.split(separator: "\n").map { "    " + $0 }.joined(separator: "\n")
-        let code = "import time\nfrom starling_consensus import *\nclass Own(Consensus):\n\(body)\nserve(Own)"
-        try self.init(["PYTHONPATH=" + Self.folder, "python3", "-c", code], at: path)
+        try self.init(code: "import time\nfrom starling_consensus import *\nclass Own(Consensus):\n\(body)\nserve(Own)")
     }
 
-    private init(_ command: [String], at path: String? = nil) throws {
-        self.path = path ?? "/tmp/starling-\(UUID().uuidString.prefix(8)).sock"
+    convenience init(code: String) throws {
+        try self.init(["PYTHONPATH=" + Self.folder, "python3", "-c", code])
+    }
+
+    private init(_ command: [String]) throws {
+        path = "/tmp/starling-\(UUID().uuidString.prefix(8)).sock"
         let output = Pipe()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = command + [self.path]
+        process.arguments = command + [path]
         process.standardOutput = output
         try process.run()
         // It says so once it listens.

@@ -4,6 +4,7 @@ import EthCrypto
 import EthNode
 import EthService
 import Execution
+import Foundation
 import NodeCore
 import NodeRecord
 import Primitives
@@ -82,6 +83,18 @@ struct SimulatedProgramTests {
         .enabled(if: ExampleProgram.hasNode, "node is missing (Debian's package nodejs)"),
         arguments: [["streamlet.js"], ["streamlet.js", "streamlet.py"]])
     func streamletInJavaScript(_ files: [String]) throws { try runStreamlet(files) }
+
+    @Test func theProgramOfTheDocsMakesAChain() throws {
+        let page = try String(
+            contentsOfFile: ExampleProgram.folder + "/../../docs/CONSENSUS-PROGRAM.md", encoding: .utf8)
+        let program = try ExampleProgram(code: String(try #require(page.firstMatch(of: /(?s)```python\n(.*?)```/)).1))
+        let simulation = try network(
+            [LockstepProgram(path: program.path)], genesis: Committee.genesis(ProgramConsensus<AuthorSealing>.self))
+        simulation.run(for: .milliseconds(12_500))
+        let heads = simulation.nodes.map(\.chain.status.head)
+        #expect(heads[0].number >= 10 && Set(heads.map(\.hash)).count == 1 && faults(simulation) == [])
+        program.end()
+    }
 
     @Test func anExceptionIsReportedWithItsText() throws {
         let program = try ExampleProgram(methods: "def on_started(self, record, blocks): {}['lacking']")

@@ -41,6 +41,7 @@ extension ProgramConsensus {
     }
 
     mutating func load(_ node: inout CapabilityContext<Self>) {
+        chain.forkChoice = ForkChoice()
         let records = node.records
         run("load the program's record", &node) { .loaded(try ProgramRecord.load(from: records)) }
     }
@@ -111,6 +112,9 @@ extension ProgramConsensus {
             let seals = seals.isEmpty ? [try rules.seal(named[0].header, round: round, by: ownKey)] : seals
             request { $0.commit(named[0].sealed(round: round, seals)) }
         case .setHead(let hash): request { $0.setHead(hash) }
+        case .chooseHead(let votes):
+            chain.forkChoice.votes = votes
+            request { $0.chooseHead() }
         case .declare(let finality, let hash): request { $0.declare(finality, hash) }
         case .ancestors(let hash, let count): readAncestors(of: hash, count: count, &node)
         case .save(let text, _):

@@ -12,7 +12,7 @@ package protocol ProgramSealing: Sendable {
     static var needsQuorum: Bool { get }
 }
 
-/// The seals of more than two thirds of the weight.
+/// The seals of a quorum (`Validators.quorumWeight`).
 package enum QuorumSealing: ProgramSealing {
     package static let title = "program"
     package static let needsQuorum = true
@@ -42,6 +42,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
 
     package static var name: CapabilityName { CapabilityName("program", version: 1) }
     package static var title: String { Sealing.title }
+    package static var usesWeights: Bool { true }
     package static var versions: [UInt64] { [] }
     static var topic: Topic { Topic("program/messages") }
 
@@ -72,9 +73,16 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     private var fault = ProgramFault("no program is attached")
 
     package init?(genesis: Genesis, key: PrivateKey?) {
-        guard let rules = ProgramRules(genesis, title: Self.title, needsQuorum: Sealing.needsQuorum) else { return nil }
-        self.rules = rules
-        self.key = key.flatMap { rules.weight(of: $0.publicKey.address) > 0 ? $0 : nil }
+        guard let validators = GenesisValidators(genesis, title: Self.title), Self.obstacle(in: genesis) == nil else {
+            return nil
+        }
+        rules = ProgramRules(validators: validators, needsQuorum: Sealing.needsQuorum)
+        self.key = key.flatMap { validators.contains($0.publicKey.address) ? $0 : nil }
+    }
+
+    package static func obstacle(in genesis: Genesis) -> String? {
+        GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
+            ? "the sum of its weights is 2^53 or more, which not every language can count" : nil
     }
 
     package var producer: Address? { key?.publicKey.address }

@@ -32,13 +32,13 @@ struct ProgramEvent: Sendable {
         _ rules: ProgramRules, account: Address?, seed: [UInt8], _ record: ProgramRecord, _ chain: ChainPort
     ) -> Self {
         let validators = rules.validators.accounts.map { account -> ConsensusValue in
-            ["account": .data(account), "weight": .integer(rules.weight(of: account))]
+            ["account": .data(account), "weight": .integer(rules.validators.weight(of: account))]
         }
         var event = Self(
             "started",
             [
                 "version": .integer(1), "account": account.map { .data($0) } ?? .null, "validators": .list(validators),
-                "quorum": .integer(rules.quorum), "period": .integer(rules.validators.period),
+                "quorum": .integer(rules.validators.quorumWeight), "period": .integer(rules.validators.period),
                 "sealing": .string(rules.needsQuorum ? "quorum" : "author"), "seed": .bytes(seed),
                 "record": .json(record.text), "blocks": .list(record.blocks.map { .block($0.header, $0.hash) }),
             ])
@@ -93,9 +93,9 @@ struct ProgramEvent: Sendable {
     }
 
     static func response(_ response: ChainResponse) -> Self {
-        func outcome(_ request: ProgramRequest, _ hash: Hash32, _ error: ImportError?) -> Self {
+        func outcome(_ request: ProgramRequest, _ hash: Hash32?, _ error: ImportError?) -> Self {
             if let error { return .failed(request.name, hash, error) }
-            return Self("done", ["request": .string(request.name), "block": .data(hash)])
+            return Self("done", ["request": .string(request.name), "block": hash.map { .data($0) } ?? .null])
         }
         return switch response {
         case .built(let built, _): .built(built.block)
@@ -104,6 +104,7 @@ struct ProgramEvent: Sendable {
         case .judged(let block, let error): outcome(.judge(block.hash), block.hash, error)
         case .committed(let block, let error), .inserted(let block, _, let error):
             outcome(.commit(block.hash, round: 0, seals: []), block.hash, error)
+        case .headSet(ForkChoice.preferred, let error): outcome(.chooseHead(votes: [:]), nil, error)
         case .headSet(let hash, let error): outcome(.setHead(hash), hash, error)
         case .declared(let finality, let hash, let error): outcome(.declare(finality, hash), hash, error)
         }
@@ -124,7 +125,7 @@ extension ConsensusValue {
         [
             "hash": .data(hash), "parent": .data(header.parentHash), "number": .integer(header.number),
             "timestamp": .integer(header.timestamp), "author": .data(header.beneficiary),
-            "content": .json(ProgramRules.content(of: header)),
+            "content": .json(header.bft?.content ?? []),
         ]
     }
 }

@@ -1,5 +1,6 @@
 import BlockImport
 import Chain
+import ConsensusPort
 import EthCrypto
 import Primitives
 import RLP

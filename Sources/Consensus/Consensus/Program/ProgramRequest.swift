@@ -11,6 +11,7 @@ enum ProgramRequest: Sendable {
     case send(Sending)
     case commit(Hash32, round: UInt64, seals: [Signature])
     case setHead(Hash32)
+    case chooseHead(votes: [Hash32: UInt64])
     case declare(Finality, Hash32)
     case ancestors(Hash32, count: Int)
     case save(record: [UInt8], blocks: [Hash32])
@@ -44,6 +45,7 @@ enum ProgramRequest: Sendable {
         case .send: "send"
         case .commit: "commit"
         case .setHead: "set_head"
+        case .chooseHead: "choose_head"
         case .declare(let finality, _): finality == .safe ? "declare_safe" : "declare_final"
         case .ancestors: "ancestors"
         case .save: "save"
@@ -58,7 +60,7 @@ enum ProgramRequest: Sendable {
         case .judge(let hash), .commit(let hash, _, _): [hash]
         case .send(let sending): sending.block.map { [$0] } ?? []
         case .save(_, let blocks): blocks
-        case .timer, .build, .setHead, .declare, .ancestors, .mute, .report: []
+        case .timer, .build, .setHead, .chooseHead, .declare, .ancestors, .mute, .report: []
         }
     }
 
@@ -94,6 +96,7 @@ enum ProgramRequest: Sendable {
                 fields.required("block", .hash), round: fields.optional("round", .integer) ?? 0,
                 seals: fields.list("seals", .seal))
         case "set_head": self = .setHead(try fields.required("block", .hash))
+        case "choose_head": self = .chooseHead(votes: try fields.optional("votes", .votes) ?? [:])
         case "declare_safe": self = .declare(.safe, try fields.required("block", .hash))
         case "declare_final": self = .declare(.finalized, try fields.required("block", .hash))
         case "ancestors":

@@ -6,44 +6,45 @@ import RLP
 package import SansIO
 package import Storage
 
-/// The rules of a `ProgramConsensus`: a block of a validator has the seals of more than two thirds of the weight, or that of its
-/// author alone. All else is for the programs to check before they seal.
+/// The rules of a `ProgramConsensus`: a block of a validator has the seals of a quorum, or that of its author alone. All else is
+/// for the programs to check before they seal.
+///
+/// Apart from its seals a header is a `SealedHeader`. But a seal covers a round too, as in QBFT.
 package struct ProgramRules: ConsensusRules {
-    static let maxContentBytes = 32
+    static let maxContentBytes = 1024
 
     let validators: GenesisValidators
     let needsQuorum: Bool
-    /// Begins what is signed of a message. So the signature is none of a header or a transaction (EIP-191), nor of another chain.
-    private let domain: [UInt8]
-
-    /// Nil if the genesis is of another consensus.
-    init?(_ genesis: Genesis, title: String, needsQuorum: Bool) {
-        guard let validators = GenesisValidators(genesis, title: title) else { return nil }
-        (self.validators, self.needsQuorum) = (validators, needsQuorum)
-        domain =
-            [0x19] + "starling/program".utf8 + genesis.header(stateRoot: .zero).hash.bytes
-            + withUnsafeBytes(of: genesis.config.chainID.bigEndian) { Array($0) }
-    }
 
     package var period: UInt64? { validators.period }
-
-    func weight(of account: Address) -> UInt64 { validators.accounts.contains(account) ? 1 : 0 }
-    var quorum: UInt64 { UInt64(validators.accounts.count) * 2 / 3 + 1 }
 
     package func author(of header: Header) -> Address { header.beneficiary }
 
     package func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
-        BlockProducers(all: validators.accounts, next: validators.accounts, needed: needsQuorum ? Int(quorum) : 1)
+        var (needed, weight) = (0, UInt64(0))
+        for next in validators.accounts.map(validators.weight).sorted(by: >) where weight < validators.quorumWeight {
+            (needed, weight) = (needed + 1, weight + next)
+        }
+        return BlockProducers(all: validators.accounts, next: validators.accounts, needed: needsQuorum ? needed : 1)
+    }
+
+    package func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice)
+        -> Bool
+    {
+        choice.votes.isEmpty
+            ? choice.isLonger(candidate, than: current, chain: chain)
+            : choice.isHeavier(candidate, than: current, chain: chain)
     }
 
     /// - Complexity: the recovery of a public key for each validator at most.
     package func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        guard weight(of: header.beneficiary) > 0, let seals = header.bft?.seals,
-            seals.count <= (needsQuorum ? validators.accounts.count : 1)
+        guard validators.contains(header.beneficiary), let extra = Self.extraData(of: header),
+            let digest = header.bftDigest(round: extra.round)
         else { return nil }
-        let sealers = header.bftSealers
         let isSealed =
-            needsQuorum ? sealers.reduce(0) { $0 + weight(of: $1) } >= quorum : sealers == [header.beneficiary]
+            needsQuorum
+            ? validators.isQuorum(extra.seals) { $0.signer(of: digest) }
+            : extra.seals.count == 1 && extra.seals[0].signer(of: digest) == header.beneficiary
         return isSealed ? header.beneficiary : nil
     }
 
@@ -53,57 +54,52 @@ package struct ProgramRules: ConsensusRules {
         guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
             throw .brokenRule(needsQuorum ? .sealedByQuorum : .listedAuthor)
         }
-        try checkUnsealed(header, parent: parent, now: now)
+        try checkUnsealed(Block(header: header, body: BlockBody()).sealed([]).header, parent: parent, now: now)
         return VerifiedHeader(author: author)
     }
 
-    /// Checks all but the seals.
+    /// Checks a header without seals.
     func checkUnsealed(_ header: Header, parent: ChainHead, now: Instant) throws(ConsensusError) {
-        guard weight(of: header.beneficiary) > 0, header.difficulty == 1, hasForm(header) else {
-            throw .brokenRule(.programHeader)
-        }
-        try HeaderRules.checkNoWithdrawals(header)
-        try validators.check(header, parent: parent, now: now)
+        guard validators.contains(header.beneficiary) else { throw .brokenRule(.validatorAsAuthor) }
+        try validators.check(SealedHeader(header), parent: parent, now: now)
     }
 
-    private func hasForm(_ header: Header) -> Bool {
-        guard let extra = header.bft else { return false }
-        return extra.validators == validators.accounts && extra.rlp == header.extraData
-            && max(header.number, header.timestamp) <= ProgramJSON.maxInteger
+    /// Nil if the extra data has anything that the hash doesn't cover but round and seals, or too much content.
+    private static func extraData(of header: Header) -> BFTExtraData? {
+        header.bft.flatMap { $0.content.count <= maxContentBytes && $0.rlp == header.extraData ? $0 : nil }
     }
 
-    /// Whether a message may have this header: it is small, has no seals, and a program can read its numbers.
+    /// Whether a message may have this header: it is small, has no seals and all its content, and a program can read its numbers.
     func isPresentable(_ header: Header) -> Bool {
-        hasForm(header) && header.bft.map { $0.seals.isEmpty && $0.round == 0 } ?? false
+        guard let extra = Self.extraData(of: header) else { return false }
+        return extra.seals.isEmpty && extra.round == 0 && max(header.number, header.timestamp) <= ProgramJSON.maxInteger
+            && (extra.validators.isEmpty || extra.validators == validators.accounts)
+            && (extra.vanity.isZero == extra.content.isEmpty || header.number == 0)
     }
 
     func draft(on parent: Hash32, timestamp: UInt64, author: Address, content: [UInt8]) -> BlockDraft {
-        var draft = BlockDraft(parent: parent, timestamp: timestamp, author: author, validators: validators.accounts)
-        var extra = BFTExtraData(validators: validators.accounts)
-        extra.vanity = Hash32(content + repeatElement(0, count: Self.maxContentBytes - content.count)) ?? .zero
-        draft.extraData = extra.rlp
+        var draft = BlockDraft(parent: parent, timestamp: timestamp, author: author, content: nil)
+        draft.extraData = BFTExtraData(content: content).rlp
         return draft
     }
-
-    static func content(of header: Header) -> [UInt8] { Array(header.bft?.vanity.bytes.prefix { $0 != 0 } ?? []) }
 
     func seal(_ header: Header, round: UInt64, by key: PrivateKey) throws(ProgramFault) -> Signature {
         guard let digest = header.bftDigest(round: round) else { throw ProgramFault("the block can't be sealed") }
         return key.sign(digest)
     }
 
-    func signer(of seal: Signature, _ header: Header, round: UInt64) -> Address? {
-        header.bftDigest(round: round).flatMap { try? seal.recover($0).address }
-    }
-
-    /// What the author of a message signs.
+    /// What the author of a message signs. It is no hash of a header or a transaction (EIP-191), nor of a message in another chain.
     func digest(of statement: ArraySlice<UInt8>, attachments: Hash32) -> Hash32 {
-        Keccak256.hash(domain + statement + attachments.bytes)
+        var hasher = Keccak256()
+        hasher.update([0x19])
+        hasher.update(validators.domain)
+        hasher.update(statement)
+        hasher.update(attachments)
+        return hasher.digest()
     }
 }
 
 extension HeaderRule {
-    static let sealedByQuorum = HeaderRule("validators with more than two thirds of the weight have sealed the block")
-    static let programHeader = HeaderRule(
-        "the author is a validator, the difficulty is 1, and the extra data is canonical")
+    static let sealedByQuorum = HeaderRule("the author is a validator, and a quorum has sealed the block in one round")
+    static let validatorAsAuthor = HeaderRule("the author is a validator")
 }

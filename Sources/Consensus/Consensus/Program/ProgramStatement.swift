@@ -1,4 +1,5 @@
 import Chain
+import ConsensusPort
 import EthCrypto
 import Primitives
 import RLP
@@ -48,10 +49,8 @@ struct ProgramStatement: Sendable {
     static func checked(
         _ content: ArraySlice<UInt8>, signature bytes: ArraySlice<UInt8>, attachments: Hash32, _ rules: ProgramRules
     ) throws(ProgramFault) -> Checked {
-        // With a high s, anybody could make a second message of one.
-        guard let signature = Signature(bytes), signature.hasLowS,
-            let author = try? signature.recover(rules.digest(of: content, attachments: attachments)).address,
-            rules.weight(of: author) > 0
+        guard let author = Signature(bytes)?.signer(of: rules.digest(of: content, attachments: attachments)),
+            rules.validators.contains(author)
         else { throw ProgramFault("a message or quote isn't signed by a validator") }
         guard let statement = try? ProgramStatement(rlp: content) else {
             throw ProgramFault("a statement is malformed")
@@ -61,7 +60,8 @@ struct ProgramStatement: Sendable {
         }
         if !statement.data.isEmpty { _ = try ProgramJSON.read(statement.data) }
         if let seal = statement.seal {
-            guard let header = statement.header, rules.signer(of: seal, header, round: statement.round) == author else {
+            guard let digest = statement.header?.bftDigest(round: statement.round), seal.signer(of: digest) == author
+            else {
                 throw ProgramFault("a seal isn't that of the message's author")
             }
         }

@@ -102,3 +102,21 @@ extension RequestFields.Form where Value == Signature {
 extension RequestFields.Form where Value == [UInt8] {
     static var bytes: Self { Self(text: "the 'signed' of a message") { [UInt8](hex: $0) } }
 }
+
+extension RequestFields.Form where Value == [Hash32: UInt64] {
+    static var votes: Self {
+        let limit = 2048
+        return Self(words: "an object with a weight for each of at most \(limit) hashes") { value in
+            guard case .object(let members) = value, members.count <= limit else { return nil }
+            var votes: Value = [:]
+            for member in members {
+                guard let hash = Hash32(hex: member.name), let weight = RequestFields.Form.integer.read(member.value)
+                else {
+                    return nil
+                }
+                votes[hash] = weight
+            }
+            return votes
+        }
+    }
+}

@@ -64,7 +64,7 @@ extension Validators {
     /// - Complexity: checks a signature for each validator at most.
     public func isQuorum<Content>(_ votes: [SignedVote<Content>]) -> Bool { isQuorum(votes) { signer(of: $0) } }
 
-    func isQuorum<Item>(_ items: [Item], signer: (Item) -> Address?) -> Bool {
+    package func isQuorum<Item>(_ items: [Item], signer: (Item) -> Address?) -> Bool {
         guard items.count <= accounts.count else { return false }
         var (signers, sum) = (Set<Address>(), UInt64(0))
         for item in items {
@@ -77,5 +77,5 @@ extension Validators {
 
 extension Signature {
     /// The account that has signed a hash. Nil for a high `s`: anybody can make that second form of a signature.
-    func signer(of hash: Hash32) -> Address? { hasLowS ? (try? recover(hash))?.address : nil }
+    package func signer(of hash: Hash32) -> Address? { hasLowS ? (try? recover(hash))?.address : nil }
 }
