@@ -143,7 +143,8 @@ let consensus = shelf(
         room(
             "Consensus",
             """
-            Primitives SansIO KeyValue EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport Clique QBFT
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport \
+            Clique QBFT
             """),
     ])
 
@@ -194,8 +195,8 @@ let node = shelf(
         room(
             "EthService",
             """
-            Primitives SansIO RLP Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus Gossip \
-            NodeCore EthNode NodeNIO NIOCore NIOPosix Applications
+            Primitives SansIO RLP EthCrypto Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus \
+            Gossip NodeCore EthNode NodeNIO NIOCore NIOPosix Applications
             """),
         room(
             "Recording",
@@ -321,6 +322,7 @@ let allTests = [
     tests("OwnChainTests", "OwnChain", isGuest: true),
     tests("PeerBookTests", "PeerBook"),
     tests("PrimitivesTests", "Primitives SansIO"),
+    tests("ProgramTests", "EthService Simulator"),
     tests("RLPTests", "SansIO RLP TestVectors"),
     tests("RLPxTests", "RLPx TestVectors"),
     tests("RecordingTests", "StarlingMain TestChains"),

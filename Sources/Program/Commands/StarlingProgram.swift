@@ -2,6 +2,7 @@ public import Applications
 import ArgumentParser
 public import Consensus
 public import DevP2P
+import EthService
 import Foundation
 import NodeRPC
 import Synchronization
@@ -48,7 +49,7 @@ public enum StarlingProgram {
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {
-        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ownPlugins
+        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ConsensusProgram.plugins + ownPlugins
     }
 
     /// The consensus types that were passed to `main`.

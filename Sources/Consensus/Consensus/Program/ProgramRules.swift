@@ -1,0 +1,105 @@
+package import Chain
+package import ConsensusPort
+import EthCrypto
+package import Primitives
+import RLP
+package import SansIO
+package import Storage
+
+/// The rules of a `ProgramConsensus`: a block of a validator has the seals of a quorum, or that of its author alone. All else is
+/// for the programs to check before they seal.
+///
+/// Apart from its seals a header is a `SealedHeader`. But a seal covers a round too, as in QBFT.
+package struct ProgramRules: ConsensusRules {
+    static let maxContentBytes = 1024
+
+    let validators: GenesisValidators
+    let needsQuorum: Bool
+
+    package var period: UInt64? { validators.period }
+
+    package func author(of header: Header) -> Address { header.beneficiary }
+
+    package func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
+        var (needed, weight) = (0, UInt64(0))
+        for next in validators.accounts.map(validators.weight).sorted(by: >) where weight < validators.quorumWeight {
+            (needed, weight) = (needed + 1, weight + next)
+        }
+        return BlockProducers(all: validators.accounts, next: validators.accounts, needed: needsQuorum ? needed : 1)
+    }
+
+    package func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice)
+        -> Bool
+    {
+        choice.votes.isEmpty
+            ? choice.isLonger(candidate, than: current, chain: chain)
+            : choice.isHeavier(candidate, than: current, chain: chain)
+    }
+
+    /// - Complexity: the recovery of a public key for each validator at most.
+    package func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
+        guard validators.contains(header.beneficiary), let extra = Self.extraData(of: header),
+            let digest = header.bftDigest(round: extra.round)
+        else { return nil }
+        let isSealed =
+            needsQuorum
+            ? validators.isQuorum(extra.seals) { $0.signer(of: digest) }
+            : extra.seals.count == 1 && extra.seals[0].signer(of: digest) == header.beneficiary
+        return isSealed ? header.beneficiary : nil
+    }
+
+    package func verify(
+        _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
+    ) throws(ConsensusError) -> VerifiedHeader {
+        guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
+            throw .brokenRule(needsQuorum ? .sealedByQuorum : .listedAuthor)
+        }
+        try checkUnsealed(Block(header: header, body: BlockBody()).sealed([]).header, parent: parent, now: now)
+        return VerifiedHeader(author: author)
+    }
+
+    /// Checks a header without seals.
+    func checkUnsealed(_ header: Header, parent: ChainHead, now: Instant) throws(ConsensusError) {
+        guard validators.contains(header.beneficiary) else { throw .brokenRule(.validatorAsAuthor) }
+        try validators.check(SealedHeader(header), parent: parent, now: now)
+    }
+
+    /// Nil if the extra data has anything that the hash doesn't cover but round and seals, or too much content.
+    private static func extraData(of header: Header) -> BFTExtraData? {
+        header.bft.flatMap { $0.content.count <= maxContentBytes && $0.rlp == header.extraData ? $0 : nil }
+    }
+
+    /// Whether a message may have this header: it is small, has no seals and all its content, and a program can read its numbers.
+    func isPresentable(_ header: Header) -> Bool {
+        guard let extra = Self.extraData(of: header) else { return false }
+        return extra.seals.isEmpty && extra.round == 0 && max(header.number, header.timestamp) <= ProgramJSON.maxInteger
+            && (extra.validators.isEmpty || extra.validators == validators.accounts)
+            && (extra.vanity.isZero == extra.content.isEmpty || header.number == 0)
+    }
+
+    func draft(on parent: Hash32, timestamp: UInt64, author: Address, content: [UInt8]) -> BlockDraft {
+        var draft = BlockDraft(parent: parent, timestamp: timestamp, author: author, content: nil)
+        draft.extraData = BFTExtraData(content: content).rlp
+        return draft
+    }
+
+    func seal(_ header: Header, round: UInt64, by key: PrivateKey) throws(ProgramFault) -> Signature {
+        guard let digest = header.bftDigest(round: round) else { throw ProgramFault("the block can't be sealed") }
+        return key.sign(digest)
+    }
+
+    /// What the author of a message signs. It is no hash of a header or a transaction (EIP-191), nor of a message in another chain.
+    func digest(of statement: ArraySlice<UInt8>, attachments: Hash32) -> Hash32 {
+        var hasher = Keccak256()
+        hasher.update([0x19])
+        hasher.update(validators.domain)
+        hasher.update(statement)
+        hasher.update(attachments)
+        return hasher.digest()
+    }
+}
+
+extension HeaderRule {
+    static let sealedByQuorum = HeaderRule("the author is a validator, and a quorum has sealed the block in one round")
+    static let validatorAsAuthor = HeaderRule("the author is a validator")
+}
