@@ -10,6 +10,7 @@ import Starling
 /// block's parent is certified in round r or later, and by induction descends from b.
 struct HotStuff: ConsensusPlugin {
     typealias Message = PlainMessage
+    typealias Event = TwoVotes
     static let name = CapabilityName("hotstuff", version: 1), topic = Topic("hotstuff")
     static let usesNodeKey = true  // So that validators find the next leader among their peers.
 
@@ -23,7 +24,7 @@ struct HotStuff: ConsensusPlugin {
     var chain = ChainPort()
     private var key: PrivateKey?
     private var state = State(), isSaving = false, proposed: UInt64 = 0
-    private var votes: VoteTally<Vote>, timeouts: VoteTally<Timeout>
+    private var votes: VoteTally<Vote>, timeouts: VoteTally<Timeout>, accused: Set<Address> = []
     private var head = Vote(), timer = (round: UInt64(0), end: Instant.distantFuture)
     private let record = Record<State>("state")
 
@@ -126,11 +127,14 @@ struct HotStuff: ConsensusPlugin {
         defer { step(&node) }
         if let vote = try? SignedVote<Vote>(rlp: bytes) {
             guard vote.content.round > state.proof.certified else { return .ignore }
-            let verdict = votes.add(vote).verdict
+            let outcome = votes.add(vote)
+            if case .equivocation(let voter, _) = outcome, accused.insert(voter).inserted {
+                node.emit(TwoVotes(accused: voter))
+            }
             if let certificate = votes.certificate(for: vote.content) {
                 state.proof.merge(Proof(certificate: certificate))
             }
-            return verdict
+            return outcome.verdict
         }
         guard let timeout = try? SignedVote<Timeout>(rlp: bytes) else { return .reject }
         guard timeout.content.round >= state.proof.round else { return .ignore }

@@ -9,6 +9,7 @@ import Starling
 /// voter with b. So its source is justified in the slot of a or later, and by induction descends from a.
 struct Stake: ConsensusPlugin {
     typealias Message = NoMessages  // Votes go by a topic.
+    typealias Event = TwoVotes
     static let name = CapabilityName("stake", version: 1), topic = Topic("stake")
     static let versions: [UInt64] = []
     static let usesWeights = true
@@ -16,7 +17,7 @@ struct Stake: ConsensusPlugin {
     let rules: StakeRules
     var chain = ChainPort()
     private var key: PrivateKey?
-    private var votes: VoteTally<Vote>
+    private var votes: VoteTally<Vote>, accused: Set<Address> = []
     /// This validator's last vote, which is on disk before it is sent.
     private var last = Vote(), isSaving = false
     private let record = Record<Vote>("last vote")
@@ -86,6 +87,10 @@ struct Stake: ConsensusPlugin {
         guard let vote = try? SignedVote<Vote>(rlp: message.bytes) else { return .reject }
         // A vote of a distant slot would never expire.
         guard vote.content.round <= node.unixTime.unixSeconds / rules.validators.period + 1 else { return .ignore }
-        return votes.add(vote).verdict
+        let outcome = votes.add(vote)
+        if case .equivocation(let voter, _) = outcome, accused.insert(voter).inserted {
+            node.emit(TwoVotes(accused: voter))
+        }
+        return outcome.verdict
     }
 }

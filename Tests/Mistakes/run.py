@@ -77,6 +77,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", help="consensus, or numbers of mistakes; default: all")
     parser.add_argument("--seconds", type=int, help="time for each search")
     parser.add_argument("--plain", action="store_true", help="also time plain random testing")
+    parser.add_argument("--misses", type=int, default=0, help="the number of mistakes that may stay unfound")
     parser.add_argument("--seed", default="1")
     parser.add_argument("--release", action="store_true", help="use a release build")
     parser.add_argument("--show", action="store_true", help="print the reports")
@@ -105,7 +106,7 @@ def main() -> int:
             cells.append(verdict(program, mistake.number, mistake.consensus, [*limit, "--plain"]).cell())
         print("| " + " | ".join(cells) + " |" + ("\n" + search.report if arguments.show else ""), flush=True)
     print(f"\nmistakes: {len(mistakes) - missed} passed, {missed} failed")
-    return 1 if missed else 0
+    return 1 if missed > arguments.misses else 0
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import Testing
 @testable import OwnChain
 
 /// Nodes whose chain has the consensus `Turns`.
-@Suite(.timeLimit(.minutes(1)))
+@Suite(.timeLimit(.minutes(5)))
 struct TurnsTests {
     /// A node of a chain whose blocks the first `count` nodes make, one a second.
     private func node(_ index: Int, of count: Int, at ip: IPAddress, port: UInt16) throws -> ChainNodeConfiguration {
@@ -45,6 +45,13 @@ struct TurnsTests {
             for service in services { heads.append(try #require(try await service.snapshot.chain).status.head) }
         }
         for service in services { await service.stop() }
+    }
+
+    /// The command `verdict` searches longer, and measures more validators.
+    @Test("it stands lost and forged messages, twins, restarts and wrong clocks")
+    func verdict() {
+        let verdict = ConsensusVerdict(of: Turns.self, schedules: 500)
+        #expect(verdict.holds, "\(verdict)")
     }
 
     @Test("four nodes in the simulator make one chain")

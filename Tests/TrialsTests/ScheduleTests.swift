@@ -5,7 +5,9 @@ import Testing
 
 @Suite("Schedules and their text")
 struct ScheduleTests {
-    private static let waves = (0..<12).map { Wave(start: 1000 + 11 * $0, kind: $0 % 2 == 0 ? "vote" : "block", senders: .all) }
+    private static let waves = (0..<12).map {
+        Wave(start: 1000 + 11 * $0, kind: $0 % 2 == 0 ? "vote" : "block", senders: .all)
+    }
 
     private static func drawn(_ count: Int) -> [Schedule] {
         var source = RandomSchedules(usesWeights: true, waves: waves, random: NodeRandom(seed: 3))
@@ -23,12 +25,14 @@ struct ScheduleTests {
     }
 
     @Test func stepsAreSentences() throws {
-        let schedule = try #require(Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
+        let schedule = try #require(
+            Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
         #expect(
             schedule.steps == [
                 "The validators are A, B, C and D. A is faulty, and runs twice: also as A2.",
                 "From 0 s to 3 s messages and blocks between A and C on one side and the others are lost.",
-                "At 1.010 s \"vote\" messages of A2 to B and D are held back.", "From 1.030 s to 1.100 s B has no power.",
+                "At 1.010 s \"vote\" messages of A2 to B and D are held back.",
+                "From 1.030 s to 1.100 s B has no power.",
                 "At 3 s the faults end, and the faulty stop if the rules can do without them.",
             ])
     }
@@ -39,6 +43,8 @@ struct ScheduleTests {
     ])
     func otherTextsAreRefused(text: String) { #expect(Schedule(text) == nil) }
 
-    @Test(arguments: ["0", "9", "3 faulty=A", "4 faulty=A,B", "4 weighted faulty=C", "4 faulty=E", "4 faulty=A; wipe B 0-5"])
+    @Test(arguments: [
+        "0", "9", "3 faulty=A", "4 faulty=A,B", "4 weighted faulty=C", "4 faulty=E", "4 faulty=A; wipe B 0-5",
+    ])
     func noConsensusNeedsToStand(text: String) throws { #expect(try #require(Schedule(text)).unfairness != nil) }
 }

@@ -7,7 +7,9 @@ import Testing
 
 @Suite("The signatures of a trial")
 struct TrialSignaturesTests {
-    private let key = { var random = NodeRandom(seed: 1); return PrivateKey.generate(using: &random) }()
+    private let key = {
+        var random = NodeRandom(seed: 1); return PrivateKey.generate(using: &random)
+    }()
     private let (hash, other) = (Keccak256.hash([1]), Keccak256.hash([2]))
     private let signatures = TrialSignatures()
 

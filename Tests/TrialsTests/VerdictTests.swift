@@ -40,7 +40,9 @@ private struct Chief: ConsensusPlugin {
             BlockProducers(all: validators.accounts, next: validators.accounts, needed: validators.accounts.count)
         }
 
-        func verify(_ header: Header, parent: ChainHead, chain: ChainStore, now: Instant) throws(ConsensusError) -> VerifiedHeader {
+        func verify(_ header: Header, parent: ChainHead, chain: ChainStore, now: Instant) throws(ConsensusError)
+            -> VerifiedHeader
+        {
             let sealed = try SealedHeader(header)
             guard sealed.isSealedByAuthor, validators.contains(sealed.author),
                 flaw != .forgetful || now.unixSeconds < header.timestamp + 3600
@@ -80,7 +82,8 @@ private struct Chief: ConsensusPlugin {
         guard let author = key?.publicKey.address, rules.flaw != .restless else { return }
         let turn = rules.flaw == .allLead && chain.head.number > 0 && node.peers.count < 3
         guard author == rules.validators.accounts[0] || turn else { return }
-        chain.build(BlockDraft(parent: chain.head.hash, timestamp: node.unixTime.unixSeconds, author: author, content: nil))
+        chain.build(
+            BlockDraft(parent: chain.head.hash, timestamp: node.unixTime.unixSeconds, author: author, content: nil))
     }
 
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
@@ -131,7 +134,9 @@ struct VerdictTests {
 
     @Test func aTrapIsAFailure() throws {
         let failure = try #require(verdict(.trapsAtRestart).failures.first)
-        #expect(failure.kind == .trap && failure.steps.count == 3 && failure.steps[1].hasSuffix("is stopped."), "\(failure.steps)")
+        #expect(
+            failure.kind == .trap && failure.steps.count == 3 && failure.steps[1].hasSuffix("is stopped."),
+            "\(failure.steps)")
     }
 
     @Test func soIsACallThatDoesNotReturn() throws {

@@ -1,13 +1,14 @@
 import ArgumentParser
 import Files
 import Foundation
+import Trials
 
 struct NewCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Write a package with a consensus or a capability of your own.",
         discussion: """
             The package has a small example to change, and tests that run it on two nodes with sockets and on four in \
-            the simulator.
+            the simulator. Those of a consensus also have its verdict.
             """)
 
     enum Kind: String, ExpressibleByArgument, CaseIterable {
@@ -48,9 +49,12 @@ struct NewCommand: ParsableCommand {
                 "new: \(folder) isn't the source of Starling: it has no Package.swift; name another --source")
         }
         // The package is in a folder of its own, from where a relative path begins.
-        let package = PackageTemplate(kind, name: name, source: folder.hasPrefix("/") ? folder : "../\(folder)")
+        let path = folder.hasPrefix("/") ? folder : "../\(folder)"
+        let package = PackageTemplate(kind, name: name, source: path)
         do throws(FileError) {
-            for (path, content) in package.files {
+            // With other versions of its packages, nothing that is built of Starling would be of use.
+            let versions = try? String(contentsOfFile: folder + "/Package.resolved", encoding: .utf8)
+            for (path, content) in package.files + (versions.map { [("\(name)/Package.resolved", $0)] } ?? []) {
                 try Folder.make(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
                 try AtomicFile.write(content.utf8, to: path, replacing: false)
             }
@@ -62,8 +66,26 @@ struct NewCommand: ParsableCommand {
         if !isThere {
             warn("the source of Starling isn't in \(folder): put it there before you build, or change Package.swift")
         }
-        print("\(name)/ is written. Try it; the first build takes some minutes:\n")
-        for command in package.commands { print("    \(command)") }
+        printCommands(for: package, source: folder, fromPackage: path)
+    }
+
+    /// SwiftPM uses what is built of Starling if it builds in the same folder.
+    private func printCommands(for package: PackageTemplate, source: String, fromPackage path: String) {
+        let built = ["debug", "release"].filter {
+            FileManager.default.fileExists(atPath: "\(source)/.build/\($0)/Modules/Commands.swiftmodule")
+        }
+        let beside = built.isEmpty ? "" : " --scratch-path " + ConsensusVerdict.Failure.quoted(path + "/.build")
+        let run = "swift run\(built.contains("release") ? " -c release" : "")\(beside) \(package.target)"
+        print("\(name)/ is written. Try it:\n\n    cd \(name)")
+        if kind == .consensus { print("    \(run) verdict") }
+        print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
+        guard !built.isEmpty else {
+            return print(
+                "The first build takes some minutes. docs/EXTEND.md says how to use a Starling that is built already.")
+        }
+        let tests =
+            built.contains("debug") ? "" : "\nThe first 'swift test' takes some minutes: there is no debug build yet."
+        print("With --scratch-path these use what is built of Starling, and build in less than a minute." + tests)
     }
 
     /// The folder of the package whose build made this program; nil for an installed one.
@@ -80,11 +102,11 @@ struct NewCommand: ParsableCommand {
 struct PackageTemplate {
     /// The files by their paths.
     let files: [(path: String, content: String)]
-    /// What to do with the package.
-    let commands: [String]
+    /// The name of the executable.
+    let target: String
 
     init(_ kind: NewCommand.Kind, name: String, source: String) {
-        let target = name + "-node"
+        target = name + "-node"
         let (example, type) = kind == .consensus ? ("Turns", "Consensus") : ("Greeting", "Capability")
         let title = name.prefix(1).uppercased() + name.dropFirst() + type
         // Longer names first: the others are a part of them.
@@ -113,8 +135,6 @@ struct PackageTemplate {
                 renamed(Self.read("Tests/OwnChainTests/\(example)Tests.swift"))
             ),
         ]
-        let cluster = "swift run \(target) cluster" + (kind == .consensus ? " --consensus \(name)" : "")
-        commands = ["cd \(name)", "swift test", cluster]
     }
 
     private static func read(_ path: String) -> String {

@@ -90,6 +90,7 @@ struct RootCommand: AsyncParsableCommand {
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             LoadCommand.self, PeersCommand.self, ReplayCommand.self, AppCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
-            GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self, ChaosCommand.self,
+            GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self,
+            ChaosCommand.self,
         ])
 }

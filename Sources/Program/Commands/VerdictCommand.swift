@@ -1,5 +1,7 @@
 import ArgumentParser
 import Consensus
+import EthService
+import Foundation
 import Trials
 
 struct VerdictCommand: ParsableCommand {
@@ -17,6 +19,12 @@ struct VerdictCommand: ParsableCommand {
         help: ArgumentHelp("Consensus. Default: the one that this program adds.", valueName: "name"),
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Unix socket of a program that is the consensus (docs/CONSENSUS-PROGRAM.md).", valueName: "path"),
+        completion: .file())
+    var consensusProgram: String?
 
     @Option(help: ArgumentHelp("Time for all of it. Default: 60, unless --schedules is given.", valueName: "count"))
     var seconds: Int?
@@ -56,18 +64,37 @@ struct VerdictCommand: ParsableCommand {
 
     func run() throws {
         let plugin = try plugin()
-        let command = "\(StarlingProgram.name) verdict --consensus \(plugin.title)"
-        let contender = Contender(plugin)
+        var (contender, command) = (Contender(plugin), "\(StarlingProgram.name) verdict --consensus \(plugin.title)")
+        if let path = consensusProgram {
+            guard (try? FileManager.default.attributesOfItem(atPath: path))?[.type] as? FileAttributeType == .typeSocket
+            else {
+                throw CleanExit.failure(
+                    "verdict: \(path) isn't a socket; start the program first, and name the socket that it listens on")
+            }
+            let program = LockstepProgram(path: path)
+            (contender.driver, contender.isLost) = (program.driver, { program.isLost })
+            command += " --consensus-program " + ConsensusVerdict.Failure.quoted(path)
+        }
         try repeated.map { try runAgain($0, contender, command) } ?? search(contender, command)
     }
 
     private func plugin() throws -> any ConsensusPlugin.Type {
-        let own = StarlingProgram.ownPlugins
-        guard let plugin = StarlingProgram.plugins.first(where: { $0.title == consensus }) ?? (own.count == 1 ? own[0] : nil)
-        else { throw ValidationError("name a consensus, such as --consensus \(own.first?.title ?? QBFT.title)") }
-        guard plugin != ProofOfWork.self else {
-            throw ValidationError("--consensus \(plugin.title) has no validators, whom a verdict is about")
+        let own = StarlingProgram.ownPlugins.map { $0.title }
+        let name = consensus ?? (consensusProgram != nil ? QuorumSealing.title : own.count == 1 ? own[0] : nil)
+        guard let plugin = StarlingProgram.plugins.first(where: { $0.title == name }) else {
+            throw ValidationError(
+                "name a consensus, such as --consensus \(own.first ?? QBFT.title), or a --consensus-program")
         }
+        let forPrograms = ConsensusProgram.plugins.map { $0.title }
+        let obstacle =
+            switch (plugin.title, consensusProgram) {
+            case (ProofOfWork.title, _): "has no validators, whom a verdict is about"
+            case (External.title, _): "is for programs that read their own clocks, so it doesn't run in virtual time"
+            case (let title, nil): forPrograms.contains(title) ? "needs --consensus-program" : ""
+            case (let title, _):
+                forPrograms.contains(title) ? "" : "takes no program; name \(forPrograms.joined(separator: " or "))"
+            }
+        guard obstacle.isEmpty else { throw ValidationError("--consensus \(plugin.title) \(obstacle)") }
         return plugin
     }
 

@@ -20,6 +20,7 @@ public struct ConsensusVerdict: Sendable {
             case trap = "a node traps"
             case disagreement = "nodes judge the same differently"
             case unsignedBlock = "anybody can make a block"
+            case unchecked = "signatures count unchecked"
             case cost = "the work has no bound"
             case endless = "a call never returns"
         }
@@ -65,9 +66,8 @@ public struct ConsensusVerdict: Sendable {
         /// The time until the search has ended.
         package internal(set) var time = Duration.zero
 
-        mutating func add(_ outcome: Trial.Outcome, isSystematic: Bool) {
+        mutating func add(_ outcome: Trial.Outcome) {
             schedules += 1
-            systematic += isSystematic ? 1 : 0
             forgeries += outcome.forgeries
             signatureChecks = max(signatureChecks, outcome.signatureChecks)
             if let recovery = outcome.recovery { recoveries.append(recovery) }
@@ -104,7 +104,8 @@ public struct ConsensusVerdict: Sendable {
     package init(of contender: Contender, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
         let start = ContinuousClock.now
         title = contender.plugin.title
-        guard let bench = begin(contender, deadline: plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) }) else {
+        guard let bench = begin(contender, deadline: plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) })
+        else {
             tally.time = start.duration(to: .now)
             return
         }
@@ -123,7 +124,7 @@ public struct ConsensusVerdict: Sendable {
         tally.time = start.duration(to: .now)
         for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
             progress(1, "shrinking a failure")
-            let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 1000
+            let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 400
             add(finding, in: bench.shrink(schedule, failing: finding.kind, attempts: attempts), number: number, bench)
         }
         guard holds, !plan.sizes.isEmpty else { return }
@@ -141,7 +142,9 @@ public struct ConsensusVerdict: Sendable {
         guard let schedule = Schedule(text) else { throw ScheduleError(description: "it isn't a schedule") }
         if let why = schedule.unfairness { throw ScheduleError(description: why) }
         var bench = Bench(contender)
-        guard bench.usesWeights || !schedule.isWeighted else { throw ScheduleError(description: "this consensus has no weights") }
+        guard bench.usesWeights || !schedule.isWeighted else {
+            throw ScheduleError(description: "this consensus has no weights")
+        }
         bench.needsFinality = bench.run(Schedule()) { $0.blocks = 30 }.hasFinalBlocks
         let outcome = bench.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
         return (outcome.finding.map { Failure($0, schedule, chart: outcome.chart, number: 1) }, outcome.chart)
@@ -166,7 +169,8 @@ public struct ConsensusVerdict: Sendable {
         let results = Mutex([(pace: Pace, outcome: Trial.Outcome)]())
         let largestFirst = sizes.sorted(by: >)
         DispatchQueue.concurrentPerform(iterations: sizes.count) { [hasFinalBlocks] index in
-            let result = PaceMeter.measure(contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, deadline: deadline)
+            let result = PaceMeter.measure(
+                contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, deadline: deadline)
             results.withLock { $0.append(result) }
         }
         for (pace, outcome) in results.withLock({ $0 }).sorted(by: { $0.pace.validators < $1.pace.validators }) {
@@ -174,7 +178,9 @@ public struct ConsensusVerdict: Sendable {
             guard let finding = outcome.finding, holds else { continue }
             let options = ["--schedules", "0", "--validators", "\(pace.validators)"]
             let step = "\(pace.validators) validators run without faults, on links of 20 to 80 ms."
-            failures.append(Failure(kind: finding.kind, finding: finding.text, steps: [step], chart: "", options: options, number: 0))
+            failures.append(
+                Failure(
+                    kind: finding.kind, finding: finding.text, steps: [step], chart: "", options: options, number: 0))
         }
     }
 
@@ -187,7 +193,8 @@ public struct ConsensusVerdict: Sendable {
 extension ConsensusVerdict.Failure {
     fileprivate init(_ finding: Finding, _ schedule: Schedule, chart: String, number: Int) {
         self.init(
-            kind: finding.kind, finding: finding.text, steps: schedule.steps, chart: chart, options: ["--repeat", "\(schedule)"], number: number)
+            kind: finding.kind, finding: finding.text, steps: schedule.steps, chart: chart,
+            options: ["--repeat", "\(schedule)"], number: number)
     }
 }
 

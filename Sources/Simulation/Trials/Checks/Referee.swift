@@ -21,6 +21,11 @@ struct Referee {
     private var finals: [(block: ChainHead, by: Int)] = []
     /// What an honest driver has said last about why it makes no block.
     private(set) var complaint: String?
+    private let signatures: TrialSignatures
+    /// The last block with the signatures of strangers that each instance has taken, and when.
+    private var swallowed: [Int: (forgery: Forgery, at: Int)] = [:]
+
+    init(_ signatures: TrialSignatures) { self.signatures = signatures }
 
     var hasFinalBlocks: Bool { finals.count > 1 }
 
@@ -29,21 +34,39 @@ struct Referee {
     }
 
     mutating func note(_ observation: Observation, at replica: Replica) {
+        if case .emitted(let fault as ProgramFault) = observation {
+            find(
+                replica.network.committee.contender.isLost() ? .endless : .trap,
+                "the program of \(replica.name) fails: \(fault)")
+        }
         guard replica.isHonest else { return }
         switch observation {
-        case .finalized(let block): finalized(block, at: replica)
+        case .finalized(let block):
+            if let (forgery, time) = swallowed[replica.index], replica.network.elapsed - time < Wave.length / 2,
+                block.number > replica.chain.finalized?.number ?? 0, !signatures.seenThrough.contains(forgery.number)
+            {
+                let text = "\(replica.name) declares \(MessageNames.words(for: block.header)) final on taking a block"
+                find(.unchecked, text + " whose quoted signatures no node has checked: \(forgery.text)")
+            }
+            finalized(block, at: replica)
         case .blamed(let other, let clause) where other.isHonest:
             find(.blame, "\(replica.name) blames \(other.name) \(clause), though \(other.name) is honest")
         case .emitted(let event as any Accusation):
             let network = replica.network
-            guard let index = event.accused.flatMap(network.committee.addresses.firstIndex), network.replicas[index].isHonest
+            guard let index = event.accused.flatMap(network.committee.addresses.firstIndex),
+                network.replicas[index].isHonest
             else { return }
             find(.blame, "\(replica.name) accuses \(network.replicas[index].name), which is honest: \(event)")
         case .judged(let message, let verdict): judged(message, verdict, at: replica)
         case .stored(let block, let source?):
-            guard let forgery = source.forgery, forgery.isUnsigned, case .block(let sent) = source.route, sent.hash == block.hash
-            else { return }
-            find(.unsignedBlock, "\(replica.name) takes a block \(block.number) that anybody could have made: \(forgery.text)")
+            guard let forgery = source.forgery, case .block(let sent) = source.route, sent.hash == block.hash else {
+                return
+            }
+            if forgery.quotesStrangers { swallowed[replica.index] = (forgery, replica.network.elapsed) }
+            guard forgery.isUnsigned else { return }
+            find(
+                .unsignedBlock,
+                "\(replica.name) takes a block \(block.number) that anybody could have made: \(forgery.text)")
         case .complained(let why): complaint = "\(replica.name) says: \(why)"
         default: break
         }
@@ -67,7 +90,9 @@ struct Referee {
             let (one, other) = (MessageNames.words(for: first.header), MessageNames.words(for: block.header))
             return index == replica.index
                 ? find(.conflict, "\(one) was final at \(replica.name), which undoes it for \(other)")
-                : find(.conflict, "\(one) is final at \(replica.network.replicas[index].name), and \(other) at \(replica.name)")
+                : find(
+                    .conflict,
+                    "\(one) is final at \(replica.network.replicas[index].name), and \(other) at \(replica.name)")
         }
     }
 
@@ -79,7 +104,9 @@ struct Referee {
         if message.sender.isHonest, !message.isRelayed {
             find(.blame, "\(judge.name) rejects a \(message.kind) of \(message.sender.name), which is honest")
         } else if let relay = message.sender.isHonest ? message.sender : message.acceptedBy {
-            find(.disagreement, "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and blames it for relaying")
+            find(
+                .disagreement,
+                "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and blames it for relaying")
         }
     }
 
@@ -90,9 +117,14 @@ struct Referee {
         guard let rules = committee.contender.driver(committee.genesis, nil)?.rules,
             (try? GenesisState.commit(committee.genesis, into: store)) != nil
         else { return find(.disagreement, "a node without a key can't follow the chain") }
-        let blocks = (0..<replica.chain.head.number).compactMap { try? source.canonicalHash($0 + 1).flatMap(source.block) }
-        let importer = ChainImporter(chain: store, config: committee.genesis.config, rules: rules, executor: TransferExecutor())
-        guard let failure = importer.importBlocks(blocks, now: replica.unixTime + .seconds(86_400)).failure else { return }
+        let blocks = (0..<replica.chain.head.number).compactMap {
+            try? source.canonicalHash($0 + 1).flatMap(source.block)
+        }
+        let importer = ChainImporter(
+            chain: store, config: committee.genesis.config, rules: rules, executor: TransferExecutor())
+        guard let failure = importer.importBlocks(blocks, now: replica.unixTime + .seconds(86_400)).failure else {
+            return
+        }
         find(.disagreement, "a node that comes a day later refuses the chain of \(replica.name) at \(failure.error)")
     }
 }

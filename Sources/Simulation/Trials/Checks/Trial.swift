@@ -10,6 +10,8 @@ import Storage
 /// Unchecked: it runs on one thread, and another one reads it only after that has ended, trapped, or got stuck in a driver.
 final class Trial: @unchecked Sendable {
     struct Outcome: Sendable {
+        /// With the faults that were added while it ran.
+        var schedule = Schedule()
         var finding: Finding?
         /// The time from the healing until all had a new block, which is final if the consensus has such.
         var recovery: Duration?
@@ -28,6 +30,9 @@ final class Trial: @unchecked Sendable {
         /// The number of new blocks that all honest validators need after the healing.
         var blocks: UInt64 = 1
         var hasCoverage = false
+        /// Whether coverage includes the properties of drivers.
+        var readsDrivers = false
+        var tug: TugOfWar?
         /// The most rows of the chart; 0 for none.
         var chartRows = 0
         /// Whether a trap ends the process, with the runtime's backtrace.
@@ -42,26 +47,31 @@ final class Trial: @unchecked Sendable {
     /// The processor time that it may take, in seconds, and its number of events.
     var limits = (seconds: 20, steps: 500_000)
 
-    private let schedule: Schedule
     private let terms: Terms
     private let signatures = TrialSignatures()
     private let saboteur: Saboteur
-    private var referee = Referee()
+    private var referee: Referee
     private var chart: SequenceChart?
     private var outcome = Outcome()
     /// Whether something has happened that `recover` waits for.
     private var hasChanged = false
 
-    /// How long the honest validators may take for each new block, in virtual time.
-    static let patience = Duration.seconds(180)
-
     init(_ schedule: Schedule, _ committee: Committee, _ terms: Terms) {
-        (self.schedule, self.terms) = (schedule, terms)
+        self.terms = terms
         let faulty = schedule.faulty.validators
         network = TrialNetwork(committee, faulty: faulty, doubled: schedule.hasTwins ? faulty : [], seed: schedule.seed)
         saboteur = Saboteur(schedule, network, signatures)
+        referee = Referee(signatures)
+        saboteur.tug = terms.tug
+        outcome.coverage.readsDrivers = terms.readsDrivers
         chart = terms.chartRows > 0 ? SequenceChart(maxRows: terms.chartRows) : nil
     }
+
+    /// How long the honest validators may take for each new block, in seconds of virtual time. Each restart may have cost a round, and
+    /// the late rounds of QBFT take a minute.
+    private var patience: Int { 180 + 60 * saboteur.schedule.faults.count { [.stop, .cut].contains($0.action) } }
+
+    private var healing: Int { saboteur.schedule.healing }
 
     /// The most signatures that a node may check for one message or header.
     static func maxSignatureChecks(validators: Int) -> Int { 8 * validators + 32 }
@@ -84,7 +94,7 @@ final class Trial: @unchecked Sendable {
         default: referee.find(.trap, "a node traps (signal \(ending)) at \(Words.time(network.elapsed))")
         }
         (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
-        outcome.forgeries = saboteur.forger.made.count
+        (outcome.schedule, outcome.forgeries) = (saboteur.schedule, saboteur.forger.made.count)
         outcome.chart = chart?.text(of: network, isStandstill: referee.finding?.kind == .standstill) ?? ""
         if ending == guard_returned { network.end() }
         return outcome
@@ -95,10 +105,15 @@ final class Trial: @unchecked Sendable {
             network.fate = { [saboteur] in saboteur.fate(of: $0, $1) }
             network.observer = { [unowned self] in note($1, at: $0) }
             network.begin()
-            guard !network.run(for: .milliseconds(schedule.healing), until: { isOver }) else { return }
+            // A tug of war sets the healing a second ahead.
+            while network.elapsed < healing {
+                guard !network.run(for: .milliseconds(min(500, healing - network.elapsed)), until: { isOver }) else {
+                    return
+                }
+            }
             heal()
             recover()
-            if referee.finding == nil, let replica = network.replicas.first(where: \.isHonest) {
+            if referee.finding == nil, terms.tug == nil, let replica = network.replicas.first(where: \.isHonest) {
                 referee.admitNewcomer(to: replica)
             }
         }
@@ -107,12 +122,11 @@ final class Trial: @unchecked Sendable {
     private func note(_ observation: Observation, at replica: Replica) {
         switch observation {
         case .headMoved, .finalized: hasChanged = true
-        case .emitted(let breakdown as any DriverBreakdown): referee.find(.trap, "at \(replica.name), \(breakdown)")
         default: break
         }
         chart?.note(observation, at: replica)
         referee.note(observation, at: replica)
-        if terms.hasCoverage, network.elapsed < schedule.healing + 1000 { outcome.coverage.note(observation, at: replica) }
+        if terms.hasCoverage, network.elapsed < healing + 1000 { outcome.coverage.note(observation, at: replica) }
         observer?(replica, observation)
         saboteur.note(observation)
     }
@@ -121,13 +135,15 @@ final class Trial: @unchecked Sendable {
     private var isOver: Bool {
         if let (number, count) = signatures.takeChecks() {
             outcome.signatureChecks = max(outcome.signatureChecks, count)
-            if count > Self.maxSignatureChecks(validators: schedule.validators) {
+            if count > Self.maxSignatureChecks(validators: network.committee.keys.count) {
                 let forged = saboteur.forger.made[Int(number) - 1]
-                referee.find(.cost, "a node checks \(count) signatures of one \(forged.kind): \(forged.forgery?.text ?? "")")
+                referee.find(
+                    .cost, "a node checks \(count) signatures of one \(forged.kind): \(forged.forgery?.text ?? "")")
             }
         }
         if network.steps > limits.steps {
-            referee.find(.cost, "the nodes never come to rest: \(network.steps) events by \(Words.time(network.elapsed))")
+            referee.find(
+                .cost, "the nodes never come to rest: \(network.steps) events by \(Words.time(network.elapsed))")
         }
         return referee.finding != nil || isEnough()
     }
@@ -156,20 +172,18 @@ final class Trial: @unchecked Sendable {
             return terms.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }
         }
         for number in base + 1...base + terms.blocks {
-            guard network.run(for: Self.patience, until: { isOver || hasReached(number) }) else {
+            guard network.run(for: .seconds(patience), until: { isOver || hasReached(number) }) else {
                 let states = honest.prefix(8).map { replica in
                     "\(replica.name) has " + MessageNames.words(for: replica.chain.head.header)
                         + (terms.needsFinality ? ", final \(height(replica))" : "")
                 }
                 let what = terms.needsFinality ? "new final block" : "new block"
-                let text = "not all have a \(what) in \(Self.patience.components.seconds) s without faults: "
-                return referee.find(.standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
+                let text = "not all have a \(what) in \(patience) s without faults: "
+                return referee.find(
+                    .standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
             }
             guard !isOver else { return }
             outcome.recovery = outcome.recovery ?? network.now - start
         }
     }
 }
-
-/// An event by which a driver says that it can't go on, such as one whose program has died. It counts as a trap.
-package protocol DriverBreakdown: Sendable {}

@@ -47,7 +47,7 @@ struct Alteration {
         let usual =
             switch item {
             case .bytes(let bytes): bytes.count <= 8 || bytes.count > 65 ? 3 : 1
-            case .list, .wrapped: item.isHeader ? 5 : item.children.isEmpty ? 1 : 4
+            case .list, .wrapped: item.isHeader ? 14 : item.children.isEmpty ? 1 : 4
             }
         places += repeatElement(path, count: share ?? usual)
         // The items of a long list are alike.
@@ -61,7 +61,10 @@ struct Alteration {
             if item.isHeader, !blocks.isEmpty { return moved(item) }
             let (changed, text) = if case .bytes(let bytes) = item { field(bytes) } else { list(item) }
             let place = name.joined(separator: ".")
-            return (changed, "\(place.isEmpty ? "the list" : place.first?.isNumber == true ? "field " + place : place) \(text)")
+            return (
+                changed,
+                "\(place.isEmpty ? "the list" : place.first?.isNumber == true ? "field " + place : place) \(text)"
+            )
         }
         let name =
             item.isHeader && index < Self.headerFields.count ? [Self.headerFields[index].name] : name + ["\(index)"]

@@ -9,9 +9,14 @@ import Storage
 struct Forgery {
     let number: UInt32
     /// In words.
-    let text: String
+    let changes: [String]
+    let signing: String
     /// Whether it is a block that no validator has signed, so that no node may take it.
     let isUnsigned: Bool
+    /// Whether strangers have made the signatures within it, such as those of a certificate.
+    let quotesStrangers: Bool
+
+    var text: String { (changes + [signing]).joined(separator: ", ") }
 }
 
 /// Makes the messages of a faulty validator from those that it has heard.
@@ -39,7 +44,7 @@ struct Forger {
             bytes = Self.replacingFirst(sender, by: faulty.key.publicKey.address, in: bytes)
         }
         // A node doesn't look at a block that it has.
-        if alteration.random.below(2) == 0, manner.signer != .nobody, let other = Alteration.withOtherBlock(bytes) {
+        if manner.hasOtherBlock, manner.signer != .nobody, let other = Alteration.withOtherBlock(bytes) {
             bytes = other
             changes.append("another block")
         }
@@ -54,7 +59,9 @@ struct Forger {
             let places = signatures.find(in: bytes)
             let signed = sign(bytes, at: places, manner.signer, faulty.key.publicKey, stranger: copy, number)
             let (prefix, item, isRLP) = Item.parts(of: signed)
-            guard let forged = original.with(isRLP ? prefix + item.mended.rlp : signed, from: faulty) else { return nil }
+            guard let forged = original.with(isRLP ? prefix + item.mended.rlp : signed, from: faulty) else {
+                return nil
+            }
             let isUnsigned =
                 switch (original.route, forged.route, manner.signer) {
                 case (.block, .block, .strangers): !places.isEmpty
@@ -62,8 +69,10 @@ struct Forger {
                     block.hash != other.hash && places.allSatisfy { $0.age != nil }
                 default: false
                 }
-            let text = (changes + [manner.signer.words(faulty.name)]).joined(separator: ", ")
-            forged.forgery = Forgery(number: number, text: text, isUnsigned: isUnsigned)
+            forged.forgery = Forgery(
+                number: number, changes: changes, signing: manner.signer.words(faulty.name), isUnsigned: isUnsigned,
+                quotesStrangers: manner.signer == .faultyQuotingStrangers && places.count > 1)
+            forged.isCopy = original.isCopy
             made.append(forged)
             return forged
         }
@@ -82,7 +91,8 @@ struct Forger {
             // The signature that was made last is that of the whole message. Others are quoted in it.
             case .faulty: if place.age == newest { key = faulty } else { continue }
             case .faultyThroughout: key = faulty
-            case .strangers:
+            case .faultyQuotingStrangers where place.age == newest: key = faulty
+            case .strangers, .faultyQuotingStrangers:
                 // All signatures of a vote are those of its author; a block has the seals of many.
                 key = Committee.strangers[(places.count > 2 ? stranger + index : stranger) % Committee.strangers.count]
             }

@@ -56,9 +56,13 @@ indirect enum Item {
 
     /// Whether it has the fields of a block's header.
     var isHeader: Bool {
-        guard case .list(let fields) = self, fields.count >= 15, case .bytes(let bloom) = fields[6] else { return false }
+        guard case .list(let fields) = self, fields.count >= 15, case .bytes(let bloom) = fields[6] else {
+            return false
+        }
         return bloom.count == 256
     }
+
+    var isSignature: Bool { if case .bytes(let bytes) = self { bytes.count == Signature.byteCount } else { false } }
 
     /// The header with other values. One that doesn't decode stays as it is.
     func changingHeader(_ change: (inout Header) -> Void) -> Item {
@@ -78,7 +82,8 @@ indirect enum Item {
     var mended: Item {
         if case .bytes = self { return self }
         var items = children.map(\.mended)
-        if case .wrapped = self, items.count == 6, case .bytes(let vanity) = items[0], vanity.count == Hash32.byteCount {
+        if case .wrapped = self, items.count == 6, case .bytes(let vanity) = items[0], vanity.count == Hash32.byteCount
+        {
             var reader = RLPReader(items[5].rlp)
             if let content = try? reader.readBytes() { items[0] = .bytes(Keccak256.hash(content).bytes) }
         }

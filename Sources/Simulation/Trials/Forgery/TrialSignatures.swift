@@ -19,6 +19,8 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
     private var ages: [Hash32: Int] = [:]
     /// How often the blank signatures of each forgery were checked since `takeChecks`.
     private var checks: [UInt32: Int] = [:]
+    /// The forgeries of which a stranger's signature was checked.
+    private(set) var seenThrough: Set<UInt32> = []
 
     func signature(of hash: Hash32, by key: PublicKey) -> Signature {
         let signature = make(Self.digest(hash, key), forgery: 0, key)
@@ -41,7 +43,10 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
         let (mark, forgery, index) = Self.fields(of: signature)
         guard mark == Self.mark, index < keys.count, signature.recoveryID == 0 else { return nil }
         let key = keys[Int(index)]
-        if forgery > 0 { checks[forgery, default: 0] += 1 }
+        if forgery > 0 {
+            checks[forgery, default: 0] += 1
+            if Committee.strangers.contains(key) { seenThrough.insert(forgery) }
+        }
         let digest = Self.digest(forgery > 0 ? Self.salt(forgery) : hash, key)
         if forgery > 0 ? digest == signature.r : make(digest, forgery: 0, key) == signature { return key }
         // As with the curve, the signature of something else is that of somebody whom nobody knows.
@@ -65,7 +70,8 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
                 raw.loadUnaligned(fromByteOffset: $0 + Hash32.byteCount, as: UInt64.self) == Self.mark.littleEndian
             }
         }
-        return offsets.map { offset in (offset, Hash32(bytes[offset..<offset + Hash32.byteCount]).flatMap { ages[$0] }) }
+        return offsets.map { offset in (offset, Hash32(bytes[offset..<offset + Hash32.byteCount]).flatMap { ages[$0] })
+        }
     }
 
     private func make(_ digest: Hash32, forgery: UInt32, _ key: PublicKey) -> Signature {
@@ -87,7 +93,8 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
         signature.s.withUnsafeBytes {
             (
                 UInt64(littleEndian: $0.loadUnaligned(as: UInt64.self)),
-                $0.loadUnaligned(fromByteOffset: 8, as: UInt32.self), $0.loadUnaligned(fromByteOffset: 12, as: UInt32.self)
+                $0.loadUnaligned(fromByteOffset: 8, as: UInt32.self),
+                $0.loadUnaligned(fromByteOffset: 12, as: UInt32.self)
             )
         }
     }

@@ -9,6 +9,8 @@ package struct Contender: Sendable {
     package let plugin: any ConsensusPlugin.Type
     /// Called for each life of a node. Without a key it is for a node that only follows.
     package var driver: @Sendable (Genesis, PrivateKey?) -> (any ConsensusDriver)?
+    /// Whether the program behind the drivers has ended or hangs, so that no further trial means anything.
+    package var isLost: @Sendable () -> Bool = { false }
 
     package init(_ plugin: any ConsensusPlugin.Type) {
         self.plugin = plugin
@@ -36,7 +38,8 @@ package struct Committee: Sendable {
         genesis.setAlloc([])
         if isWeighted {
             let weights = zip(addresses, Self.weights(of: validators, isWeighted: true))
-            GenesisValidators.setWeights(Dictionary(uniqueKeysWithValues: weights), in: &genesis, title: contender.plugin.title)
+            GenesisValidators.setWeights(
+                Dictionary(uniqueKeysWithValues: weights), in: &genesis, title: contender.plugin.title)
         }
         self.genesis = genesis
     }

@@ -29,17 +29,21 @@ struct MessageNames {
     /// The first word in a message of any format, or else what it looks like.
     static func sort(of bytes: [UInt8]) -> String {
         let (prefix, item, _) = Item.parts(of: bytes)
-        return word(in: item, depth: 0) ?? prefix.last.map { "message\($0)" }
-            ?? (item.isHeader ? "header" : item.children.first?.isHeader == true ? "proposal" : "list\(item.children.count)")
+        let first = item.children.first
+        if let word = word(in: item) { return word }
+        // A list of signed fields and their signature, or of other messages.
+        if let word = first.flatMap(word) {
+            return item.children.contains(where: \.isSignature) ? word : "list-with-" + word
+        }
+        return prefix.last.map { "message\($0)" }
+            ?? (item.isHeader ? "header" : first?.isHeader == true ? "proposal" : "list\(item.children.count)")
     }
 
-    private static func word(in item: Item, depth: Int) -> String? {
-        guard case .bytes(let bytes) = item else {
-            guard depth < 2, !item.isHeader else { return nil }
-            return item.children.prefix(3).lazy.compactMap { word(in: $0, depth: depth + 1) }.first
-        }
-        let isWord = (3...24).contains(bytes.count) && bytes.allSatisfy { (0x61...0x7a).contains($0 | 0x20) || $0 == 0x2f }
-        return isWord ? String(decoding: bytes, as: UTF8.self) : nil
+    private static func word(in list: Item) -> String? {
+        guard !list.isHeader, case .bytes(let bytes)? = list.children.first, (3...24).contains(bytes.count),
+            bytes.allSatisfy({ (0x61...0x7a).contains($0 | 0x20) || "/_-".utf8.contains($0) })
+        else { return nil }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// The kind of a transmission, and what it is about.
@@ -50,7 +54,9 @@ struct MessageNames {
             if let message = (try? type.init(id: id, payload: transmission.bytes[...], version: version))
                 as? any RoundMessage
             {
-                let block = Self.header(in: Item.parts(of: transmission.bytes).item).map { " #" + $0.hash.hex.prefix(4) }
+                let block = Self.header(in: Item.parts(of: transmission.bytes).item).map {
+                    " #" + $0.hash.hex.prefix(4)
+                }
                 return "\(transmission.kind), block \(message.height)\(block ?? ""), round \(message.round)"
             }
         case .topic: break

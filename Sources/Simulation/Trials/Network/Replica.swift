@@ -126,7 +126,9 @@ package final class Replica {
             topicMessages += 1
             let id = TopicMessageID(0, topicMessages)
             unjudged[id] = transmission
-            call(.topicMessage(TopicMessage(topic: topic, id: id, bytes: transmission.bytes, from: peer(sender))), transmission)
+            call(
+                .topicMessage(TopicMessage(topic: topic, id: id, bytes: transmission.bytes, from: peer(sender))),
+                transmission)
         }
     }
 
@@ -146,7 +148,9 @@ package final class Replica {
         tell(.chainChanged)
     }
 
-    private func with(_ cause: Fingerprint, _ body: (inout any ConsensusHosting, inout HostContext<any Sendable>) -> Void) {
+    private func with(
+        _ cause: Fingerprint, _ body: (inout any ConsensusHosting, inout HostContext<any Sendable>) -> Void
+    ) {
         // Moved out, so that the driver's collections aren't copied.
         guard var driver = host.take() else { return }
         var context = HostContext<any Sendable>(now: network.now, wall: wall, random: random, store: disk)
@@ -199,6 +203,7 @@ package final class Replica {
             let kind = sent.first { bytes.reversed().starts(with: $0.bytes.reversed()) }?.kind
             let transmission = Transmission(
                 .topic(topic), bytes, kind: kind ?? MessageNames.sort(of: bytes), from: self)
+            transmission.isCopy = kind != nil
             publish(transmission)
             reaction.add(transmission.kind)
         }
@@ -208,7 +213,9 @@ package final class Replica {
         let bytes = transmission.bytes
         network.send(
             transmission,
-            to: network.replicas.filter { $0 !== self && $0.isRunning && !(transmission.isRelayed && $0.seen.contains(bytes)) })
+            to: network.replicas.filter {
+                $0 !== self && $0.isRunning && !(transmission.isRelayed && $0.seen.contains(bytes))
+            })
     }
 
     private func carryOut(_ effect: HostEffect<any Sendable>) {
@@ -222,7 +229,8 @@ package final class Replica {
             observe(.judged(transmission, verdict))
             // A forger chooses its receivers, but not theirs.
             guard verdict == .accept, transmission.forgery != nil, !transmission.isRelayed else { return }
-            let relayed = Transmission(transmission.route, transmission.bytes, kind: transmission.kind, from: self, isRelayed: true)
+            let relayed = Transmission(
+                transmission.route, transmission.bytes, kind: transmission.kind, from: self, isRelayed: true)
             relayed.forgery = transmission.forgery
             publish(relayed)
         case .offence(let connection, let offence):

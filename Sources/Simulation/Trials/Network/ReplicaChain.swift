@@ -47,7 +47,8 @@ package final class ReplicaChain {
         guard (try? GenesisState.commit(genesis, into: store)) != nil, let head = try? store.head(),
             let host = try? driver.hosted(head, in: store)
         else { return nil }
-        importer = ChainImporter(chain: store, config: genesis.config, rules: driver.rules, executor: TransferExecutor())
+        importer = ChainImporter(
+            chain: store, config: genesis.config, rules: driver.rules, executor: TransferExecutor())
         (self.head, expected, known) = (head, [head.hash], ImportKnowledge())
         readFinalities()
         queue.removeAll()
@@ -80,7 +81,9 @@ package final class ReplicaChain {
 
     private func scheduleFirst() {
         replica.at(max(replica.network.now + Replica.workTime, stalled)) {
-            guard let work = self.queue.first, var importer = self.importer, let port = self.replica.host?.chain else { return }
+            guard let work = self.queue.first, var importer = self.importer, let port = self.replica.host?.chain else {
+                return
+            }
             importer.forkChoice = port.forkChoice
             switch work {
             case .request(let request): self.carryOut(request, importer)
@@ -161,7 +164,9 @@ package final class ReplicaChain {
         while let parent = blocks.last?.header.parentHash, (try? store.contains(parent)) == false {
             // A node asks the rules about an orphan. Whatever they say, it learns of the sender's head.
             if blocks.count == 1 {
-                _ = try? HeaderCheck(block.header, hash: block.hash, head: head, importer: importer, now: replica.unixTime).run()
+                _ = try? HeaderCheck(
+                    block.header, hash: block.hash, head: head, importer: importer, now: replica.unixTime
+                ).run()
             }
             guard let ancestor = try? source.sender.chain.store.block(parent) else {
                 expected.remove(block.hash)

@@ -22,6 +22,8 @@ package final class Transmission {
     /// Whether the sender passes on what it has from another instance.
     let isRelayed: Bool
     var forgery: Forgery?
+    /// Whether it says on a topic what its sender has just said directly.
+    var isCopy = false
     /// The first honest instances that have given these verdicts on a message of a topic.
     var acceptedBy: Replica?
     var rejectedBy: Replica?

@@ -123,7 +123,8 @@ package final class TrialNetwork {
         let fates = receivers.map { (receiver: $0, fate: fate(transmission, $0)) }
         for (receiver, fate) in fates {
             switch (fate, transmission.route) {
-            case (.lost, .direct): broken.insert([min(sender.index, receiver.index), max(sender.index, receiver.index)])
+            case (.lost, .direct):
+                broken.insert([min(sender.index, receiver.index), max(sender.index, receiver.index)])
             case (.lost, _): break
             case (.held(let moment), _): deliver(transmission, to: receiver, at: moment, isLate: true)
             case (.arrives, let route):

@@ -5,8 +5,10 @@ extension ConsensusVerdict: CustomStringConvertible {
     /// - Parameter command: the one that judges this consensus.
     package func report(command: String) -> String {
         let count = "\(Words.count(tally.schedules)) schedules"
-        let searched = "\(count), \(Words.count(tally.systematic)) of them systematic, reached \(Words.count(tally.states)) states"
-        let head = holds ? "\(title) holds: \(searched)." : "\(title) FAILS\(tally.schedules > 0 ? ", after \(count)" : "")."
+        let searched =
+            "\(count), \(Words.count(tally.systematic)) of them systematic, reached \(Words.count(tally.states)) states"
+        let head =
+            holds ? "\(title) holds: \(searched)." : "\(title) FAILS\(tally.schedules > 0 ? ", after \(count)" : "")."
         let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
@@ -23,12 +25,14 @@ extension ConsensusVerdict: CustomStringConvertible {
         let rows: [(name: String, kinds: [Failure.Kind], text: String)] = [
             ("safety", [.conflict, .blame], safety + "; no honest validator blamed"),
             ("liveness", [.standstill], recovery ?? ""),
-            ("rules", [.trap, .disagreement, .unsignedBlock, .cost, .endless], rules),
+            ("rules", [.trap, .disagreement, .unsignedBlock, .unchecked, .cost, .endless], rules),
         ]
         return rows.compactMap { name, kinds, text in
             let failed = failures.map(\.kind).filter(kinds.contains).map(\.rawValue)
             guard !failed.isEmpty || tally.schedules > 0 else { return nil }
-            let result = !failed.isEmpty ? "FAIL  " + failed.joined(separator: "; ") : holds ? "ok    " + text : "      nothing so far"
+            let result =
+                !failed.isEmpty
+                ? "FAIL  " + failed.joined(separator: "; ") : holds ? "ok    " + text : "      nothing so far"
             return "  " + Words.padded(name, to: 10) + result
         }.joined(separator: "\n")
     }
@@ -42,25 +46,36 @@ extension ConsensusVerdict: CustomStringConvertible {
             [titles]
             + paces.map { pace in
                 let sizes = pace.interval == nil ? ["-", "-"] : [Words.count(pace.messages), Words.bytes(pace.bytes)]
-                return [Words.count(pace.validators), "\(pace.blocks)", cell(pace.interval), cell(pace.finality)] + sizes
+                return [Words.count(pace.validators), "\(pace.blocks)", cell(pace.interval), cell(pace.finality)]
+                    + sizes
             }
         let widths = titles.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
         let lines = rows.map { row in zip(row, widths).map { Words.padded($0, to: $1 + 2, isLeft: false) }.joined() }
         let isCut = paces.contains { $0.interval == nil || hasFinalBlocks && $0.finality == nil }
-        return (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
+        return
+            (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
             + (isCut ? ["There was no time for all of it: give more --seconds, or --schedules in their place."] : []))
             .joined(separator: "\n")
     }
 }
 
 extension ConsensusVerdict.Failure {
+    /// A word as a shell takes it.
+    package static func quoted(_ word: String) -> String {
+        word.allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
+            ? word : "'\(word.replacing("'", with: "'\\''"))'"
+    }
+
     /// - Parameter command: the one that judges this consensus.
     package func text(command: String) -> String {
         let numbered = steps.enumerated().map { "  \($0 + 1). \($1)" }
-        let again = "To repeat it:\n  \(command) " + options.map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
-        let hint = kind == .trap && options.contains("--repeat") ? "\nWith --backtrace the trap ends the program, and Swift names its line." : ""
+        let again = "To repeat it:\n  \(command) " + options.map(Self.quoted).joined(separator: " ")
+        let hint =
+            kind == .trap && options.contains("--repeat")
+            ? "\nWith --backtrace the trap ends the program, and Swift names its line." : ""
         return [
-            "\(kind.rawValue.prefix(1).uppercased())\(kind.rawValue.dropFirst()): \(finding).", numbered.joined(separator: "\n"),
+            "\(kind.rawValue.prefix(1).uppercased())\(kind.rawValue.dropFirst()): \(finding).",
+            numbered.joined(separator: "\n"),
             chart, again + hint,
         ].filter { !$0.isEmpty }.joined(separator: "\n\n")
     }

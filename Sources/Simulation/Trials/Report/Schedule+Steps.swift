@@ -2,19 +2,26 @@ extension Schedule {
     /// The schedule in sentences, in the order of time.
     var steps: [String] {
         let weights = Committee.weights(of: validators, isWeighted: true).map(String.init).joined(separator: ", ")
-        var setup = "The validators are \(Instances(first: validators).words)" + (isWeighted ? ", with the weights \(weights)." : ".")
+        var setup =
+            "The validators are \(Instances(first: validators).words)"
+            + (isWeighted ? ", with the weights \(weights)." : ".")
         if !faulty.isEmpty {
             setup += " \(faulty.words) \(faulty.count == 1 ? "is" : "are") faulty"
-            setup += hasTwins ? ", and \(faulty.count == 1 ? "runs" : "run") twice: also as \(faulty.twins.words)." : "."
+            setup +=
+                hasTwins ? ", and \(faulty.count == 1 ? "runs" : "run") twice: also as \(faulty.twins.words)." : "."
         }
         let sorted = faults.filter { $0.time.lowerBound < healing }.sorted { $0.time.lowerBound < $1.time.lowerBound }
-        let end = faulty.isEmpty ? "all is well again" : "the faults end, and the faulty stop if the rules can do without them"
-        return [setup] + sorted.map(sentence) + (faults.isEmpty && faulty.isEmpty ? [] : ["At \(Words.time(healing)) \(end)."])
+        let end =
+            faulty.isEmpty
+            ? "all is well again" : "the faults end, and the faulty stop if the rules can do without them"
+        return [setup] + sorted.map(sentence)
+            + (faults.isEmpty && faulty.isEmpty ? [] : ["At \(Words.time(healing)) \(end)."])
     }
 
     private func sentence(for fault: Fault) -> String {
         let (start, end) = (fault.time.lowerBound, min(fault.time.upperBound, healing))
-        let when = end - start <= Wave.length ? "At \(Words.time(start))" : "From \(Words.time(start)) to \(Words.time(end))"
+        let when =
+            end - start <= Wave.length ? "At \(Words.time(start))" : "From \(Words.time(start)) to \(Words.time(end))"
         let nodes = fault.to.intersection(instances)
         let whom = nodes == instances ? "all" : nodes.words
         let what =
@@ -35,7 +42,8 @@ extension Schedule {
             case .stop: "\(whom) \(nodes.count == 1 ? "is" : "are") stopped"
             case .cut: "\(whom) \(nodes.count == 1 ? "has" : "have") no power"
             case .wipe: "the disk of \(whom) is replaced"
-            case .clock(let offset): "the clock of \(whom) is \(Words.time(abs(offset))) \(offset < 0 ? "behind" : "ahead")"
+            case .clock(let offset):
+                "the clock of \(whom) is \(Words.time(abs(offset))) \(offset < 0 ? "behind" : "ahead")"
             case .slowJobs: "no job of \(whom) ends"
             case .slowChain: "the chain of \(whom) is busy"
             }

@@ -34,20 +34,27 @@ struct SequenceChart {
 
     mutating func note(_ observation: Observation, at replica: Replica) {
         let (network, index) = (replica.network, replica.index)
-        func row(_ mark: Character, _ text: String) -> Row { Row(time: network.elapsed, marks: [index: mark], text: text) }
+        func row(_ mark: Character, _ text: String) -> Row {
+            Row(time: network.elapsed, marks: [index: mark], text: text)
+        }
         switch observation {
         case .sent(let transmission, let fates):
             // Nodes offer their heads again and again.
-            guard !transmission.isRelayed || fates.contains(where: { $0.fate == .arrives }) else { return }
+            guard !transmission.isCopy, !transmission.isRelayed || fates.contains(where: { $0.fate == .arrives }) else {
+                return
+            }
             var row = row("●", Self.words(for: transmission))
-            for (receiver, fate) in fates { row.marks[receiver.index] = fate == .arrives ? "▶" : fate == .lost ? "×" : "~" }
+            for (receiver, fate) in fates {
+                row.marks[receiver.index] = fate == .arrives ? "▶" : fate == .lost ? "×" : "~"
+            }
             row.circle = Set(row.marks.filter { "●▶".contains($0.value) }.keys)
             add(row)
         case .arrivedLate(let transmission):
             add(row("▶", "late, from \(transmission.sender.name): " + Self.words(for: transmission)))
         case .headMoved(let head, let dropped):
             let text = MessageNames.words(for: head.header)
-            guard dropped > 0 || !rows.suffix(8).contains(where: { $0.marks[index] == "★" && $0.text.hasPrefix(text) }) else { return }
+            guard dropped > 0 || !rows.suffix(8).contains(where: { $0.marks[index] == "★" && $0.text.hasPrefix(text) })
+            else { return }
             add(row("■", text + " is the head" + (dropped > 0 ? ", in place of \(dropped)" : "")))
         case .finalized(let block): add(row("★", MessageNames.words(for: block.header) + " is final"))
         case .blamed(let other, _): add(row("!", "blames \(other.name)"))
@@ -60,8 +67,11 @@ struct SequenceChart {
 
     /// A forgery isn't decoded: that may be what traps.
     private static func words(for transmission: Transmission) -> String {
-        guard let forgery = transmission.forgery else { return transmission.sender.network.names.words(for: transmission) }
-        return "forged \(transmission.kind): \(forgery.text)"
+        guard let forgery = transmission.forgery else {
+            return transmission.sender.network.names.words(for: transmission)
+        }
+        return transmission.isRelayed
+            ? "relays the forged \(transmission.kind)" : "forged \(transmission.kind): \(forgery.text)"
     }
 
     private mutating func add(_ row: Row) {
@@ -82,17 +92,21 @@ struct SequenceChart {
             lines.replaceSubrange(left, with: ["     … \(left.count) rows; --repeat shows them"])
         }
         let title = "  time  " + columns.map { Words.padded($0.name, to: 4) }.joined()
-        return ([String(title.dropLast(columns.last?.isTwin == true ? 2 : 3))] + lines + ["", Self.legend]).joined(separator: "\n")
+        return ([String(title.dropLast(columns.last?.isTwin == true ? 2 : 3))] + lines + ["", Self.legend]).joined(
+            separator: "\n")
     }
 
     private func line(_ row: Row, _ columns: [Int]) -> String {
         let marked = columns.indices.filter { row.marks[columns[$0]] != nil }
         let sender = columns.firstIndex { row.marks[$0] == "●" } ?? 0
-        let span = row.marks.isEmpty ? 0..<columns.count - 1 : row.circle == nil ? 0..<0 : (marked.first ?? 0)..<(marked.last ?? 0)
+        let span =
+            row.marks.isEmpty
+            ? 0..<columns.count - 1 : row.circle == nil ? 0..<0 : (marked.first ?? 0)..<(marked.last ?? 0)
         let rule = row.marks.isEmpty ? "═" : "─"
         let cells = columns.indices.map { place in
             let mark = row.marks[columns[place]] ?? (row.marks.isEmpty ? "╪" : span.contains(place) ? "─" : "│")
-            return String(mark == "▶" && place < sender ? "◀" : mark) + String(repeating: span.contains(place) ? rule : " ", count: 3)
+            return String(mark == "▶" && place < sender ? "◀" : mark)
+                + String(repeating: span.contains(place) ? rule : " ", count: 3)
         }
         return Words.padded(Words.moment(row.time), to: 6, isLeft: false) + "  " + cells.joined() + row.text
     }

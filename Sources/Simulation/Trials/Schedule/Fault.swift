@@ -36,6 +36,7 @@ struct Fault: Hashable, Sendable {
         /// The faulty validator signs the message; what it quotes keeps its signatures.
         case faulty
         case faultyThroughout = "throughout"
+        case faultyQuotingStrangers = "quoting"
         case strangers
 
         func words(_ faulty: String) -> String {
@@ -43,6 +44,7 @@ struct Fault: Hashable, Sendable {
             case .nobody: "not signed again"
             case .faulty: "signed by \(faulty)"
             case .faultyThroughout: "each signature by \(faulty)"
+            case .faultyQuotingStrangers: "signed by \(faulty), who quotes strangers"
             case .strangers: "signed by strangers"
             }
         }
@@ -52,8 +54,16 @@ struct Fault: Hashable, Sendable {
         var signer: Signer
         /// The number of fields that change.
         var alterations: Int
-        /// Chooses the fields. With an odd one the forgery comes after the original, otherwise before.
+        /// Chooses the fields, and by its lowest bits the following.
         var seed: UInt32
+
+        /// Whether the forgery comes after the original.
+        var isLate: Bool { seed & 1 != 0 }
+        var hasOtherBlock: Bool { seed & 2 != 0 }
+
+        /// The faulty validator says what another one has said.
+        static let echo = Manner(signer: .faultyThroughout, alterations: 0, seed: 1)
+        static let otherBlock = Manner(signer: .faulty, alterations: 0, seed: 2)
     }
 
     /// Which messages a fault concerns.

@@ -6,8 +6,10 @@ import Storage
 /// Makes the faults of a schedule happen in a network.
 final class Saboteur {
     private(set) var forger: Forger
+    private(set) var schedule: Schedule
+    /// Adds faults to the schedule while it runs.
+    var tug: TugOfWar?
 
-    private let schedule: Schedule
     private unowned let network: TrialNetwork
     /// The number of messages that each fault has forged, by its index.
     private var forged: [Int]
@@ -17,24 +19,27 @@ final class Saboteur {
     private var blocks: [ChainHead] = []
 
     /// The number of messages that one fault forges.
-    private static let maxForgeries = 8
+    private static let maxForgeries = 16
 
     init(_ schedule: Schedule, _ network: TrialNetwork, _ signatures: TrialSignatures) {
         (self.schedule, self.network) = (schedule, network)
         forger = Forger(network.committee, signatures)
         forged = schedule.faults.map { _ in 0 }
         outages = network.replicas.map { _ in 0 }
-        for fault in schedule.faults where !fault.action.isOfMessages && fault.time.lowerBound < schedule.healing {
-            for replica in network.replicas where fault.to.contains(replica.member) {
-                // Between a message and the end of a job that began with it.
-                network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
-            }
-        }
+        for fault in schedule.faults where !fault.action.isOfMessages { prepare(fault) }
     }
 
     private func end(of fault: Fault) -> Instant { network.moment(min(fault.time.upperBound, schedule.healing)) }
 
     // MARK: Nodes
+
+    private func prepare(_ fault: Fault) {
+        for replica in network.replicas
+        where fault.to.contains(replica.member) && fault.time.lowerBound < schedule.healing {
+            // Between a message and the end of a job that began with it.
+            network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
+        }
+    }
 
     private func begin(_ fault: Fault, _ replica: Replica) {
         let end = end(of: fault)
@@ -44,8 +49,9 @@ final class Saboteur {
             replica.stop()
             if fault.action == .cut { replica.disk.loseUnsynced() }
             if fault.action == .wipe { replica.disk = SimulatedDisk() }
-            replica.observe(.suffered(fault.action == .stop ? "stops" : fault.action == .cut ? "loses power" : "loses its disk"))
-            network.at(end) {
+            replica.observe(
+                .suffered(fault.action == .stop ? "stops" : fault.action == .cut ? "loses power" : "loses its disk"))
+            network.at(end + .microseconds(-250)) {
                 self.outages[replica.index] -= 1
                 guard self.outages[replica.index] == 0 else { return }
                 replica.observe(.suffered("starts again"))
@@ -69,6 +75,9 @@ final class Saboteur {
     func fate(of transmission: Transmission, _ receiver: Replica) -> Fate {
         let now = network.elapsed
         guard now < schedule.healing else { return .arrives }
+        if let fault = tug?.decide(from: transmission.sender.member, to: receiver.member, at: now, in: &schedule) {
+            prepare(fault)
+        }
         var held: Instant?
         for fault in schedule.faults
         where (fault.action == .lose || fault.action == .hold) && fault.concerns(transmission, at: now)
@@ -82,7 +91,8 @@ final class Saboteur {
 
     func note(_ observation: Observation) {
         switch observation {
-        case .stored(let block, _): if !blocks.contains(where: { $0.hash == block.hash }) { blocks = blocks.suffix(5) + [block] }
+        case .stored(let block, _):
+            if !blocks.contains(where: { $0.hash == block.hash }) { blocks = blocks.suffix(5) + [block] }
         case .sent(let transmission, _) where transmission.forgery == nil && !transmission.isRelayed:
             let now = network.elapsed
             guard now < schedule.healing else { return }
@@ -107,10 +117,10 @@ final class Saboteur {
         guard forged[index] < Self.maxForgeries,
             let faulty = sender.isHonest ? network.replicas.first(where: { !$0.isHonest }) : sender
         else { return }
-        let random = NodeRandom(seed: UInt64(manner.seed), stream: UInt64(forged[index]))
+        let random = NodeRandom(seed: UInt64(manner.seed), stream: UInt64(network.elapsed << 8 + sender.index))
         forged[index] += 1
         let receivers = network.replicas.filter { $0 !== faulty && $0.isRunning && fault.to.contains($0.member) }
-        let moment = network.now + .milliseconds(manner.seed.isMultiple(of: 2) ? 5 : 15)
+        let moment = network.now + .milliseconds(manner.isLate ? 15 : 5)
         for forgery in forger.forge(original, manner, by: faulty, blocks: blocks, random: random) {
             faulty.observe(.sent(forgery, receivers.map { ($0, .arrives) }))
             for receiver in receivers { network.deliver(forgery, to: receiver, at: moment) }

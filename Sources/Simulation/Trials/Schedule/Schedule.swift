@@ -14,7 +14,7 @@ struct Schedule: Hashable, Sendable {
     var faults: [Fault] = []
 
     /// The latest healing of the search.
-    static let maxHealing = 30_000
+    static let maxHealing = 45_000
 
     var instances: Instances { Instances(first: validators).union(hasTwins ? faulty.twins : []) }
     var honest: Instances { Instances(first: validators).subtracting(faulty) }
@@ -54,7 +54,9 @@ extension Schedule: LosslessStringConvertible {
 
     init?(_ text: String) {
         let parts = text.split(separator: ";").map(String.init)
-        guard let head = parts.first?.split(separator: " "), let count = head.first.flatMap({ Int($0) }) else { return nil }
+        guard let head = parts.first?.split(separator: " "), let count = head.first.flatMap({ Int($0) }) else {
+            return nil
+        }
         self.init(validators: count, faults: parts.dropFirst().compactMap(Fault.init))
         guard faults.count == parts.count - 1 else { return nil }
         for word in head.dropFirst() {
@@ -64,7 +66,8 @@ extension Schedule: LosslessStringConvertible {
             case "twins": hasTwins = true
             case "faulty": if let value = Instances(value) { faulty = value } else { return nil }
             case "seed": if let value = UInt64(value) { seed = value } else { return nil }
-            case "heal": if let value = Int(value), (0..<Fault.never).contains(value) { healing = value } else { return nil }
+            case "heal":
+                if let value = Int(value), (0..<Fault.never).contains(value) { healing = value } else { return nil }
             default: return nil
             }
         }

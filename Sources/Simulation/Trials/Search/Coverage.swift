@@ -35,23 +35,28 @@ struct Wave: Hashable, Sendable {
 /// The states that the honest instances of a trial have reached, and its steps, at which further faults can aim.
 ///
 /// Nobody says what the states of a driver are. Four things stand for them: how it reacts, what its stored properties look like
-/// then, how the heads and final blocks of all lie to each other, and the shape of the tree of the newest blocks.
+/// then, how the heads and final blocks of all lie to each other, and the shape of the tree of the newest blocks. Each kind
+/// of forged block that a node takes is a state too.
 struct Coverage: Sendable {
     /// When a state was reached first.
     struct Visit: Sendable {
         let time: Int
         /// How near it seems to two final blocks of one height; 0 for one branch.
         var danger = 0
+        /// Whether it is that a node has taken a forgery.
+        var isForged = false
     }
 
     private(set) var states: [UInt64: Visit] = [:]
+    /// Whether to read the properties of drivers, which takes a tenth of the time.
+    var readsDrivers = false
     private(set) var waves: [Wave] = []
 
     private var lastReactions: [Int: UInt64] = [:]
-    /// The pairs of reactions after which properties were read. That takes longer than most calls, so a part is enough.
+    /// The pairs of reactions after which properties were read.
     private var examined: Set<UInt64> = []
-    /// All blocks that anybody has stored, in that order, with the place of the parent; -1 for the genesis.
-    private var tree: [(hash: Hash32, parent: Int, timestamp: UInt64)] = []
+    /// All blocks that anybody has stored, in that order, with the place of the parent, -1 for the genesis, and what is forged.
+    private var tree: [(hash: Hash32, parent: Int, timestamp: UInt64, changes: [String])] = []
     /// The place of the newest final block.
     private var final = -1
     /// When a head has moved, if the positions weren't read since: others may follow within some milliseconds.
@@ -73,15 +78,21 @@ struct Coverage: Sendable {
             } else {
                 waves.append(Wave(start: now, kind: transmission.kind, senders: replica.member))
             }
-        case .stored(let block, _) where !tree.contains(where: { $0.hash == block.hash }):
-            tree.append((block.hash, tree.lastIndex { $0.hash == block.header.parentHash } ?? -1, block.timestamp))
+        case .stored(let block, let source) where !tree.contains(where: { $0.hash == block.hash }):
+            let parent = tree.lastIndex { $0.hash == block.header.parentHash }
+            // Each field that a faulty validator is free to choose, whatever its value, once others have built on it.
+            for change in parent.map({ tree[$0].changes }) ?? [] {
+                let state = Fingerprint(String(change.prefix { !$0.isNumber && $0 != "#" }))
+                states[state.value] = states[state.value] ?? Visit(time: now, isForged: true)
+            }
+            tree.append((block.hash, parent ?? -1, block.timestamp, source?.forgery?.changes ?? []))
             reachTree(at: now)
         case .reacted(let reaction) where replica.isHonest:
             var pair = Fingerprint("reaction")
             pair.add(lastReactions.updateValue(reaction, forKey: replica.index) ?? 0)
             pair.add(reaction)
             reach(pair, at: now)
-            guard (pair.value &+ UInt64(now / 1000)).isMultiple(of: 3), examined.insert(pair.value).inserted, let host = replica.host,
+            guard readsDrivers, examined.insert(pair.value).inserted, let host = replica.host,
                 let driver = Mirror(reflecting: host).children.first?.value
             else { return }
             for property in Mirror(reflecting: driver).children {
@@ -110,12 +121,18 @@ struct Coverage: Sendable {
             // Each change of the branch is a step towards a conflict.
             if parent != place - 1 { danger += 1 }
             state.add(min(place - parent, 3))
-            if place >= tree.count - 2 { state.add(parent >= 0 && tree[place].timestamp > tree[parent].timestamp + 1 ? 1 : 0) }
+            if place >= tree.count - 2 {
+                state.add(parent >= 0 && tree[place].timestamp > tree[parent].timestamp + 1 ? 1 : 0)
+            }
         }
         // The number of blocks of the newest branch since it has left the final block.
         var (newest, last, against) = (tree.count - 1, final, 0)
         while newest != last {
-            if newest > last { (newest, against) = (tree[newest].parent, against + 1) } else { last = tree[last].parent }
+            if newest > last {
+                (newest, against) = (tree[newest].parent, against + 1)
+            } else {
+                last = tree[last].parent
+            }
         }
         against = last == final ? 0 : min(against, 2)
         state.add(against)
@@ -135,7 +152,7 @@ struct Coverage: Sendable {
         var state = Fingerprint("positions")
         for place in Set(places).sorted(by: { $0.lexicographicallyPrecedes($1) }).joined() { state.add(place) }
         let rivals = (0..<2).map { level in Set(zip(places, branches).filter { $0.0[level] > 0 }.map(\.1)).count }
-        let danger = (rivals[0] > 1 ? 1 : 0) + (rivals[1] > 1 ? 5 : 0) + (places.contains { $0[2] > 0 } ? 1 : 0)
+        let danger = (rivals[0] > 1 ? 1 : 0) + (rivals[1] > 1 ? 5 : 0) + (places.contains { $0[2] > 0 } ? 3 : 0)
         reach(state, at: now, danger: danger)
     }
 

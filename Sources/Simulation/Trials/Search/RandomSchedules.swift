@@ -29,7 +29,9 @@ struct RandomSchedules {
         var time = moment(after: max(0, pivot - random.pick([0, 0, 15, 40])))
         schedule.faults = schedule.faults.filter { $0.time.lowerBound <= time }.map { fault in
             var fault = fault
-            if schedule.healing <= time, fault.time.upperBound > schedule.healing, fault.time.lowerBound < schedule.healing {
+            if schedule.healing <= time, fault.time.upperBound > schedule.healing,
+                fault.time.lowerBound < schedule.healing
+            {
                 fault.time = fault.time.lowerBound..<schedule.healing
             }
             return fault
@@ -43,26 +45,42 @@ struct RandomSchedules {
 
     /// The schedule with forgeries of some of its steps from a time on.
     mutating func forgeries(in schedule: Schedule, since: Int = 0) -> Schedule {
-        var schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        // Later forgeries of an earlier attempt would only mask the new ones.
+        var schedule = schedule
+        schedule.faults.removeAll { if case .forge = $0.action { $0.time.lowerBound > since } else { false } }
+        schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        let waves = waves.filter { (since..<since + 8000).contains($0.start) }
+        schedule.healing = min(schedule.healing, since + 8000)
         // Nodes take most from the validator whose turn it is.
         let own = waves.filter { !$0.senders.isDisjoint(with: schedule.faulty) }
-        for _ in 0...random.pick([1, 5, 12, 20]) {
+        for _ in 0...random.pick([1, 3, 8, 20]) {
             let isOwn = random.below(3) > 0 && !own.isEmpty
-            let candidates = (isOwn ? own : waves).filter { $0.start >= since }
+            let candidates = isOwn ? own : waves
             // Each kind has the same chance, however rare its messages are.
             let kinds = Set(candidates.map(\.kind)).sorted()
             guard !kinds.isEmpty else { continue }
             let kind = random.pick(kinds)
             let wave = random.pick(candidates.filter { $0.kind == kind })
             let receivers = random.below(3) > 0 ? .all : some(of: schedule.instances)
-            var fault = Fault(action: .forge(manner()), subject: .kind(kind), from: isOwn ? schedule.faulty : .all, to: receivers, time: wave.time)
+            var fault = Fault(
+                action: .forge(manner()), subject: .kind(kind), from: isOwn ? schedule.faulty : .all, to: receivers,
+                time: wave.time)
             schedule = schedule.adding(fault)
-            guard isOwn, random.below(3) == 0 else { continue }
+            guard isOwn, random.below(2) == 0 else { continue }
             // In the place of the original.
             fault.action = .lose
-            schedule = schedule.adding(fault)
+            schedule = random.below(2) == 0 ? schedule.adding(fault) : echoing(in: schedule, after: wave)
         }
+        // Time for the faulty validator's next turn, from which the search may go on.
+        schedule.healing = min(Schedule.maxHealing, schedule.healing + random.pick([0, 4000]))
         return schedule
+    }
+
+    /// For the next steps the faulty say nothing of their own, and sign all that others say: so they vote for their forgery.
+    private func echoing(in schedule: Schedule, after wave: Wave) -> Schedule {
+        let time = wave.start..<wave.start + 100
+        return schedule.adding(Fault(action: .lose, from: schedule.faulty, to: .all, time: time))
+            .adding(Fault(action: .forge(.echo), subject: .messages, from: schedule.honest, to: .all, time: time))
     }
 
     // MARK: Faults
@@ -80,7 +98,9 @@ struct RandomSchedules {
         let hearers = random.below(4) == 0 ? some(of: schedule.instances) : random.pick(schedule.instances.members)
         let (others, next) = (schedule.instances.subtracting(hearers), time + Wave.length)
         let end = random.pick([next + 900, next + 1900, next + 2900, next + 4900, Fault.never])
-        let (subject, from): (Fault.Subject, Instances?) = random.pick([(.blocks, hearers), (.all, hearers), (.all, nil)])
+        let (subject, from): (Fault.Subject, Instances?) = random.pick([
+            (.blocks, hearers), (.all, hearers), (.all, nil),
+        ])
         return schedule.adding(Fault(action: .lose, to: others, time: time..<next))
             .adding(Fault(action: .lose, subject: subject, from: from, to: others, time: next..<end))
     }
@@ -143,8 +163,13 @@ struct RandomSchedules {
     }
 
     private mutating func manner() -> Fault.Manner {
-        let signer: Fault.Signer = random.pick([.faulty, .faulty, .faulty, .faultyThroughout, .faultyThroughout, .nobody, .strangers])
-        let alterations = random.pick(signer == .strangers ? [0, 0, 1] : signer == .nobody ? [1] : [0, 1, 1, 1, 1, 2])
+        let signer: Fault.Signer = random.pick([
+            .faulty, .faulty, .faulty, .faultyThroughout, .faultyThroughout, .nobody, .strangers,
+            .faultyQuotingStrangers,
+        ])
+        let alterations = random.pick(
+            signer == .strangers || signer == .faultyQuotingStrangers
+                ? [0, 0, 1] : signer == .nobody ? [1] : [0, 0, 1, 1, 1, 1, 1, 2])
         return Fault.Manner(signer: signer, alterations: alterations, seed: UInt32(random.below(100_000)))
     }
 

@@ -4,13 +4,19 @@ extension Bench {
     /// - Parameter attempts: the most trials that it may take.
     func shrink(_ schedule: Schedule, failing kind: ConsensusVerdict.Failure.Kind, attempts: Int) -> Schedule {
         var (best, tried) = (schedule, Set([schedule]))
-        while let simpler = best.simplifications.first(where: { candidate in
-            tried.count < attempts && candidate.unfairness == nil && tried.insert(candidate).inserted
-                && run(candidate).finding?.kind == kind
-        }) {
-            best = simpler
+        // What was of no use before a simplification is tried again only after all the others.
+        var place = 0
+        while true {
+            let candidates = best.simplifications
+            let start = min(place, candidates.count)
+            let index = (Array(start..<candidates.count) + Array(0..<start)).first { index in
+                let candidate = candidates[index]
+                return tried.count < attempts && candidate.unfairness == nil && tried.insert(candidate).inserted
+                    && run(candidate).finding?.kind == kind
+            }
+            guard let index else { return best }
+            (best, place) = (candidates[index], index)
         }
-        return best
     }
 }
 
@@ -23,17 +29,27 @@ extension Schedule {
             return schedule
         }
         let count = faults.count
-        let parts = (count > 3 ? [0..<count / 2, count / 2..<count] : []) + (0..<count).reversed().map { $0..<$0 + 1 }
+        let parts = Set([count / 2, count / 4, count / 8, 1]).subtracting([0]).sorted(by: >).flatMap { size in
+            stride(from: 0, to: count, by: size).map { $0..<min(count, $0 + size) }
+        }
         let fewer = parts.map { part in changed { $0.faults.removeSubrange(part) } }
         let plainer =
             [changed { $0.hasTwins = false }, changed { $0.isWeighted = false }, changed { $0.seed = 0 }]
             + (validators > 4 ? [changed { $0.validators -= 1 }] : [])
-            + faulty.members.map { member in changed { ($0.faulty, $0.hasTwins) = ($0.faulty.subtracting(member), $0.hasTwins && $0.faulty != member) } }
-        let sooner = [healing / 2, healing - 1000].filter { $0 >= 0 }.map { time in changed { $0.healing = time } }
-        let smaller = faults.indices.flatMap { index in
-            faults[index].simplifications(among: instances, until: healing).map { fault in changed { $0.faults[index] = fault } }
+            + faulty.members.map { member in
+                changed {
+                    ($0.faulty, $0.hasTwins) = ($0.faulty.subtracting(member), $0.hasTwins && $0.faulty != member)
+                }
+            }
+        let sooner = [healing / 2, healing - 4000, healing - 1000].filter { $0 >= 0 }.map { time in
+            changed { ($0.healing, $0.faults) = (time, faults.filter { $0.time.lowerBound < time }) }
         }
-        return fewer + plainer + sooner + smaller
+        let smaller = faults.indices.flatMap { index in
+            faults[index].simplifications(among: instances, until: healing).map { fault in
+                changed { $0.faults[index] = fault }
+            }
+        }
+        return sooner + fewer + plainer + smaller
     }
 }
 

@@ -8,7 +8,7 @@ struct SystematicSchedules {
 
     private static let always = 0..<Fault.never
 
-    var all: [Schedule] { absences + partitions + clocks + restarts + swings + losses }
+    var all: [Schedule] { absences + partitions + clocks + restarts + losses }
 
     /// As many faulty validators as there may be, neighbours in the order of their addresses. Of four, each is faulty once.
     private var setups: [Schedule] {
@@ -63,32 +63,7 @@ struct SystematicSchedules {
         }
     }
 
-    /// A validator hears one twin, restarts, and then hears the other one.
-    private var swings: [Schedule] {
-        twinsOfFour.flatMap { setup in
-            setup.honest.members.flatMap { swing in
-                setup.honest.subtracting(swing).members.flatMap { ally in
-                    (1...4).map { second in
-                        let (start, early) = (1000 * second, ally.union(setup.faulty))
-                        let late = setup.instances.subtracting(early).subtracting(swing)
-                        var schedule = setup
-                        schedule.healing = start + 3000
-                        schedule.faults = [
-                            Fault(action: .lose, from: early, to: late, time: start..<Fault.never),
-                            Fault(action: .lose, from: late, to: early, time: start..<Fault.never),
-                            Fault(action: .hold, from: late, to: swing, time: start..<start + 200),
-                            Fault(action: .lose, subject: .blocks, to: .all, time: start..<start + 500),
-                            Fault(action: .lose, from: early, to: swing, time: start + 25..<Fault.never),
-                            Fault(action: .cut, to: swing, time: start + 25..<start + 100),
-                        ]
-                        return schedule
-                    }
-                }
-            }
-        }
-    }
-
-    /// One validator alone hears a step, and is cut off afterwards. The others may lose power too.
+    /// One validator alone hears a step, and is cut off afterwards. The others may lose power too, or be lied to.
     private var losses: [Schedule] {
         twinsOfFour.flatMap { setup in
             waves.flatMap { wave in
@@ -97,10 +72,29 @@ struct SystematicSchedules {
                     var schedule = setup.adding(Fault(action: .lose, to: others, time: wave.time))
                         .adding(Self.split(hearer, .lose, next..<Fault.never))
                     schedule.healing = next + 8000
-                    return [schedule, schedule.adding(Fault(action: .cut, to: others, time: next + 100..<next + 200))]
+                    return [
+                        schedule, schedule.adding(Fault(action: .cut, to: others, time: next + 100..<next + 200)),
+                        lying(in: schedule, since: next),
+                    ]
                 }
             }
         }
+    }
+
+    /// In the steps that it has without faults, the faulty validator begins with another block, and then votes as the others do.
+    private func lying(in schedule: Schedule, since: Int) -> Schedule {
+        var schedule = schedule
+        schedule.hasTwins = false
+        let time = since..<Fault.never
+        for kind in Set(waves.map(\.kind)).sorted() {
+            let (manner, source): (Fault.Manner, _) =
+                kind == waves[0].kind ? (.otherBlock, schedule.faulty) : (.echo, schedule.honest)
+            schedule.faults += [
+                Fault(action: .lose, subject: .kind(kind), from: schedule.faulty, to: .all, time: time),
+                Fault(action: .forge(manner), subject: .kind(kind), from: source, to: .all, time: time),
+            ]
+        }
+        return schedule
     }
 }
 
