@@ -19,20 +19,21 @@ final class ExampleProgram: Sendable {
     }
 
     /// A subclass of the examples' `Consensus`.
-    convenience init(methods: String) throws {
+    convenience init(methods: String, at path: String? = nil) throws {
         let body = methods.split(separator: "\n").map { "    " + $0 }.joined(separator: "\n")
-        try self.init(code: "import time\nfrom starling_consensus import *\nclass Own(Consensus):\n\(body)\nserve(Own)")
+        try self.init(
+            code: "import time\nfrom starling_consensus import *\nclass Own(Consensus):\n\(body)\nserve(Own)", at: path)
     }
 
-    convenience init(code: String) throws {
-        try self.init(["PYTHONPATH=" + Self.folder, "python3", "-c", code])
+    convenience init(code: String, at path: String? = nil) throws {
+        try self.init(["PYTHONPATH=" + Self.folder, "python3", "-c", code], at: path)
     }
 
-    private init(_ command: [String]) throws {
-        path = "/tmp/starling-\(UUID().uuidString.prefix(8)).sock"
+    private init(_ command: [String], at path: String? = nil) throws {
+        self.path = path ?? "/tmp/starling-\(UUID().uuidString.prefix(8)).sock"
         let output = Pipe()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = command + [path]
+        process.arguments = command + [self.path]
         process.standardOutput = output
         try process.run()
         // It says so once it listens.

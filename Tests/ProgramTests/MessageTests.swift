@@ -114,7 +114,8 @@ struct MessageTests {
         for (name, change) in changes {
             var forgery = valid
             change(&forgery)
-            #expect(desk.receive(forgery.bytes(desk.rules)) == .reject && desk.lines().isEmpty, "\(name)")
+            #expect(desk.receive(forgery.bytes(desk.rules)) == .reject, "\(name)")
+            #expect(desk.lines().isEmpty, "\(name)")
         }
         var other = Committee.genesis()
         other.config.chainID += 1

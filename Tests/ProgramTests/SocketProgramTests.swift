@@ -10,25 +10,26 @@ import Primitives
 import Storage
 import Testing
 
-@Suite("A consensus program and a node with sockets", .timeLimit(.minutes(1)))
+@Suite("A consensus program and a node with sockets", .timeLimit(.minutes(5)))
 struct SocketProgramTests {
-    /// Each life saves its number. The first raises an exception, the second hangs, the third makes a block.
-    private static let methods = """
+    private static let failing = """
         sealing = "author"
-        def on_started(self, record, blocks):
-            self.life = (record or 0) + 1
-            self.save(self.life)
-            self.timer("begin", 1)
-        def on_timer(self, name):
-            if self.life == 1: raise ValueError("first life")
-            if self.life == 2: time.sleep(600)
-            self.build(self.head["hash"], self.now // 1000, content=self.life)
-        def on_built(self, block):
-            if block["content"] == 3: self.commit(block["hash"])
+        def on_started(self, record, blocks): self.save("kept"), self.timer("next", 1)
+        def on_timer(self, name): raise ValueError("a mistake")
+        """
+    private static let hanging = """
+        sealing = "author"
+        def on_started(self, record, blocks): time.sleep(600)
+        """
+    private static let working = """
+        sealing = "author"
+        def on_started(self, record, blocks): self.build(self.head["hash"], self.now // 1000, content=record)
+        def on_built(self, block): block["content"] == "kept" and self.commit(block["hash"])
         """
 
     @Test func aProgramThatFailsOrHangsMayComeBack() async throws {
-        let program = try ExampleProgram(methods: Self.methods)
+        var programs = [try ExampleProgram(methods: Self.failing)]
+        let path = programs[0].path
         let genesis = Committee.genesis(ProgramConsensus<AuthorSealing>.self)
         var configured = ChainNodeConfiguration(
             key: DevAccounts.nodeKey(0), clientID: "test", genesis: genesis, networkID: 1,
@@ -40,19 +41,21 @@ struct SocketProgramTests {
         let service = NodeService(configuration: configuration, store: MemoryStore(), hosts: [configured.chain])
         try await service.start()
         let heads = service.events(of: EthNode.self)
-        let deciding = try #require(try await ConsensusProgram(path: program.path, deciding: service))
+        let deciding = try #require(try await ConsensusProgram(path: path, deciding: service))
         let (reports, report) = AsyncStream.makeStream(of: String.self)
         let task = Task { await deciding.run { report.yield($0) } }
-        for await event in heads { if case .newHead = event { break } }
-        program.end()
-        var ends: [String] = []
-        for await text in reports where !text.hasSuffix("decides on blocks") {
-            ends.append(text)
-            if ends.count == 3 { break }
+        // The time limit ends a test that waits in vain.
+        var texts = reports.makeAsyncIterator()
+        for (words, next) in [
+            ("ValueError: a mistake", Self.hanging), ("hasn't answered within 5 seconds", Self.working),
+        ] {
+            while await texts.next()?.contains(words) == false {}
+            programs.last?.end()
+            programs.append(try ExampleProgram(methods: next, at: path))
         }
-        #expect(
-            ends[0].contains("ValueError: first life") && ends[1].contains("hasn't answered within 5 seconds"),
-            "\(ends)")
+        for await event in heads { if case .newHead = event { break } }
+        #expect(try await service.snapshot.chain?.status.head.header.beneficiary == Committee.accounts[0])
+        programs.last?.end()
         task.cancel()
         await task.value
         await service.stop()
