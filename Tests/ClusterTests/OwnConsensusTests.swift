@@ -60,10 +60,53 @@ struct OwnConsensusTests {
     }
 
     private func decide(_ interpreter: String, _ file: String, _ consensus: String) throws {
+        try with(interpreter, Self.root.path + "/Examples/consensus-program/" + file) { socket in
+            let options = ["--block-time", "1", "--until-block", "4", "--timeout", "60", "--", "--consensus-program", socket]
+            let (status, text) = try run("starling", ["cluster", "--consensus", consensus] + options)
+            #expect(status == 0 && text.contains("Every node has block 4"), "\(text.suffix(1000))")
+        }
+    }
+
+    @Test(arguments: ["rotation", "hotstuff", "stake", "lottery"])
+    func theExamplesHold(program: String) throws {
+        let (status, text) = try run(program, ["verdict", "--schedules", "200", "--validators", "4,7"])
+        #expect(status == 0 && text.hasPrefix("\(program) holds: 200 schedules"), "\(text)")
+    }
+
+    /// The example as it is, with all validators for a quorum, and with an exception after a restart.
+    @Test(arguments: [
+        ("", "", "program holds"), ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
+        ("record or self.head", "record and record['slot'] or self.head", "KeyError: 'slot'"),
+    ] as [(String, String, String)])
+    func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
+        let examples = Self.root.path + "/Examples/consensus-program"
+        let source = try String(contentsOfFile: examples + "/streamlet.py", encoding: .utf8)
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID()).py")
+        let changed = old.isEmpty ? source : source.replacingOccurrences(of: old, with: new)
+        try Data("import sys; sys.path.insert(0, '\(examples)')\n\(changed)".utf8).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        try with("python3", file.path) { socket in
+            let (status, text) = try run("starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
+            #expect(status == (old.isEmpty ? 0 : 1) && text.contains(expected), "\(text)")
+        }
+    }
+
+    @Test(arguments: [
+        ([], "name a consensus"), (["--consensus", "pow"], "no validators"), (["--consensus", "external"], "own clocks"),
+        (["--consensus", "program"], "needs --consensus-program"), (["--consensus-program", "/"], "isn't a socket"),
+        (["--consensus", "qbft", "--repeat", "4 faulty=A,B"], "less than a third"),
+    ] as [([String], String)])
+    func whatCannotBeJudgedIsRefused(options: [String], reason: String) throws {
+        let (status, text) = try run("starling", ["verdict"] + options)
+        #expect(status != 0 && text.contains(reason), "\(text)")
+    }
+
+    /// Runs a consensus program for the time of `body`, which gets its socket.
+    private func with(_ interpreter: String, _ file: String, _ body: (String) throws -> Void) throws {
         let socket = "/tmp/starling-turns-\(UUID().uuidString.prefix(8)).sock"
         let program = Process()
         program.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        program.arguments = [interpreter, Self.root.path + "/Examples/consensus-program/" + file, socket]
+        program.arguments = [interpreter, file, socket]
         let output = Pipe()
         program.standardOutput = output
         try program.run()
@@ -73,11 +116,7 @@ struct OwnConsensusTests {
         }
         // It says so once it listens.
         try #require(!output.fileHandleForReading.availableData.isEmpty)
-        let options = [
-            "--block-time", "1", "--until-block", "4", "--timeout", "60", "--", "--consensus-program", socket,
-        ]
-        let (status, text) = try run("starling", ["cluster", "--consensus", consensus] + options)
-        #expect(status == 0 && text.contains("Every node has block 4"), "\(text.suffix(1000))")
+        try body(socket)
     }
 
     /// What `starling new` writes is the example and its tests, which are built here, under another name.
@@ -104,6 +143,7 @@ struct OwnConsensusTests {
         #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
         #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)
         let example = package.path
+        #expect(text.contains("--scratch-path") && text.contains("relay-node verdict") == (kind == "consensus"))
         guard ProcessInfo.processInfo.environment["STARLING_LONG"] != nil else { return }
         // This builds everything anew.
         let (tested, output) = try start("/usr/bin/env", ["swift", "test", "--package-path", example], in: folder)

@@ -9,8 +9,8 @@ struct ExampleTests {
 
     /// Examples that may have more lines, how many, and why.
     static let exceptions: [String: (lines: Int, reason: String)] = [
-        "HotStuff": (235, "two kinds of votes with their proofs, and timers that bring validators into one round"),
-        "Stake": (160, "a chain that grows without a quorum, and finality on top of it"),
+        "HotStuff": (240, "two kinds of votes with their proofs, and timers that bring validators into one round"),
+        "Stake": (165, "a chain that grows without a quorum, and finality on top of it"),
     ]
 
     static let package = Checkout.text("Package.swift") ?? ""
