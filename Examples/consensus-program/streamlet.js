@@ -66,7 +66,8 @@ class Streamlet {
   }
 
   #leader(timestamp) {
-    return this.validators[Math.floor(timestamp / this.slot) % this.validators.length].account;
+    let turn = Math.floor(timestamp / this.slot) % this.validators.reduce((sum, { weight }) => sum + weight, 0);
+    return this.validators.find(({ weight }) => (turn -= weight) < 0).account;
   }
 
   #mayVote(block) {

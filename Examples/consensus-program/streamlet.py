@@ -13,6 +13,8 @@ between a and c, and x another block as high as b. With each of a, b and c, x sh
 It isn't of an earlier one, since a is lower and came later, nor of a later one, since c is higher.
 """
 
+from bisect import bisect
+from itertools import accumulate
 from typing import Any
 
 from starling_consensus import Block, Consensus, Message, serve
@@ -26,7 +28,9 @@ class Streamlet(Consensus):
         self.on_timer("slot")
 
     def leader(self, timestamp: int) -> str:
-        return self.validators[timestamp // self.slot % len(self.validators)]
+        """Each leads as many slots in a row as it weighs. So honest ones lead three in a row, whoever is silent."""
+        ends = list(accumulate(self.weights.values()))
+        return self.validators[bisect(ends, timestamp // self.slot % ends[-1])]
 
     def on_timer(self, name: str) -> None:
         start = self.now // 1000 // self.slot * self.slot

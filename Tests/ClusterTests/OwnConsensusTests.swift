@@ -61,7 +61,9 @@ struct OwnConsensusTests {
 
     private func decide(_ interpreter: String, _ file: String, _ consensus: String) throws {
         try with(interpreter, Self.root.path + "/Examples/consensus-program/" + file) { socket in
-            let options = ["--block-time", "1", "--until-block", "4", "--timeout", "60", "--", "--consensus-program", socket]
+            let options = [
+                "--block-time", "1", "--until-block", "4", "--timeout", "60", "--", "--consensus-program", socket,
+            ]
             let (status, text) = try run("starling", ["cluster", "--consensus", consensus] + options)
             #expect(status == 0 && text.contains("Every node has block 4"), "\(text.suffix(1000))")
         }
@@ -74,10 +76,12 @@ struct OwnConsensusTests {
     }
 
     /// The example as it is, with all validators for a quorum, and with an exception after a restart.
-    @Test(arguments: [
-        ("", "", "program holds"), ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
-        ("record or self.head", "record and record['slot'] or self.head", "KeyError: 'slot'"),
-    ] as [(String, String, String)])
+    @Test(
+        arguments: [
+            ("", "", "program holds"),
+            ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
+            ("record or self.head", "record and record['slot'] or self.head", "KeyError: 'slot'"),
+        ] as [(String, String, String)])
     func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
         let examples = Self.root.path + "/Examples/consensus-program"
         let source = try String(contentsOfFile: examples + "/streamlet.py", encoding: .utf8)
@@ -86,16 +90,20 @@ struct OwnConsensusTests {
         try Data("import sys; sys.path.insert(0, '\(examples)')\n\(changed)".utf8).write(to: file)
         defer { try? FileManager.default.removeItem(at: file) }
         try with("python3", file.path) { socket in
-            let (status, text) = try run("starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
+            let (status, text) = try run(
+                "starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
             #expect(status == (old.isEmpty ? 0 : 1) && text.contains(expected), "\(text)")
         }
     }
 
-    @Test(arguments: [
-        ([], "name a consensus"), (["--consensus", "pow"], "no validators"), (["--consensus", "external"], "own clocks"),
-        (["--consensus", "program"], "needs --consensus-program"), (["--consensus-program", "/"], "isn't a socket"),
-        (["--consensus", "qbft", "--repeat", "4 faulty=A,B"], "less than a third"),
-    ] as [([String], String)])
+    @Test(
+        arguments: [
+            ([], "name a consensus"), (["--consensus", "pow"], "no validators"),
+            (["--consensus", "external"], "own clocks"),
+            (["--consensus", "program"], "needs --consensus-program"),
+            (["--consensus-program", "/"], "isn't a socket"),
+            (["--consensus", "qbft", "--repeat", "4 faulty=A,B"], "less than a third"),
+        ] as [([String], String)])
     func whatCannotBeJudgedIsRefused(options: [String], reason: String) throws {
         let (status, text) = try run("starling", ["verdict"] + options)
         #expect(status != 0 && text.contains(reason), "\(text)")

@@ -33,7 +33,7 @@ struct ScheduleTests {
                 "From 0 s to 3 s messages and blocks between A and C on one side and the others are lost.",
                 "At 1.010 s \"vote\" messages of A2 to B and D are held back.",
                 "From 1.030 s to 1.100 s B has no power.",
-                "At 3 s the faults end, and the faulty stop if the rules can do without them.",
+                "From 3 s on the network works, and the faulty are silent, unless the rules need them.",
             ])
     }
 

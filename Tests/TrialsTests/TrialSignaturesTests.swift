@@ -10,14 +10,15 @@ struct TrialSignaturesTests {
     private let key = {
         var random = NodeRandom(seed: 1); return PrivateKey.generate(using: &random)
     }()
-    private let (hash, other) = (Keccak256.hash([1]), Keccak256.hash([2]))
+    private let hash = Keccak256.hash([1])
+    private let other = Keccak256.hash([2])
     private let signatures = TrialSignatures()
 
-    @Test func oneProvesOneHash() throws {
-        try Signature.standIn.withValue(signatures) {
+    @Test func oneProvesOneHash() {
+        Signature.standIn.withValue(signatures) {
             let signature = key.sign(hash)
-            #expect(try signature.recover(hash) == key.publicKey && signature.hasLowS)
-            #expect(try signature.recover(other) != key.publicKey)
+            #expect((try? signature.recover(hash)) == key.publicKey && signature.hasLowS)
+            #expect((try? signature.recover(other)) != key.publicKey)
             #expect(signature.verify(hash, by: key.publicKey) && !signature.verify(other, by: key.publicKey))
             for index in 0..<Signature.byteCount {
                 var bytes = signature.bytes

@@ -108,7 +108,7 @@ struct VerdictTests {
     }
 
     @Test func theSameSeedGivesTheSameReport() {
-        let reports = [1, 1, 2].map { "\(ConsensusVerdict(of: Clique.self, schedules: 100, seed: $0))" }
+        let reports = [UInt64(1), 1, 2].map { "\(ConsensusVerdict(of: Clique.self, schedules: 100, seed: $0))" }
         #expect(reports[0] == reports[1] && reports[0] != reports[2])
     }
 

@@ -63,8 +63,6 @@ public struct ConsensusVerdict: Sendable {
         var forgeries = 0
         var signatureChecks = 0
         var recoveries: [Duration] = []
-        /// The time until the search has ended.
-        package internal(set) var time = Duration.zero
 
         mutating func add(_ outcome: Trial.Outcome) {
             schedules += 1
@@ -106,7 +104,6 @@ public struct ConsensusVerdict: Sendable {
         title = contender.plugin.title
         guard let bench = begin(contender, deadline: plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) })
         else {
-            tally.time = start.duration(to: .now)
             return
         }
         var search = Search(bench, seed: plan.seed, isGuided: plan.isGuided)
@@ -121,7 +118,6 @@ public struct ConsensusVerdict: Sendable {
             progress(max(done, Double(search.tally.schedules) / Double(plan.schedules)), text)
         }
         tally = search.tally
-        tally.time = start.duration(to: .now)
         for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
             progress(1, "shrinking a failure")
             let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 400

@@ -67,7 +67,10 @@ package final class Replica {
 
     func start() {
         let committee = network.committee
-        guard !isRunning, let driver = committee.contender.driver(committee.genesis, key) else { return }
+        guard !isRunning else { return }
+        guard let driver = committee.contender.driver(committee.genesis, key) else {
+            return observe(.complained("init?(genesis:key:) refuses the genesis that the consensus has configured"))
+        }
         host = chain.open(for: driver)
         call(.started)
         for other in network.replicas { network.connect(self, other) }

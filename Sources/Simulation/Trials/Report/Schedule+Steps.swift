@@ -11,11 +11,9 @@ extension Schedule {
                 hasTwins ? ", and \(faulty.count == 1 ? "runs" : "run") twice: also as \(faulty.twins.words)." : "."
         }
         let sorted = faults.filter { $0.time.lowerBound < healing }.sorted { $0.time.lowerBound < $1.time.lowerBound }
-        let end =
-            faulty.isEmpty
-            ? "all is well again" : "the faults end, and the faulty stop if the rules can do without them"
-        return [setup] + sorted.map(sentence)
-            + (faults.isEmpty && faulty.isEmpty ? [] : ["At \(Words.time(healing)) \(end)."])
+        let silence = "the faulty are silent, unless the rules need them"
+        let end = "From \(Words.time(healing)) on the network works" + (faulty.isEmpty ? "." : ", and \(silence).")
+        return [setup] + sorted.map(sentence) + (faults.isEmpty && faulty.isEmpty ? [] : [end])
     }
 
     private func sentence(for fault: Fault) -> String {
