@@ -92,6 +92,18 @@ struct OwnHeaderTests {
         #expect(sealed.isSealed(byQuorumOf: node.validators) == isQuorum && sealed.sealer == nil)
     }
 
+    @Test func sealsOfDifferentRoundsDoNotAddUp() throws {
+        let node = try OwnChainFixture()
+        let block = try node.block(by: "A")
+        func header(_ rounds: [UInt64]) -> Header {
+            let seals = zip("ABC", rounds).map { CliqueFixture.key($0).sign(block.header.sealHash(round: $1)) }
+            return block.sealed(round: 2, seals).header
+        }
+        #expect(try SealedHeader(header([2, 2, 2]), hasRounds: true).isSealed(byQuorumOf: node.validators))
+        #expect(try !SealedHeader(header([2, 2, 0]), hasRounds: true).isSealed(byQuorumOf: node.validators))
+        #expect(throws: ConsensusError.self) { try SealedHeader(header([2, 2, 2])) }
+    }
+
     @Test("records have types")
     func records() throws {
         let records = Records(MemoryStore(), owner: "test")

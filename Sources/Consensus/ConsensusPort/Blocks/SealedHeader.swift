@@ -13,7 +13,9 @@ public struct SealedHeader: Sendable {
     public let hash: Hash32
     /// The account that gets the fees. Only a seal proves that it has made the block.
     public let author: Address
-    /// The signatures of the hash, unchecked.
+    /// The round in which the seals were made; 0 unless the header was read with `hasRounds`.
+    public let round: UInt64
+    /// The signatures of `Header.sealHash(round:)`, unchecked.
     public let seals: [Signature]
     let header: Header
     /// Empty, unless the draft has listed validators.
@@ -22,17 +24,19 @@ public struct SealedHeader: Sendable {
 
     /// Checks the form of a header, but no signature.
     ///
-    /// - Parameter weight: what the block must add to `ChainHead.totalDifficulty`.
+    /// - Parameters:
+    ///   - weight: what the block must add to `ChainHead.totalDifficulty`.
+    ///   - hasRounds: whether a block may be sealed in any round (`Block.sealed(round:_:)`). Seals of different rounds never add up.
     /// - Throws: `brokenRule` with `.sealedForm` or `.noWithdrawals`.
-    public init(_ header: Header, weight: UInt256 = 1) throws(ConsensusError) {
+    public init(_ header: Header, weight: UInt256 = 1, hasRounds: Bool = false) throws(ConsensusError) {
         // Whatever else the extra data had would be outside the hash.
-        guard let extra = header.bft, extra.rlp == header.extraData, extra.round == 0, extra.vote == nil,
+        guard let extra = header.bft, extra.rlp == header.extraData, extra.round == 0 || hasRounds, extra.vote == nil,
             extra.vanity.isZero == extra.content.isEmpty, header.number > 0, header.difficulty == weight,
             header.nonce == 0, header.ommersHash == .emptyListHash
         else { throw .brokenRule(.sealedForm) }
         try HeaderRules.checkNoWithdrawals(header)
         (self.header, hash, author) = (header, header.hash, header.beneficiary)
-        (seals, listed, encodedContent) = (extra.seals, extra.validators, extra.content)
+        (round, seals, listed, encodedContent) = (extra.round, extra.seals, extra.validators, extra.content)
     }
 
     /// What the consensus has put into the draft.
@@ -46,7 +50,9 @@ public struct SealedHeader: Sendable {
     /// The account of the only seal; nil if there are more or none.
     ///
     /// - Complexity: checks one signature at most.
-    public var sealer: Address? { seals.count == 1 ? seals[0].signer(of: hash) : nil }
+    public var sealer: Address? { seals.count == 1 ? seals[0].signer(of: sealHash) : nil }
+
+    private var sealHash: Hash32 { round == 0 ? hash : header.sealHash(round: round) }
 
     /// Whether the author has sealed the block, and nobody else.
     public var isSealedByAuthor: Bool { sealer == author }
@@ -55,7 +61,8 @@ public struct SealedHeader: Sendable {
     ///
     /// - Complexity: checks a signature for each validator at most.
     public func isSealed(byQuorumOf validators: some Validators) -> Bool {
-        validators.isQuorum(seals) { $0.signer(of: hash) }
+        let sealHash = sealHash
+        return validators.isQuorum(seals) { $0.signer(of: sealHash) }
     }
 }
 
@@ -68,6 +75,11 @@ extension BlockDraft {
         mixHash = .bftMixHash
         extraData = BFTExtraData(content: content?.rlp ?? []).rlp
     }
+}
+
+extension Header {
+    /// What a seal of this round is a signature of. In round 0 it is the hash of the block.
+    public func sealHash(round: UInt64) -> Hash32 { bftDigest(round: round) ?? hash }
 }
 
 extension Block {

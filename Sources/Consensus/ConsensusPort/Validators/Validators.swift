@@ -77,5 +77,5 @@ extension Validators {
 
 extension Signature {
     /// The account that has signed a hash. Nil for a high `s`: anybody can make that second form of a signature.
-    package func signer(of hash: Hash32) -> Address? { hasLowS ? (try? recover(hash))?.address : nil }
+    public func signer(of hash: Hash32) -> Address? { hasLowS ? (try? recover(hash))?.address : nil }
 }

@@ -64,6 +64,12 @@ indirect enum Item {
 
     var isSignature: Bool { if case .bytes(let bytes) = self { bytes.count == Signature.byteCount } else { false } }
 
+    /// The value of up to two bytes.
+    var smallNumber: Int? {
+        guard case .bytes(let bytes) = self, bytes.count <= 2 else { return nil }
+        return bytes.reduce(0) { $0 << 8 | Int($1) }
+    }
+
     /// The header with other values. One that doesn't decode stays as it is.
     func changingHeader(_ change: (inout Header) -> Void) -> Item {
         guard var header = try? Header(rlp: rlp) else { return self }

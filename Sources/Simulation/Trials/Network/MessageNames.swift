@@ -46,7 +46,7 @@ struct MessageNames {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// The kind of a transmission, and what it is about.
+    /// The kind of a transmission, its first small numbers, which are mostly height and round, and its block.
     func words(for transmission: Transmission) -> String {
         switch transmission.route {
         case .block(let block): return Self.words(for: block.header)
@@ -61,8 +61,11 @@ struct MessageNames {
             }
         case .topic: break
         }
-        let header = Self.header(in: Item.parts(of: transmission.bytes).item)
-        return transmission.kind + (header.map { ", " + Self.words(for: $0) } ?? "")
+        let item = Item.parts(of: transmission.bytes).item
+        let numbers = item.children.prefix(2).flatMap { $0.isHeader ? [] : $0.children.isEmpty ? [$0] : $0.children }
+            .compactMap(\.smallNumber).prefix(2).map(String.init)
+        return transmission.kind + (numbers.isEmpty ? "" : " (\(numbers.joined(separator: ", ")))")
+            + (Self.header(in: item).map { ", " + Self.words(for: $0) } ?? "")
     }
 
     /// The number, and the beginning of the hash.

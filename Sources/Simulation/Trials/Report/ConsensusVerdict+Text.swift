@@ -9,7 +9,8 @@ extension ConsensusVerdict: CustomStringConvertible {
             "\(count), \(Words.count(tally.systematic)) of them systematic, reached \(Words.count(tally.states)) states"
         let head =
             holds ? "\(title) holds: \(searched)." : "\(title) FAILS\(tally.schedules > 0 ? ", after \(count)" : "")."
-        let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
+        let caution = holds && tally.schedules < 2000 ? "\nThat is few: some mistakes take thousands." : ""
+        let parts = [head + caution, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 

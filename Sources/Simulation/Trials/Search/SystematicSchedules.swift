@@ -8,7 +8,7 @@ struct SystematicSchedules {
 
     private static let always = 0..<Fault.never
 
-    var all: [Schedule] { absences + partitions + clocks + restarts + losses }
+    var all: [Schedule] { absences + partitions + clocks + restarts + losses + oversights }
 
     /// As many faulty validators as there may be, neighbours in the order of their addresses. Of four, each is faulty once.
     private var setups: [Schedule] {
@@ -76,6 +76,24 @@ struct SystematicSchedules {
                         schedule, schedule.adding(Fault(action: .cut, to: others, time: next + 100..<next + 200)),
                         lying(in: schedule, since: next),
                     ]
+                }
+            }
+        }
+    }
+
+    /// One validator misses a step, and so doesn't know what the others have promised. Another one alone hears the next step.
+    private var oversights: [Schedule] {
+        let all = Instances(first: 4)
+        return zip(waves, waves.dropFirst()).flatMap { missed, last in
+            all.members.flatMap { ignorant in
+                all.subtracting(ignorant).members.map { hearer in
+                    var schedule = Schedule(healing: last.start + 10_000)
+                    schedule.faults = [
+                        Fault(action: .lose, to: ignorant, time: missed.start..<max(last.start, missed.start + 1)),
+                        Fault(action: .lose, to: all.subtracting(hearer), time: last.time),
+                        Self.split(hearer, .lose, last.time.upperBound..<Fault.never),
+                    ]
+                    return schedule
                 }
             }
         }
