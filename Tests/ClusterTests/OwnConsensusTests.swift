@@ -75,12 +75,12 @@ struct OwnConsensusTests {
         #expect(status == 0 && text.hasPrefix("\(program) holds: 200 schedules"), "\(text)")
     }
 
-    /// The example as it is, with all validators for a quorum, and with an exception after a restart.
+    /// The example as it is, with all validators for a quorum, and with an exception.
     @Test(
         arguments: [
             ("", "", "program holds"),
             ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
-            ("record or self.head", "record and record['slot'] or self.head", "KeyError: 'slot'"),
+            ("len(blocks) == 3 and ", "", "IndexError"),
         ] as [(String, String, String)])
     func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
         let examples = Self.root.path + "/Examples/consensus-program"

@@ -12,7 +12,7 @@ struct SequenceChart {
         /// By the index of an instance.
         var marks: [Int: Character]
         let text: String
-        /// For a transmission, the sender with all whom it reaches. Rows are one if these are equal.
+        /// For a transmission, the sender with all whom it reaches.
         var circle: Set<Int>?
     }
 
@@ -76,10 +76,14 @@ struct SequenceChart {
 
     private mutating func add(_ row: Row) {
         let earlier = rows.indices.reversed().prefix { row.time - rows[$0].time < Wave.length && $0 >= healed ?? 0 }
-        guard let index = earlier.first(where: { rows[$0].text == row.text && rows[$0].circle == row.circle }) else {
-            return rows.append(row)
+        func senders(_ row: Row) -> Set<Int> { Set(row.marks.filter { $0.value == "●" }.keys) }
+        // Several say the same to each other, or one says it to several in turn.
+        let index = earlier.first {
+            rows[$0].text == row.text && (rows[$0].circle == row.circle || senders(rows[$0]) == senders(row))
         }
+        guard let index else { return rows.append(row) }
         rows[index].marks.merge(row.marks) { $1 == "●" ? $1 : $0 }
+        rows[index].circle?.formUnion(row.circle ?? [])
     }
 
     /// - Parameter isStandstill: whether nothing new happens at the end.
