@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plants mistakes in copies of five consensus, and lets `verdict` look for each. Prints a table in Markdown.
 
-Without options each search is as long as its mistake is known to need at most, so that the result is the same on any machine.
+Without --seconds each search has a number of schedules, so that the result is the same on any machine, and slow ones are left out.
 """
 
 import argparse
@@ -17,7 +17,7 @@ from pathlib import Path
 
 import plant
 
-# Mistakes that take longer are left to --seconds.
+# The titles of mistakes that take many schedules end with SLOW.
 QUICK_SCHEDULES = 1500
 SLOW = "(slow)"
 
@@ -76,7 +76,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="consensus, or numbers of mistakes; default: all")
     parser.add_argument("--seconds", type=int, help="time for each search")
-    parser.add_argument("--plain", action="store_true", help="also time plain random testing")
+    parser.add_argument("--plain", type=int, metavar="SECONDS", help="also give plain random testing so much time")
     parser.add_argument("--misses", type=int, default=0, help="the number of mistakes that may stay unfound")
     parser.add_argument("--seed", default="1")
     parser.add_argument("--release", action="store_true", help="use a release build")
@@ -93,7 +93,7 @@ def main() -> int:
         if not arguments.names or {each.name, str(mistake.number)} & set(arguments.names)
         if arguments.seconds or not mistake.title.endswith(SLOW)
     ]
-    titles = ["", "consensus", "mistake", "shows as", "time, schedules"] + ["plain random"] * arguments.plain
+    titles = ["", "consensus", "mistake", "shows as", "time, schedules"] + ["plain random"] * bool(arguments.plain)
     print("| " + " | ".join(titles) + " |\n" + "|---" * len(titles) + "|", flush=True)
     missed = 0
     for mistake in mistakes:
@@ -103,7 +103,8 @@ def main() -> int:
         missed += not search.failure
         cells = [str(mistake.number), mistake.consensus, mistake.title.removesuffix(SLOW).strip(), search.failure, search.cell()]
         if arguments.plain:
-            cells.append(verdict(program, mistake.number, mistake.consensus, [*limit, "--plain"]).cell())
+            plain = ["--plain", "--seconds", str(arguments.plain), "--seed", arguments.seed]
+            cells.append(verdict(program, mistake.number, mistake.consensus, plain).cell())
         print("| " + " | ".join(cells) + " |" + ("\n" + search.report if arguments.show else ""), flush=True)
     print(f"\nmistakes: {len(mistakes) - missed} passed, {missed} failed")
     return 1 if missed > arguments.misses else 0
