@@ -79,7 +79,7 @@ public struct ClusterOptions: Sendable {
 
     /// The maximum number of nodes. Each is a process with two ports, and few machines can run more.
     public static let maxNodes = 1000
-    /// The maximum number of signers. The keys of this many signers are recognized as publicly known
+    /// The maximum number of signers, unless `signers` says more. The keys of this many signers are recognized as publicly known
     /// (`NetworkDefinition.hasPublicSigners`).
     public static let maxSigners = 64
 

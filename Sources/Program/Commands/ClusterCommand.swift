@@ -166,8 +166,8 @@ struct ClusterCommand: AsyncParsableCommand {
             throw ValidationError("--nodes must be 1 to \(ClusterOptions.maxNodes)")
         }
         _ = try period
-        if let signers, !(1...ClusterOptions.maxSigners).contains(signers) {
-            throw ValidationError("--signers must be 1 to \(ClusterOptions.maxSigners)")
+        if let signers, !(1...ClusterOptions.maxNodes).contains(signers) {
+            throw ValidationError("--signers must be 1 to \(ClusterOptions.maxNodes)")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
         if let topology, Topology(topology) == nil {
