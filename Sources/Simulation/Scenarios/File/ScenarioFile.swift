@@ -75,7 +75,7 @@ public enum ScenarioFile {
             nodes: try members.whole("nodes", 1...100_000, 100), seconds: seconds, startWithin: startWithin,
             maxPeers: try members.whole("max_peers", 1...1000, 25),
             poolSlots: try members["pool_slots"]?.whole(64...1_000_000), links: try links(members["network"]),
-            signers: try blocks.whole("signers", 1...100, 5), period: try blocks.whole("period", 1...3600, 2),
+            signers: try blocks.whole("signers", 1...1000, 5), period: try blocks.whole("period", 1...3600, 2),
             load: nil, faults: [], adversaries: [], healAt: try members["heal_at"]?.number(0...seconds),
             limits: try limits(members["limits"]))
         if let versions = try members["discovery"]?.choice(DiscoveryChoice.self) {

@@ -91,7 +91,8 @@ final class Trial: @unchecked Sendable {
         case guard_returned: break
         case guard_no_thread: play()
         case guard_stuck: referee.find(.endless, "a driver or its rules are stuck at \(Words.time(network.elapsed))")
-        default: referee.find(.trap, "a node traps (signal \(ending)) at \(Words.time(network.elapsed))")
+        default:
+            referee.find(.trap, "signal \(ending) ends a driver, its rules or a job at \(Words.time(network.elapsed))")
         }
         (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
         (outcome.schedule, outcome.forgeries) = (saboteur.schedule, saboteur.forger.made.count)
