@@ -1,4 +1,4 @@
-import DequeModule
+public import DequeModule
 
 /// A first-in first-out queue that refuses more than `maxCount` elements or `maxBytes` bytes.
 public struct BoundedQueue<Element: Sendable>: Sendable {
@@ -6,9 +6,8 @@ public struct BoundedQueue<Element: Sendable>: Sendable {
     public let maxCount: Int
     /// The maximum of `bytes`.
     public let maxBytes: Int
-    private var elements = Deque<(element: Element, bytes: Int)>()
-    /// The sum of the sizes that the callers of `append` gave for the queued elements.
-    public private(set) var bytes = 0
+    @usableFromInline var elements = Deque<(element: Element, bytes: Int)>()
+    @usableFromInline var queuedBytes = 0
 
     /// An empty queue.
     public init(maxCount: Int, maxBytes: Int = .max) {
@@ -16,30 +15,34 @@ public struct BoundedQueue<Element: Sendable>: Sendable {
         self.maxBytes = maxBytes
     }
 
+    /// The sum of the sizes that the callers of `append` gave for the queued elements.
+    @inlinable public var bytes: Int { queuedBytes }
     /// The number of elements.
-    public var count: Int { elements.count }
+    @inlinable public var count: Int { elements.count }
     /// Whether the queue has no elements.
-    public var isEmpty: Bool { elements.isEmpty }
+    @inlinable public var isEmpty: Bool { elements.isEmpty }
 
     /// Appends an element that counts as `size` bytes. Returns false, and changes nothing, if a limit would be
     /// exceeded.
+    @inlinable
     public mutating func append(_ element: Element, bytes size: Int = 0) -> Bool {
         guard elements.count < maxCount, size <= maxBytes - bytes else { return false }
         elements.append((element, size))
-        bytes += size
+        queuedBytes += size
         return true
     }
 
     /// Removes and returns the first element; nil if the queue is empty.
+    @inlinable
     public mutating func popFirst() -> Element? {
         guard let (element, size) = elements.popFirst() else { return nil }
-        bytes -= size
+        queuedBytes -= size
         return element
     }
 
     /// Removes all elements.
     public mutating func removeAll() {
         elements.removeAll()
-        bytes = 0
+        queuedBytes = 0
     }
 }

@@ -1,4 +1,4 @@
-import HeapModule
+public import HeapModule
 
 /// Deadlines by key, the earliest first. Setting a key again replaces its deadline.
 ///
@@ -7,29 +7,40 @@ import HeapModule
 ///
 /// - Complexity: O(log n) amortised for each call.
 public struct DeadlineHeap<Key: Hashable & Comparable & Sendable>: Sendable {
+    @usableFromInline
     struct Entry: Comparable, Sendable {
-        let at: Instant
-        let key: Key
+        @usableFromInline let at: Instant
+        @usableFromInline let key: Key
+
+        @inlinable
+        init(at: Instant, key: Key) { (self.at, self.key) = (at, key) }
+
         /// Ties are broken by key, so that the order never depends on hashing.
+        @inlinable
         static func < (left: Self, right: Self) -> Bool {
             left.at != right.at ? left.at < right.at : left.key < right.key
         }
     }
 
-    private var heap = Heap<Entry>()
-    private var deadlines: [Key: Instant] = [:]
-    /// The earliest deadline; nil if there is none. Stored, because drivers read it after each input.
-    public private(set) var next: Instant?
+    @usableFromInline var heap = Heap<Entry>()
+    @usableFromInline var deadlines: [Key: Instant] = [:]
+    /// Stored, because drivers read it after each input.
+    @usableFromInline var earliest: Instant?
 
     public init() {}
+
+    /// The earliest deadline; nil if there is none.
+    @inlinable public var next: Instant? { earliest }
 
     /// The number of keys with a deadline.
     public var count: Int { deadlines.count }
 
     /// The deadline of `key`; nil if it has none.
+    @inlinable
     public subscript(_ key: Key) -> Instant? { deadlines[key] }
 
     /// Sets or replaces the deadline of a key; nil removes it.
+    @inlinable
     public mutating func set(_ key: Key, to deadline: Instant?) {
         let old = deadlines[key]
         guard old != deadline else { return }
@@ -41,23 +52,25 @@ public struct DeadlineHeap<Key: Hashable & Comparable & Sendable>: Sendable {
         if let old, old == next {
             surface()
         } else if let deadline {
-            next = min(next ?? deadline, deadline)
+            earliest = min(next ?? deadline, deadline)
         }
     }
 
     /// Drops replaced entries until the earliest live one is on top.
-    private mutating func surface() {
+    @inlinable
+    mutating func surface() {
         while let entry = heap.min {
             if deadlines[entry.key] == entry.at {
-                next = entry.at
+                earliest = entry.at
                 return
             }
             heap.removeMin()
         }
-        next = nil
+        earliest = nil
     }
 
     /// Removes the earliest deadline that is at or before `now` and returns its key; nil if none is due.
+    @inlinable
     public mutating func popDue(_ now: Instant) -> Key? {
         guard let next, next <= now else { return nil }
         surface()

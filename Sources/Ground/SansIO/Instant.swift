@@ -37,6 +37,14 @@ public struct Instant: Hashable, Comparable, Sendable {
     }
 }
 
+extension Instant? {
+    /// The earliest of some deadlines; nil if there is none. It allocates nothing, because deadlines are read after each input.
+    package static func earliest(_ first: Instant?, _ second: Instant?, _ third: Instant? = nil) -> Instant? {
+        guard let one = first ?? second ?? third else { return nil }
+        return min(one, second ?? one, third ?? one)
+    }
+}
+
 extension Duration {
     /// The duration in nanoseconds, clamped to 64 bits (292 years).
     public var nanoseconds: Int64 {

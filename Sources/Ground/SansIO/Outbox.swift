@@ -2,20 +2,23 @@
 ///
 /// `drain` moves the array out instead of copying it, so each batch of effects is one allocation.
 public struct Outbox<Effect: Sendable>: Sendable {
+    @usableFromInline var appended: [Effect] = []
+
     /// The effects appended since the last `drain`, in order.
-    public private(set) var effects: [Effect] = []
+    @inlinable public var effects: [Effect] { appended }
 
     public init() {}
 
     /// Whether there are no effects.
-    public var isEmpty: Bool { effects.isEmpty }
+    @inlinable public var isEmpty: Bool { effects.isEmpty }
 
     /// Appends an effect.
-    public mutating func append(_ effect: Effect) { effects.append(effect) }
+    @inlinable public mutating func append(_ effect: Effect) { appended.append(effect) }
 
     /// Returns all effects and leaves the outbox empty.
+    @inlinable
     public mutating func drain() -> [Effect] {
-        defer { effects = [] }
+        defer { appended = [] }
         return effects
     }
 }

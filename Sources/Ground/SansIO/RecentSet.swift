@@ -1,4 +1,4 @@
-import DequeModule
+public import DequeModule
 
 /// A set that remembers at most `capacity` elements, for at most `lifetime`, and forgets the oldest first.
 ///
@@ -8,9 +8,9 @@ import DequeModule
 public struct RecentSet<Element: Hashable & Sendable>: Sendable {
     /// The maximum number of elements.
     public let capacity: Int
-    private let lifetime: Duration?
-    private var members: Set<Element> = []
-    private var order = Deque<(element: Element, inserted: Instant)>()
+    @usableFromInline let lifetime: Duration?
+    @usableFromInline var members: Set<Element> = []
+    @usableFromInline var order = Deque<(element: Element, inserted: Instant)>()
 
     /// - Parameter lifetime: nil keeps elements until newer ones replace them.
     public init(capacity: Int, lifetime: Duration? = nil) {
@@ -23,10 +23,10 @@ public struct RecentSet<Element: Hashable & Sendable>: Sendable {
     public var count: Int { members.count }
 
     /// Whether the element is in the set. Expired elements count until `expire` or `insert` removes them.
-    public func contains(_ element: Element) -> Bool { members.contains(element) }
+    @inlinable public func contains(_ element: Element) -> Bool { members.contains(element) }
 
     /// Adds the element; false if it is in the set already (its age isn't renewed).
-    @discardableResult
+    @discardableResult @inlinable
     public mutating func insert(_ element: Element, now: Instant) -> Bool {
         expire(now)
         guard members.insert(element).inserted else { return false }
@@ -36,12 +36,14 @@ public struct RecentSet<Element: Hashable & Sendable>: Sendable {
     }
 
     /// Removes elements older than the lifetime.
+    @inlinable
     public mutating func expire(_ now: Instant) {
         guard let lifetime else { return }
         while let first = order.first, now - first.inserted > lifetime { removeOldest() }
     }
 
-    private mutating func removeOldest() {
+    @inlinable
+    mutating func removeOldest() {
         if let (element, _) = order.popFirst() { members.remove(element) }
     }
 }

@@ -44,6 +44,7 @@ public struct TurnQueue<Owner: Hashable & Sendable, Element: Sendable>: Sendable
     public init(limits: Limits) { self.limits = limits }
 
     /// Whether the queue has no elements.
+    @inlinable
     public var isEmpty: Bool { count == 0 }
 
     /// Appends an element that counts as `size` bytes to its owner's share.

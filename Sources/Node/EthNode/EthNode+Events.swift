@@ -12,6 +12,8 @@ import Topics
 // What peers bring: each thing goes to the part that it is for.
 extension EthNode {
     mutating func handle(_ event: ChainHosts.Event) {
+        if case .eth(.message(let peer, let message)) = event { return handle(message, from: peer) }
+        node.concernsBlocks = true
         switch event {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
@@ -39,6 +41,7 @@ extension EthNode {
     }
 
     private mutating func handle(_ message: EthMessage, from peer: Peer) {
+        if !message.isTransactionGossip { node.concernsBlocks = true }
         switch message {
         case .transactions, .newPooledTransactionHashes, .getPooledTransactions, .pooledTransactions, .getCells, .cells:
             transactions.received(message, from: peer, isSyncing: isSyncing, &node)

@@ -34,6 +34,8 @@ public struct EthNode: CapabilityHosting {
 
     /// When `take` must be called with `deadlineReached`; nil for never.
     public private(set) var deadline: Instant?
+    /// The earliest deadline of the parts that are about blocks. It changes only in calls with `concernsBlocks`.
+    private var blocksDeadline: Instant?
 
     /// Opens the chain in the store. Writes the genesis block into an empty store.
     ///
@@ -85,7 +87,7 @@ public struct EthNode: CapabilityHosting {
         set { node.hosts.place(from: newValue) }
     }
 
-    public func hasHandshake(at index: Int) -> Bool { node.hosts.host(of: index).hasHandshake(at: index) }
+    public func hasHandshake(at index: Int) -> Bool { node.hosts.hasHandshake(at: index) }
 
     public func use(of id: UInt8, at index: Int) -> MessageUse { node.hosts.host(of: index).use(of: id, at: index) }
 
@@ -105,18 +107,30 @@ public struct EthNode: CapabilityHosting {
             (node.kernel.now, node.kernel.wall) = (kernel.now, kernel.wall)
         }
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
-        if downloads.blocks.wall != node.wall { downloads.blocks.clockSet(node.wall, now: node.now) }
+        if downloads.blocks.wall != node.wall {
+            downloads.blocks.clockSet(node.wall, now: node.now)
+            node.concernsBlocks = true
+        }
         // Gossip announces what doesn't fit.
         node.hosts.blocks.capability.uploadRoom = node.kernel.uploadRoom
         transactions.gossip.uploadRoom = node.kernel.uploadRoom
         take(call)
         let isSettled = settle()
-        reportProgress()
-        following.measure(downloads, chain, &node)
-        deadline = isSettled ? nextDeadline : node.now
+        if node.concernsBlocks {
+            reportProgress()
+            following.measure(downloads, chain, &node)
+            blocksDeadline = nextBlocksDeadline
+            node.concernsBlocks = !isSettled
+        }
+        deadline = isSettled ? .earliest(node.hosts.roster.deadline, transactions.deadline, blocksDeadline) : node.now
     }
 
     private mutating func take(_ call: HostCall) {
+        switch call {
+        // What follows from these says whether blocks are concerned.
+        case .received, .deadlineReached, .jobCompleted: break
+        default: node.concernsBlocks = true
+        }
         switch call {
         case .started: started()
         case .joined(let peer, let index):
@@ -165,24 +179,28 @@ public struct EthNode: CapabilityHosting {
     }
 
     private mutating func deadlineReached() {
-        downloads.deadlineReached(now: node.now)
+        let areBlocksDue = blocksDeadline ?? .distantFuture <= node.now
+        if areBlocksDue { downloads.deadlineReached(now: node.now) }
         transactions.deadlineReached(&node)
-        node.callAll(.deadlineReached)
+        for host in node.hosts.members.indices where node.hosts.roster.isDue(host, now: node.now) {
+            node.call(host, .deadlineReached)
+        }
+        guard areBlocksDue else { return }
+        node.concernsBlocks = true
         retryDelayedBlocks()
         relay.remindOfHead(isSilent: isSyncing || chain.isClosed, downloads.blocks, &node)
         beginChainWork()
     }
 
-    private var nextDeadline: Instant? {
+    private var nextBlocksDeadline: Instant? {
         let postponed = chain.state.isDue ? downloads.states.postponedUntil : nil
-        let deadlines = [
-            node.hosts.roster.deadline, downloads.deadline, postponed, following.entry.deadline, transactions.deadline,
-            chain.deadline.map(node.wall.moment), relay.deadline,
-        ]
-        return deadlines.compactMap { $0 }.min()
+        return .earliest(
+            .earliest(downloads.deadline, postponed, following.entry.deadline), chain.deadline.map(node.wall.moment),
+            relay.deadline)
     }
 
     private mutating func jobCompleted(_ result: EthJobResult) {
+        if case .admission = result {} else { node.concernsBlocks = true }
         switch result {
         case .chain(let result): chainJobCompleted(result)
         case .admission(let result): transactions.checked(result, &node)
@@ -208,10 +226,11 @@ public struct EthNode: CapabilityHosting {
     private mutating func settle() -> Bool {
         var budget = Self.maxHostEffects
         for _ in 0..<Self.maxRounds {
-            let hadWork = [
-                settleHosts(&budget), settleDownloads(), transactions.settle(&node), settleConsensus(),
-            ]
-            guard hadWork.contains(true) else { return node.hosts.roster.isSettled }
+            var hadWork = settleHosts(&budget)
+            if node.concernsBlocks, settleDownloads() { hadWork = true }
+            if transactions.settle(&node) { hadWork = true }
+            if node.concernsBlocks, settleConsensus() { hadWork = true }
+            guard hadWork else { return node.hosts.roster.isSettled }
         }
         return false
     }

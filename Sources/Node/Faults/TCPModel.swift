@@ -7,6 +7,9 @@ package enum TCPModel {
     /// The bytes that TCP sends before the first acknowledgement (RFC 6928: ten segments).
     package static let initialWindow = 10 * segmentBytes
 
+    /// The size of so many bytes with the headers of their segments.
+    package static func withHeaders(_ bytes: Int) -> Int { bytes + 52 * ((bytes + segmentBytes - 1) / segmentBytes) }
+
     /// The delay of bytes by retransmissions. If enough segments follow a lost one, duplicate acknowledgements
     /// report it after one round trip; the last segments wait for a timer (RFC 5681, RFC 6298).
     package static func retransmission(

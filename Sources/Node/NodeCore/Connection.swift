@@ -25,6 +25,18 @@ struct Connection: Sendable {
     var isClosing = false
 }
 
+// These are asked for each message, so they don't copy the connection.
+extension [ConnectionID: Connection] {
+    /// Whether the connection is there, and no Disconnect was sent.
+    func isOpen(_ id: ConnectionID) -> Bool { index(forKey: id).map { !values[$0].isClosing } ?? false }
+
+    /// Whether the session of the connection is being opened.
+    func isOpening(_ id: ConnectionID) -> Bool { index(forKey: id).map { values[$0].session != nil } ?? false }
+
+    /// The node at the connection, once its session is open.
+    func member(_ id: ConnectionID) -> NodeID? { index(forKey: id).flatMap { values[$0].peer?.id } }
+}
+
 /// A session whose capability hasn't finished its handshake. The other capabilities don't know the peer yet, so
 /// messages to them are kept until the session opens.
 struct PendingSession: Sendable {

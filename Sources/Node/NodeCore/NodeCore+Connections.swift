@@ -30,7 +30,7 @@ extension NodeCore {
             connectionEvent(id, event)
             // A batch may contain the message that opens the session and the messages after it. The session must be
             // open before these are handled.
-            guard connections[id]?.session != nil else { continue }
+            guard connections.isOpening(id) else { continue }
             var budget = Self.maxOpeningEffects
             carryOutHosts(&budget)
         }
@@ -66,7 +66,7 @@ extension NodeCore {
         peer.shared = hello.shared.map { hosts.roster.descriptors[$0].name }
         connections[id]?.hello = hello
         connections[id]?.session = PendingSession(peer)
-        let first = hello.shared.filter { hosts.host(of: $0).hasHandshake(at: $0) }
+        let first = hello.shared.filter { hosts.hasHandshake(at: $0) }
         for index in first { call(at: index, .joined(peer, index: index)) }
         if first.isEmpty { openSession(id) }
     }
@@ -83,18 +83,18 @@ extension NodeCore {
         connections[id]?.session = nil
         connections[id]?.peer = session.peer
         emit(.peerConnected(session.peer, capabilities: hello.shared.map { hosts.roster.descriptors[$0].name }))
-        for index in hello.shared where !hosts.host(of: index).hasHandshake(at: index) {
+        for index in hello.shared where !hosts.hasHandshake(at: index) {
             call(at: index, .joined(session.peer, index: index))
         }
-        for index in hello.shared where hosts.host(of: index).hasHandshake(at: index) {
+        for index in hello.shared where hosts.hasHandshake(at: index) {
             call(at: index, .sessionOpened(id))
         }
         for message in session.messages { received(message, from: id) }
     }
 
     private mutating func received(_ message: PendingSession.Message, from id: ConnectionID) {
-        guard let connection = connections[id], !connection.isClosing else { return }
-        if connection.session != nil, !hosts.host(of: message.capability).hasHandshake(at: message.capability) {
+        guard connections.isOpen(id) else { return }
+        if connections.isOpening(id), !hosts.hasHandshake(at: message.capability) {
             if connections[id]?.session?.keep(message) != true { close(id, .subprotocolError) }
         } else if admitMessage(message.id, of: message.capability, from: id) {
             let call = HostCall.received(
@@ -158,7 +158,7 @@ extension NodeCore {
         for effect in peers.takeEffects() {
             switch effect {
             case .disconnect(let id, let reason): close(id, reason)
-            case .demandAnswer(let id): if connections[id]?.isClosing == false { append(.demandAnswer(id)) }
+            case .demandAnswer(let id): if connections.isOpen(id) { append(.demandAnswer(id)) }
             case .event(let event):
                 journal.note(event, at: now)
                 emit(.peerBook(event))

@@ -8,7 +8,7 @@ extension NodeCore {
 
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
-        guard let connection = connections[id], !connection.isClosing else { return }
+        guard connections.isOpen(id) else { return }
         if upload.take(message, to: id, now: now) { transmit(message, to: id) }
     }
 
@@ -48,7 +48,7 @@ extension NodeCore {
     }
 
     private mutating func transmit(_ message: OutboundMessage, to id: ConnectionID) {
-        guard let connection = connections[id], !connection.isClosing else { return }
+        guard connections.isOpen(id) else { return }
         hosts.sent(message)
         appendSend(message, to: id)
     }

@@ -170,13 +170,15 @@ public struct NodeCore: Sendable {
     }
 
     private mutating func deadlineReached() {
-        if configuration.discoveryEnabled { discovery.deadlineReached(now: now) }
+        if configuration.discoveryEnabled, discovery.deadline ?? .distantFuture <= now {
+            discovery.deadlineReached(now: now)
+        }
         resolveNames()
         followLists()
         searchLocalNetwork()
         peers.deadlineReached(now: now)
         if archive.nextWrite.map({ $0 <= now }) ?? false { savePeers() }
-        callAll(.deadlineReached)
+        for host in hosts.members.indices where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }
     }
 
     /// The maximum number of host effects for one input. No correct capability reaches it; a faulty one must not stop

@@ -1,61 +1,199 @@
 import EthCrypto
 public import Primitives
-public import RLP
+import RLP
 
 /// The header of a block (Yellow Paper, section 4.4).
 ///
 /// The fields from `baseFeePerGas` on were added by forks, in this order: a header that has one of them has all before
 /// it.
-public struct Header: Hashable, Sendable {
+///
+/// It is a single reference that is copied on write, because its fields have 800 bytes and nearly all that a node handles has one.
+public struct Header: Sendable {
+    struct Fields: Hashable {
+        var parentHash = Hash32()
+        var ommersHash = Hash32.emptyListHash
+        var beneficiary = Address()
+        var stateRoot = Hash32.emptyTrieRoot
+        var transactionsRoot = Hash32.emptyTrieRoot
+        var receiptsRoot = Hash32.emptyTrieRoot
+        var logsBloom = Bloom()
+        var difficulty = UInt256.zero
+        var number: UInt64 = 0
+        var gasLimit: UInt64 = 0
+        var gasUsed: UInt64 = 0
+        var timestamp: UInt64 = 0
+        var extraData: [UInt8] = []
+        var mixHash = Hash32()
+        var nonce: UInt64 = 0
+        var baseFeePerGas: UInt256?
+        var withdrawalsRoot: Hash32?
+        var blobGasUsed: UInt64?
+        var excessBlobGas: UInt64?
+        var parentBeaconBlockRoot: Hash32?
+        var requestsHash: Hash32?
+        var blockAccessListHash: Hash32?
+        var slotNumber: UInt64?
+    }
+
+    /// Changed only while one header has it.
+    private final class Storage: @unchecked Sendable {
+        @exclusivity(unchecked) var fields: Fields
+
+        init(_ fields: Fields) { self.fields = fields }
+    }
+
+    private var storage: Storage
+
+    var fields: Fields {
+        _read { yield storage.fields }
+        _modify {
+            if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.fields) }
+            yield &storage.fields
+        }
+    }
+
     /// The hash of the parent block's header.
-    public var parentHash = Hash32()
+    public var parentHash: Hash32 {
+        get { storage.fields.parentHash }
+        set { fields.parentHash = newValue }
+    }
+
     /// Keccak-256 of the RLP of the body's ommers.
-    public var ommersHash = Hash32.emptyListHash
+    public var ommersHash: Hash32 {
+        get { storage.fields.ommersHash }
+        set { fields.ommersHash = newValue }
+    }
+
     /// The account that gets the fees. Under Clique the signer gets them, and this is the address voted on (EIP-225).
-    public var beneficiary = Address()
+    public var beneficiary: Address {
+        get { storage.fields.beneficiary }
+        set { fields.beneficiary = newValue }
+    }
+
     /// The root of the state trie after this block.
-    public var stateRoot = Hash32.emptyTrieRoot
+    public var stateRoot: Hash32 {
+        get { storage.fields.stateRoot }
+        set { fields.stateRoot = newValue }
+    }
+
     /// The root of the trie of the body's transactions.
-    public var transactionsRoot = Hash32.emptyTrieRoot
+    public var transactionsRoot: Hash32 {
+        get { storage.fields.transactionsRoot }
+        set { fields.transactionsRoot = newValue }
+    }
+
     /// The root of the trie of the transactions' receipts.
-    public var receiptsRoot = Hash32.emptyTrieRoot
+    public var receiptsRoot: Hash32 {
+        get { storage.fields.receiptsRoot }
+        set { fields.receiptsRoot = newValue }
+    }
+
     /// The union of the receipts' blooms.
-    public var logsBloom = Bloom()
+    public var logsBloom: Bloom {
+        get { storage.fields.logsBloom }
+        set { fields.logsBloom = newValue }
+    }
+
     /// The difficulty; 0 after the merge.
-    public var difficulty = UInt256.zero
+    public var difficulty: UInt256 {
+        get { storage.fields.difficulty }
+        set { fields.difficulty = newValue }
+    }
+
     /// The number of ancestors; 0 for genesis.
-    public var number: UInt64 = 0
+    public var number: UInt64 {
+        get { storage.fields.number }
+        set { fields.number = newValue }
+    }
+
     /// The maximum gas of the block.
-    public var gasLimit: UInt64 = 0
+    public var gasLimit: UInt64 {
+        get { storage.fields.gasLimit }
+        set { fields.gasLimit = newValue }
+    }
+
     /// The gas used by the block's transactions.
-    public var gasUsed: UInt64 = 0
+    public var gasUsed: UInt64 {
+        get { storage.fields.gasUsed }
+        set { fields.gasUsed = newValue }
+    }
+
     /// Seconds since the Unix epoch.
-    public var timestamp: UInt64 = 0
+    public var timestamp: UInt64 {
+        get { storage.fields.timestamp }
+        set { fields.timestamp = newValue }
+    }
+
     /// Free data of the author, at most 32 bytes; under Clique vanity, signers and seal (EIP-225).
-    public var extraData: [UInt8] = []
+    public var extraData: [UInt8] {
+        get { storage.fields.extraData }
+        set { fields.extraData = newValue }
+    }
+
     /// The mix hash of proof of work, or `prevRandao` of a proof-of-stake block (EIP-4399).
-    public var mixHash = Hash32()
+    public var mixHash: Hash32 {
+        get { storage.fields.mixHash }
+        set { fields.mixHash = newValue }
+    }
+
     /// The nonce of proof of work, or Clique's vote; encoded as eight bytes, big-endian.
-    public var nonce: UInt64 = 0
+    public var nonce: UInt64 {
+        get { storage.fields.nonce }
+        set { fields.nonce = newValue }
+    }
+
     /// The base fee in wei per unit of gas (EIP-1559, London).
-    public var baseFeePerGas: UInt256?
+    public var baseFeePerGas: UInt256? {
+        get { storage.fields.baseFeePerGas }
+        set { fields.baseFeePerGas = newValue }
+    }
+
     /// The root of the trie of the body's withdrawals (EIP-4895, Shanghai).
-    public var withdrawalsRoot: Hash32?
+    public var withdrawalsRoot: Hash32? {
+        get { storage.fields.withdrawalsRoot }
+        set { fields.withdrawalsRoot = newValue }
+    }
+
     /// The blob gas of the block's transactions (EIP-4844, Cancun).
-    public var blobGasUsed: UInt64?
+    public var blobGasUsed: UInt64? {
+        get { storage.fields.blobGasUsed }
+        set { fields.blobGasUsed = newValue }
+    }
+
     /// The running total of blob gas above the target (EIP-4844, Cancun).
-    public var excessBlobGas: UInt64?
+    public var excessBlobGas: UInt64? {
+        get { storage.fields.excessBlobGas }
+        set { fields.excessBlobGas = newValue }
+    }
+
     /// The root of the parent beacon block (EIP-4788, Cancun).
-    public var parentBeaconBlockRoot: Hash32?
+    public var parentBeaconBlockRoot: Hash32? {
+        get { storage.fields.parentBeaconBlockRoot }
+        set { fields.parentBeaconBlockRoot = newValue }
+    }
+
     /// The hash of the execution requests (EIP-7685, Prague).
-    public var requestsHash: Hash32?
+    public var requestsHash: Hash32? {
+        get { storage.fields.requestsHash }
+        set { fields.requestsHash = newValue }
+    }
+
     /// Keccak-256 of the block's access list (EIP-7928, Amsterdam).
-    public var blockAccessListHash: Hash32?
+    public var blockAccessListHash: Hash32? {
+        get { storage.fields.blockAccessListHash }
+        set { fields.blockAccessListHash = newValue }
+    }
+
     /// The beacon chain's slot number (EIP-7843, Amsterdam). Not in devp2p's caps/eth.md yet, but in go-ethereum.
-    public var slotNumber: UInt64?
+    public var slotNumber: UInt64? {
+        get { storage.fields.slotNumber }
+        set { fields.slotNumber = newValue }
+    }
 
     /// A header with the roots of an empty block, all other fields zero or nil.
-    public init() {}
+    public init() { self.init(Fields()) }
+
+    init(_ fields: Fields) { storage = Storage(fields) }
 
     /// Keccak-256 of the header's RLP; of a block with the seals of validators without these (`BFTExtraData`).
     ///
@@ -74,97 +212,10 @@ public struct Header: Hashable, Sendable {
     }
 }
 
-extension Header: RLPEncodable {
-    /// More than the size of a usual header in bytes, so that the buffer needn't grow while a header is encoded.
-    private static let usualByteCount = 768
-
-    public func encode(to writer: inout RLPWriter) {
-        if writer.bytes.isEmpty { writer.reserveCapacity(Self.usualByteCount) }
-        writer.list { list in encodeFields(to: &list, extraData: extraData[...]) }
+extension Header: Hashable {
+    public static func == (left: Self, right: Self) -> Bool {
+        left.storage === right.storage || left.fields == right.fields
     }
 
-    /// Writes the fields without the list header, with `extraData` in place of the header's own, so that a consensus
-    /// engine can hash a header without its seal.
-    public func encodeFields(to list: inout RLPWriter, extraData: ArraySlice<UInt8>) {
-        list.write(parentHash)
-        list.write(ommersHash)
-        list.write(beneficiary)
-        list.write(stateRoot)
-        list.write(transactionsRoot)
-        list.write(receiptsRoot)
-        list.write(logsBloom)
-        list.write(difficulty)
-        list.write(number)
-        list.write(gasLimit)
-        list.write(gasUsed)
-        list.write(timestamp)
-        list.write(extraData)
-        list.write(mixHash)
-        withUnsafeBytes(of: nonce.bigEndian) { list.write($0) }
-        encodeTail(to: &list)
-    }
-
-    /// Writes the optional fields up to the first that is nil.
-    private func encodeTail(to list: inout RLPWriter) {
-        guard let baseFeePerGas else { return }
-        list.write(baseFeePerGas)
-        guard let withdrawalsRoot else { return }
-        list.write(withdrawalsRoot)
-        guard let blobGasUsed else { return }
-        list.write(blobGasUsed)
-        guard let excessBlobGas else { return }
-        list.write(excessBlobGas)
-        guard let parentBeaconBlockRoot else { return }
-        list.write(parentBeaconBlockRoot)
-        guard let requestsHash else { return }
-        list.write(requestsHash)
-        guard let blockAccessListHash else { return }
-        list.write(blockAccessListHash)
-        guard let slotNumber else { return }
-        list.write(slotNumber)
-    }
-}
-
-extension Header: RLPDecodable {
-    public init(from reader: inout RLPReader) throws(RLPError) {
-        var list = try reader.readList()
-        parentHash = try list.read()
-        ommersHash = try list.read()
-        beneficiary = try list.read()
-        stateRoot = try list.read()
-        transactionsRoot = try list.read()
-        receiptsRoot = try list.read()
-        logsBloom = try list.read()
-        difficulty = try list.read()
-        number = try list.read()
-        gasLimit = try list.read()
-        gasUsed = try list.read()
-        timestamp = try list.read()
-        extraData = Array(try list.readBytes())
-        mixHash = try list.read()
-        let nonce = try list.readBytes()
-        guard nonce.count == 8 else { throw .wrongLength(expected: 8, found: nonce.count) }
-        self.nonce = nonce.reduce(0) { $0 << 8 | UInt64($1) }
-        try readTail(&list)
-        try list.expectEnd()
-    }
-
-    private mutating func readTail(_ list: inout RLPReader) throws(RLPError) {
-        if list.isAtEnd { return }
-        baseFeePerGas = try list.read(UInt256.self)
-        if list.isAtEnd { return }
-        withdrawalsRoot = try list.read(Hash32.self)
-        if list.isAtEnd { return }
-        blobGasUsed = try list.read(UInt64.self)
-        if list.isAtEnd { return }
-        excessBlobGas = try list.read(UInt64.self)
-        if list.isAtEnd { return }
-        parentBeaconBlockRoot = try list.read(Hash32.self)
-        if list.isAtEnd { return }
-        requestsHash = try list.read(Hash32.self)
-        if list.isAtEnd { return }
-        blockAccessListHash = try list.read(Hash32.self)
-        if list.isAtEnd { return }
-        slotNumber = try list.read(UInt64.self)
-    }
+    public func hash(into hasher: inout Hasher) { hasher.combine(fields) }
 }

@@ -17,6 +17,10 @@ struct ChainContext: Sendable {
     var hosts: ChainHosts
     /// What the kernel has lent for the current call.
     var kernel: HostContext<any Sendable>
+    /// Whether the current call may have changed what the downloads, the chain or the consensus want. Most calls are about
+    /// transactions, or serve a request; these parts aren't asked then.
+    var concernsBlocks = true
+    private var hasShownTransactions = false
     private var jobs = JobTable<EthJobResult>()
 
     init(
@@ -69,7 +73,10 @@ struct ChainContext: Sendable {
     // MARK: Capabilities
 
     /// Makes one call to a capability, by its place among the hosts.
-    mutating func call(_ host: Int, _ call: HostCall) { hosts.call(host, call, &kernel) }
+    mutating func call(_ host: Int, _ call: HostCall) {
+        if host == ChainHosts.driverPlace { concernsBlocks = true }
+        hosts.call(host, call, &kernel)
+    }
 
     /// Makes one call to all capabilities.
     mutating func callAll(_ call: HostCall) {
@@ -99,24 +106,24 @@ struct ChainContext: Sendable {
 
     /// Makes one call to the driver of the consensus.
     mutating func callConsensus(_ call: HostCall) {
-        self.call(hosts.place(of: (any ConsensusHosting).self), call)
+        self.call(ChainHosts.driverPlace, call)
     }
 
     /// Tells the driver of the consensus what has happened in the chain. It sees first whether there are transactions, because that
     /// may be why.
     mutating func tellConsensus(_ news: ConsensusNews, _ pool: TransactionPool) {
         showTransactions(pool)
-        hosts.collect(hosts.place(of: (any ConsensusHosting).self), &kernel) { hosts, node in
+        concernsBlocks = true
+        hosts.collect(ChainHosts.driverPlace, &kernel) { hosts, node in
             let effects = node.lend { hosts.consensus.take(news, &$0) }
             return HostAnswer(effects.map { $0.map(ChainHosts.Event.consensus) }, deadline: hosts.consensus.deadline)
         }
     }
 
     mutating func showTransactions(_ pool: TransactionPool) {
-        let hasTransactions = pool.readyCount > 0
-        if hosts.consensus.chain.hasTransactions != hasTransactions {
-            hosts.consensus.chain.hasTransactions = hasTransactions
-        }
+        guard hasShownTransactions != (pool.readyCount > 0) else { return }
+        hasShownTransactions.toggle()
+        hosts.consensus.chain.hasTransactions = hasShownTransactions
     }
 
     // MARK: Jobs

@@ -36,6 +36,9 @@ struct ChainHosts: HostGroup {
         HostMember(Event.earlier) { $1(&$0.earlier) },
     ]
 
+    /// The place of the driver in `all`.
+    static let driverPlace = all.firstIndex { $0.type == ObjectIdentifier((any ConsensusHosting).self) } ?? 0
+
     private static let driver = HostMember<Self>(
         (any ConsensusHosting).self, show: { $1($0.consensus) }, place: { $0.consensus.index = $1 },
         sent: { $0.consensus.sent($1) },

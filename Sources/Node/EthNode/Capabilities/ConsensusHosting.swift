@@ -29,9 +29,9 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
     }
 
     package mutating func takeRequests() -> [ChainRequest] {
-        guard !capability.chain.requests.isEmpty else { return [] }
-        defer { capability.chain.requests = [] }
-        return capability.chain.requests
+        var requests: [ChainRequest] = []
+        swap(&requests, &capability.chain.requests)
+        return requests
     }
 
     package mutating func take(_ news: ConsensusNews, _ node: inout HostContext<any Sendable>) {
@@ -45,7 +45,7 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
                 }
             }
         }
-        node.effects += effects.map(\.erased)
+        node.effects += effects.map { $0.erased }
     }
 }
 

@@ -48,7 +48,7 @@ extension NodeCore {
     /// every two seconds. Responses are handled, so that the chain can still be fetched from the peer. A dropped
     /// message isn't marked as seen, so it counts as new when another peer delivers it.
     mutating func admitMessage(_ message: UInt8, of index: Int, from id: ConnectionID) -> Bool {
-        guard let peer = connections[id]?.peer, peers.isIgnored(peer.id, now: now) else { return true }
+        guard let peer = connections.member(id), peers.isIgnored(peer, now: now) else { return true }
         switch hosts.host(of: index).use(of: message, at: index) {
         case .gossip: return false
         case .request:

@@ -1,8 +1,10 @@
 import DevP2P
+import Primitives
 
 /// The peers of transaction gossip, ordered by connection id. They can be changed in place, without a copy.
 struct GossipPeers: Sendable {
     private(set) var connections: [ConnectionID] = []
+    private(set) var ids: [NodeID] = []
     var states: [GossipPeer] = []
 
     var isEmpty: Bool { states.isEmpty }
@@ -16,12 +18,14 @@ struct GossipPeers: Sendable {
     mutating func insert(_ state: GossipPeer) {
         let index = lowerBound(state.peer.connection)
         connections.insert(state.peer.connection, at: index)
+        ids.insert(state.peer.id, at: index)
         states.insert(state, at: index)
     }
 
     mutating func remove(_ peer: Peer) {
         guard let index = index(of: peer) else { return }
         connections.remove(at: index)
+        ids.remove(at: index)
         states.remove(at: index)
     }
 

@@ -91,7 +91,7 @@ struct TransactionFetcher: Sendable {
         nextRequestID = self.random.next()
     }
 
-    var deadline: Instant? { [waiting.first?.due, nextTimeout].compactMap { $0 }.min() }
+    var deadline: Instant? { .earliest(waiting.first?.due, nextTimeout) }
 
     mutating func peerJoined(_ peer: Peer) {
         guard sources[peer.connection] == nil else { return }

@@ -58,7 +58,7 @@ public struct TransactionGossip: Sendable {
 
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        [fetcher.deadline, cells.deadline, broadcastDue, announceDue].compactMap { $0 }.min()
+        .earliest(.earliest(fetcher.deadline, cells.deadline), broadcastDue, announceDue)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
@@ -125,7 +125,7 @@ public struct TransactionGossip: Sendable {
     /// Chooses the peers that get a sender's transactions in full.
     private func chooseDirect(_ sender: Address) -> [Bool] {
         var isDirect = [Bool](repeating: false, count: peers.states.count)
-        for index in choice.indices(peers.states.lazy.map(\.peer.id), topic: sender.bytes) { isDirect[index] = true }
+        for index in choice.indices(peers.ids, topic: sender.bytes) { isDirect[index] = true }
         return isDirect
     }
 
@@ -188,7 +188,8 @@ public struct TransactionGossip: Sendable {
 }
 
 extension EthMessage {
-    fileprivate var isTransactionGossip: Bool {
+    /// Whether `TransactionGossip` handles the message.
+    package var isTransactionGossip: Bool {
         switch self {
         case .transactions, .newPooledTransactionHashes, .getPooledTransactions, .pooledTransactions, .getCells, .cells:
             true

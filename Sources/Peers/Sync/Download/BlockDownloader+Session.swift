@@ -25,10 +25,15 @@ extension BlockDownloader {
     var nextStart: Instant? {
         guard session == nil, importing == nil, local.number < limits.lastBlock else { return nil }
         var earliest = nextProbeStart
-        for peer in peers.values where peer.promise(over: local, slack: limits.behindSlack) != nil {
+        for peer in claimants where peer.promise(over: local, slack: limits.behindSlack) != nil {
             earliest = min(earliest ?? peer.notBefore, peer.notBefore)
         }
         return earliest
+    }
+
+    /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is asked often.
+    private var claimants: [DownloadPeer] {
+        peers.values.indices.filter { !peers.values[$0].isHeadKnown }.map { peers.values[$0] }
     }
 
     /// When a peer without a better chain may be asked; nil if that isn't scheduled.
@@ -43,7 +48,7 @@ extension BlockDownloader {
 
     /// Whether a peer claims a better chain, but has failed to deliver it.
     public var isInDoubt: Bool {
-        peers.values.contains { entry in
+        claimants.contains { entry in
             entry.failures > 0 && (entry.promise(over: local, slack: limits.behindSlack).map { $0 > .zero } ?? false)
         }
     }
@@ -104,12 +109,12 @@ extension BlockDownloader {
 
     /// The peers that may be followed now.
     private func candidates(_ now: Instant) -> [Peer] {
-        let ready = order.compactMap { id -> (peer: Peer, isAhead: Bool)? in
-            guard let entry = peers[id], entry.notBefore <= now,
-                let promise = entry.promise(over: local, slack: limits.behindSlack)
-            else { return nil }
+        let ready = claimants.compactMap { entry -> (peer: Peer, isAhead: Bool)? in
+            guard entry.notBefore <= now, let promise = entry.promise(over: local, slack: limits.behindSlack) else {
+                return nil
+            }
             return (entry.peer, promise > .zero || entry.isWanted)
-        }
+        }.sorted { $0.peer.connection < $1.peer.connection }
         let ahead = ready.filter(\.isAhead)
         return (ahead.isEmpty ? ready : ahead).map(\.peer)
     }

@@ -305,6 +305,8 @@ public struct RecordDownloader: Sendable {
             isLookingUp = true
             outbox.append(.run(RecordTask(kind: kind, work: .lookUp(wanted, from: next, done: firstMissing))))
         }
+        let hasPartial = peers.values.indices.contains { peers.values[$0].partial?.block != nil }
+        guard !missing.isEmpty || !urgent.isEmpty || !requests.isEmpty || hasPartial else { return }
         let idle = peers.values.filter { $0.request == nil && $0.pausedUntil <= now }
         guard !idle.isEmpty else { return }
         replaceLatePeer(now)

@@ -14,10 +14,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// `DeadlineHeap` and sets this to its `next`.
     public var deadline: Instant?
 
-    private let slots: CapabilitySlots
-    private var node: HostContext<C.Event>
-    private var jobs: JobTable<C.JobResult>
+    @usableFromInline let slots: CapabilitySlots
+    @usableFromInline var node: HostContext<C.Event>
+    @usableFromInline var jobs: JobTable<C.JobResult>
 
+    @inlinable
     init(
         node: consuming HostContext<C.Event>, peers: [Peer], deadline: Instant?, slots: CapabilitySlots,
         jobs: consuming JobTable<C.JobResult>
@@ -30,9 +31,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     }
 
     /// Returns what the context was lent.
+    @inlinable
     consuming func end() -> (node: HostContext<C.Event>, jobs: JobTable<C.JobResult>) { (node, jobs) }
 
     /// The time of this call on the node's own monotonic clock, for timers.
+    @inlinable
     public var now: Instant { node.now }
 
     /// Unix time, to compare with timestamps that others have written.
@@ -45,16 +48,19 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     }
 
     /// The number of bytes that may be relayed now within the node's upload limits.
+    @inlinable
     public var uploadRoom: Int { node.uploadRoom }
 
     /// The records that this capability keeps in the node's store. They touch the disk, so use them in jobs.
     public var records: Records { Records(node.store, owner: C.name.name) }
 
     /// Sends a message to one peer. Does nothing if the peer has disconnected.
+    @inlinable
     public mutating func send(_ message: C.Message, to peer: Peer) { broadcast(message, to: [peer]) }
 
     /// Sends a message to several peers, or to all of `peers` if `receivers` is nil. The message is encoded and
     /// compressed once per version; peers with an older version come first.
+    @inlinable
     public mutating func broadcast(_ message: C.Message, to receivers: [Peer]? = nil) {
         let receivers = receivers ?? peers
         for (offset, version) in slots.versions.enumerated() {
@@ -78,6 +84,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// - Parameters:
     ///   - bytes: the size of what the peer sent on request.
     ///   - latency: the time from request to response.
+    @inlinable
     public mutating func credit(_ merit: Merit, to peer: Peer, bytes: Int = 0, latency: Duration? = nil) {
         node.effects.append(.credit(peer.connection, merit, bytes: bytes, latency: latency))
     }
@@ -162,7 +169,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.talk(contact, protocolName: protocolName, message: message, ticket: ticket))
     }
 
-    mutating func answer(_ request: TalkRequest, with message: [UInt8]) {
+    @usableFromInline mutating func answer(_ request: TalkRequest, with message: [UInt8]) {
         node.effects.append(.talkResponse(number: request.number, message: message))
     }
 
@@ -188,6 +195,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     }
 
     /// Emits an event to the program that runs the node.
+    @inlinable
     public mutating func emit(_ event: C.Event) {
         node.effects.append(.event(event))
     }

@@ -9,28 +9,32 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     public var capability: C
 
     /// The joined peers, sorted by `id`.
-    public private(set) var peers: [Peer] = []
+    @inlinable public var peers: [Peer] { joined }
 
     /// When to call `deadlineReached` next; nil for never.
-    public private(set) var deadline: Instant?
+    @inlinable public var deadline: Instant? { due }
 
     /// One descriptor for each version, ascending.
     public let descriptors: [CapabilityDescriptor]
 
     /// The message counts of each version, in the order of `descriptors`.
-    public private(set) var metrics: [CapabilityMetrics]
+    public var metrics: [CapabilityMetrics] { counts }
 
-    private var slots: CapabilitySlots
-    private var jobs = JobTable<C.JobResult>()
+    // What each message passes is inlinable, so that the owner of a host compiles it for its capability.
+    @usableFromInline var joined: [Peer] = []
+    @usableFromInline var due: Instant?
+    @usableFromInline var counts: [CapabilityMetrics]
+    @usableFromInline var slots: CapabilitySlots
+    @usableFromInline var jobs = JobTable<C.JobResult>()
 
     /// Connections that are being closed because of a malformed message.
-    private var refused: Set<ConnectionID> = []
+    @usableFromInline var refused: Set<ConnectionID> = []
 
     /// - Parameter index: the index of the first version in the node's list of capabilities; the others follow it.
     public init(_ capability: C, index: Int = 0) {
         self.capability = capability
         descriptors = capability.descriptors
-        metrics = descriptors.map { _ in CapabilityMetrics() }
+        counts = descriptors.map { _ in CapabilityMetrics() }
         slots = CapabilitySlots(first: index, versions: descriptors.map(\.name.version))
     }
 
@@ -54,16 +58,19 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     public var namedMetrics: [NamedMetric] { capability.namedMetrics }
 
     /// Returns the joined peer of a connection; nil if there is none.
+    @inlinable
     public func peer(_ connection: ConnectionID) -> Peer? { slots.peers[connection] }
 
     public func hasHandshake(at index: Int) -> Bool { C.hasHandshake }
 
     public func use(of id: UInt8, at index: Int) -> MessageUse { C.Message.use(of: id) }
 
-    public mutating func sent(_ message: OutboundMessage) { metrics[message.capability - slots.first].sent(message) }
+    @inlinable
+    public mutating func sent(_ message: OutboundMessage) { counts[message.capability - slots.first].sent(message) }
 
     /// Calls the capability with a context. The owner of a host uses it for methods that only the capability's type
     /// has.
+    @inlinable
     public mutating func withContext<R>(
         _ node: inout HostContext<C.Event>, _ body: (inout C, inout CapabilityContext<C>) -> R
     ) -> R {
@@ -73,7 +80,7 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         var context = CapabilityContext<C>(
             node: consume node, peers: peers, deadline: deadline, slots: slots, jobs: consume lent)
         let result = body(&capability, &context)
-        deadline = context.deadline
+        due = context.deadline
         (node, jobs) = context.end()
         return result
     }
@@ -84,17 +91,18 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     }
 
     /// Handles one call, for an owner that knows the capability's type of event.
+    @inlinable
     public mutating func take(_ call: HostCall, _ node: inout HostContext<C.Event>) {
         switch call {
         case .started: withContext(&node) { $0.started(&$1) }
-        case .joined(let peer, let index): joined(peer, index: index, &node)
+        case .joined(let peer, let index): add(peer, index: index, &node)
         case .sessionOpened(let connection):
             if let peer = slots.peers[connection] { withContext(&node) { $0.sessionOpened(peer, &$1) } }
         case .received(let connection, _, let id, let payload): received(id, payload, from: connection, &node)
-        case .left(let connection, _): left(connection, &node)
+        case .left(let connection, _): remove(connection, &node)
         case .deadlineReached:
             guard let deadline, deadline <= node.now else { return }
-            self.deadline = nil
+            due = nil
             withContext(&node) { $0.deadlineReached(&$1) }
         case .jobCompleted(let ticket):
             guard let result = jobs.takeResult(of: ticket) else { return }
@@ -121,29 +129,30 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         }
     }
 
-    private mutating func joined(_ peer: Peer, index: Int, _ node: inout HostContext<C.Event>) {
+    @usableFromInline mutating func add(_ peer: Peer, index: Int, _ node: inout HostContext<C.Event>) {
         var peer = peer
         peer.version = descriptors[index - slots.first].name.version
         guard slots.peers.updateValue(peer, forKey: peer.connection) == nil else { return }
         let position = peers.firstIndex { ($0.id, $0.connection) > (peer.id, peer.connection) } ?? peers.endIndex
-        peers.insert(peer, at: position)
+        joined.insert(peer, at: position)
         withContext(&node) { $0.peerJoined(peer, &$1) }
     }
 
-    private mutating func received(
+    @inlinable
+    mutating func received(
         _ id: UInt8, _ payload: [UInt8], from connection: ConnectionID, _ node: inout HostContext<C.Event>
     ) {
         guard let peer = slots.peers[connection], let offset = slots.versions.firstIndex(of: peer.version),
             !refused.contains(connection)
         else { return }
-        metrics[offset].messagesReceived &+= 1
-        metrics[offset].bytesReceived &+= UInt64(payload.count)
+        counts[offset].messagesReceived &+= 1
+        counts[offset].bytesReceived &+= UInt64(payload.count)
         let message: C.Message
         do {
             message = try C.Message(id: id, payload: payload[...], version: peer.version)
         } catch {
             refused.insert(connection)
-            metrics[offset].malformed &+= 1
+            counts[offset].malformed &+= 1
             node.effects.append(.offence(connection, error.offence))
             node.effects.append(.disconnect(connection, error.disconnectReason))
             return
@@ -151,9 +160,9 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         withContext(&node) { $0.received(message, from: peer, &$1) }
     }
 
-    private mutating func left(_ connection: ConnectionID, _ node: inout HostContext<C.Event>) {
+    @usableFromInline mutating func remove(_ connection: ConnectionID, _ node: inout HostContext<C.Event>) {
         guard let peer = slots.peers.removeValue(forKey: connection) else { return }
-        peers.removeAll { $0.connection == connection }
+        joined.removeAll { $0.connection == connection }
         refused.remove(connection)
         jobs.removeAll(of: connection)
         withContext(&node) { $0.peerLeft(peer, &$1) }

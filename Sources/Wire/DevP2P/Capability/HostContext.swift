@@ -16,6 +16,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The effects, in order. A host appends to those that are there already.
     public var effects: [HostEffect<Event>] = []
 
+    @inlinable
     public init(
         now: Instant, wall: WallClock = WallClock(), random: NodeRandom, uploadRoom: Int = .max,
         store: any KeyValueStore = MemoryStore()
@@ -30,6 +31,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// Calls a host with another type of event, with the same time and randomness.
     ///
     /// - Returns: the effects of that host.
+    @inlinable
     public mutating func lend<Other>(_ body: (inout HostContext<Other>) -> Void) -> [HostEffect<Other>] {
         var context = HostContext<Other>(now: now, wall: wall, random: random, uploadRoom: uploadRoom, store: store)
         body(&context)

@@ -61,9 +61,11 @@ public struct HostProgress: Hashable, Sendable {
 
 extension HostEffect {
     /// The same effect with its event as `any Sendable`, for a node that has hosts of any type.
+    @inlinable
     public var erased: HostEffect<any Sendable> { map { $0 } }
 
     /// The same effect with another type of event.
+    @inlinable
     public func map<Other: Sendable>(_ event: (Event) -> Other) -> HostEffect<Other> {
         switch self {
         case .send(let id, let message): .send(id, message)

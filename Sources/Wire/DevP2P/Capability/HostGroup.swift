@@ -1,9 +1,11 @@
-import DequeModule
-package import SansIO
+public import DequeModule
+public import SansIO
 
 /// Several hosts whose capabilities follow each other in the node's list: all those of a node, or those of a chain.
 ///
 /// A host is known by its place in `members`. What it wants done waits, in order, until the owner of the group takes it.
+/// What each message passes is inlinable, so that each group compiles it for its own types.
+@usableFromInline
 package protocol HostGroup: Sendable {
     /// What the hosts tell the owner of the group.
     associatedtype Event: Sendable
@@ -16,19 +18,21 @@ package protocol HostGroup: Sendable {
 }
 
 /// A host of a group, and how the group reaches it.
+@usableFromInline
 package struct HostMember<Group: HostGroup>: Sendable {
     /// By which type the group knows it; nil for one that is known by its place only.
-    let type: ObjectIdentifier?
+    @usableFromInline package let type: ObjectIdentifier?
     /// The names of its capabilities that are known before it is made.
     package let names: [CapabilityName]
     /// Shows the host, for rare questions: it is copied.
     let show: @Sendable (Group, (any CapabilityHosting) -> Void) -> Void
     let place: @Sendable (inout Group, _ index: Int) -> Void
-    let sent: @Sendable (inout Group, OutboundMessage) -> Void
-    let take: @Sendable (inout Group, HostCall, inout HostContext<any Sendable>) -> HostAnswer<Group.Event>
+    @usableFromInline let sent: @Sendable (inout Group, OutboundMessage) -> Void
+    @usableFromInline let take:
+        @Sendable (inout Group, HostCall, inout HostContext<any Sendable>) -> HostAnswer<Group.Event>
 
     /// A host of any type.
-    package init(
+    @usableFromInline package init(
         _ type: Any.Type? = nil, names: [CapabilityName] = [],
         show: @escaping @Sendable (Group, (any CapabilityHosting) -> Void) -> Void,
         place: @escaping @Sendable (inout Group, _ index: Int) -> Void,
@@ -44,6 +48,7 @@ package struct HostMember<Group: HostGroup>: Sendable {
     /// - Parameters:
     ///   - event: makes an event of the capability one of the group.
     ///   - reach: calls its argument with the host, which is a property of the group.
+    @inlinable
     package init<C: Capability>(
         _ event: @escaping @Sendable (C.Event) -> Group.Event,
         _ reach: @escaping @Sendable (inout Group, (inout CapabilityHost<C>) -> Void) -> Void
@@ -68,39 +73,50 @@ package struct HostMember<Group: HostGroup>: Sendable {
 }
 
 /// What a host wants after a call.
+@usableFromInline
 package struct HostAnswer<Event: Sendable>: Sendable {
-    package var effects: [HostEffect<Event>]
+    @usableFromInline package var effects: [HostEffect<Event>]
     /// When it wants to be called next; nil for never.
-    package var deadline: Instant?
+    @usableFromInline package var deadline: Instant?
 
+    @inlinable
     package init(_ effects: [HostEffect<Event>] = [], deadline: Instant? = nil) {
         (self.effects, self.deadline) = (effects, deadline)
     }
 }
 
 /// Which host of a group has which capability, when each wants to be called, and what they want done.
+@usableFromInline
 package struct HostRoster<Event: Sendable>: Sendable {
     /// The index of the first capability in the node's list.
-    package fileprivate(set) var first = 0
+    @usableFromInline package fileprivate(set) var first = 0
     package fileprivate(set) var descriptors: [CapabilityDescriptor] = []
     /// For each capability, the place of its host.
-    fileprivate var owners: [Int] = []
-    fileprivate var deadlines: [Instant?] = []
-    fileprivate var effects = Deque<(host: Int, effect: HostEffect<Event>)>()
+    @usableFromInline var owners: [Int] = []
+    fileprivate var handshakes: [Bool] = []
+    @usableFromInline var deadlines: [Instant?] = []
+    @usableFromInline var effects = Deque<(host: Int, effect: HostEffect<Event>)>()
 
     package init() {}
 
     /// Whether no effect waits.
+    @inlinable
     package var isSettled: Bool { effects.isEmpty }
 
     /// When one of the hosts wants to be called next; nil for never.
+    @inlinable
     package var deadline: Instant? {
         var earliest: Instant?
         for case let deadline? in deadlines where deadline < earliest ?? .distantFuture { earliest = deadline }
         return earliest
     }
 
+    /// Whether a host's deadline is reached.
+    @inlinable
+    package func isDue(_ host: Int, now: Instant) -> Bool { deadlines[host].map { $0 <= now } ?? false }
+
     /// Removes and returns the next effect, with the place of its host.
+    @inlinable
     package mutating func popEffect() -> (host: Int, effect: HostEffect<Event>)? { effects.popFirst() }
 }
 
@@ -122,10 +138,13 @@ extension HostGroup {
             owners += hosts[place].descriptors.map { _ in place }
         }
         (roster.first, roster.descriptors, roster.owners) = (first, descriptors, owners)
+        let placed = all
+        roster.handshakes = owners.enumerated().map { placed[$1].hasHandshake(at: first + $0) }
         roster.deadlines = hosts.map(\.deadline)
     }
 
     /// The place of the host with a type of capability.
+    @inlinable
     package func place(of type: Any.Type) -> Int {
         guard let place = members.firstIndex(where: { $0.type == ObjectIdentifier(type) }) else {
             preconditionFailure("a group has only the capabilities that it lists")
@@ -134,17 +153,23 @@ extension HostGroup {
     }
 
     /// The place of the host that has the capability at an index of the node's list.
+    @inlinable
     package func owner(of capability: Int) -> Int { roster.owners[capability - roster.first] }
 
     /// The host that has the capability at an index of the node's list, for rare questions.
     package func host(of capability: Int) -> any CapabilityHosting { all[owner(of: capability)] }
 
+    /// Whether a session begins with a handshake of the capability at an index of the node's list.
+    package func hasHandshake(at capability: Int) -> Bool { roster.handshakes[capability - roster.first] }
+
     /// Counts a message that is sent to one peer.
+    @inlinable
     package mutating func sent(_ message: OutboundMessage) {
         members[owner(of: message.capability)].sent(&self, message)
     }
 
     /// Makes one call to a host.
+    @inlinable
     package mutating func call(_ host: Int, _ call: HostCall, _ node: inout HostContext<any Sendable>) {
         collect(host, &node) { $0.members[host].take(&$0, call, &$1) }
     }
@@ -152,6 +177,7 @@ extension HostGroup {
     /// Calls methods that only one capability has.
     ///
     /// - Parameters: as for `HostMember.init(_:_:)`.
+    @inlinable
     package mutating func with<C: Capability>(
         _ event: (C.Event) -> Event, _ reach: @escaping (inout Self, (inout CapabilityHost<C>) -> Void) -> Void,
         _ node: inout HostContext<any Sendable>, _ body: (inout C, inout CapabilityContext<C>) -> Void
@@ -167,6 +193,7 @@ extension HostGroup {
     }
 
     /// Calls a host in a way that its owner knows, and collects what it wants done.
+    @inlinable
     package mutating func collect(
         _ host: Int, _ node: inout HostContext<any Sendable>,
         _ body: (inout Self, inout HostContext<any Sendable>) -> HostAnswer<Event>
@@ -182,6 +209,7 @@ extension HostGroup {
     /// The effect as the node above gets it. The ticket of a job then says whose it is.
     ///
     /// - Parameter host: nil for a job of the owner.
+    @inlinable
     package func passing(_ effect: HostEffect<any Sendable>, of host: Int?) -> HostEffect<any Sendable> {
         let place = host.map { UInt64($0) + 1 } ?? 0
         func ticket(_ ticket: UInt64) -> UInt64 { ticket * UInt64(members.count + 1) + place }
@@ -193,6 +221,7 @@ extension HostGroup {
     }
 
     /// Whose job has ended, by the ticket of the node above; the host is nil for a job of the owner.
+    @inlinable
     package func owner(ofTicket ticket: UInt64) -> (host: Int?, ticket: UInt64) {
         let (own, place) = ticket.quotientAndRemainder(dividingBy: UInt64(members.count + 1))
         return (place == 0 ? nil : Int(place) - 1, own)
@@ -201,6 +230,7 @@ extension HostGroup {
 
 extension CapabilityHosting {
     /// Makes one call to a host of any type.
+    @inlinable
     package mutating func answer(
         to call: HostCall, _ node: inout HostContext<any Sendable>
     ) -> HostAnswer<any Sendable> {

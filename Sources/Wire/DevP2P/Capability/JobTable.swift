@@ -1,29 +1,31 @@
 public import SansIO
-import Synchronization
+public import Synchronization
 
 /// The running jobs of one owner, each with a slot for its result. So a result keeps its type, while node and driver
 /// see only tickets.
 public struct JobTable<Result: Sendable>: Sendable {
     /// Written once, by the worker thread.
-    private final class Slot: Sendable {
-        let result = Mutex<Result?>(nil)
+    @usableFromInline
+    final class Slot: Sendable {
+        @usableFromInline let result = Mutex<Result?>(nil)
+
+        @inlinable init() {}
     }
 
-    private struct Entry: Sendable {
-        let slot: Slot
-        /// The peer that it answers; nil for a job that answers nobody.
-        let connection: ConnectionID?
-    }
+    /// `connection` is the peer that the job answers; nil for a job that answers nobody.
+    @usableFromInline typealias Entry = (slot: Slot, connection: ConnectionID?)
 
-    private var entries: [UInt64: Entry] = [:]
-    private var lastTicket: UInt64 = 0
+    @usableFromInline var entries: [UInt64: Entry] = [:]
+    @usableFromInline var lastTicket: UInt64 = 0
 
+    @inlinable
     public init() {}
 
     /// The number of running jobs.
     public var count: Int { entries.count }
 
     /// Creates a job and records it.
+    @inlinable
     public mutating func add(
         _ name: StaticString, outlivesStop: Bool = false, _ work: @escaping @Sendable () -> Result
     ) -> Job {
@@ -52,14 +54,16 @@ public struct JobTable<Result: Sendable>: Sendable {
         }
     }
 
-    private mutating func enter(_ connection: ConnectionID?) -> (UInt64, Slot) {
+    @inlinable
+    mutating func enter(_ connection: ConnectionID?) -> (UInt64, Slot) {
         lastTicket += 1
         let slot = Slot()
-        entries[lastTicket] = Entry(slot: slot, connection: connection)
+        entries[lastTicket] = (slot, connection)
         return (lastTicket, slot)
     }
 
     /// Removes and returns the result of a job that has ended; nil if the ticket is unknown.
+    @inlinable
     public mutating func takeResult(of ticket: UInt64) -> Result? {
         entries.removeValue(forKey: ticket)?.slot.result.withLock { $0 }
     }

@@ -4,34 +4,53 @@ public import Primitives
 ///
 /// Equality and hash are those of the connection: a node that connects again later is another peer.
 public struct Peer: Sendable {
+    /// Behind one reference, because each part of a node has a table of peers.
+    private final class Details: Sendable {
+        let id: NodeID
+        let publicKey: PublicKey
+        let isInbound: Bool
+        let clientID: String
+        let endpoint: Endpoint
+        let shared: [CapabilityName]
+
+        init(
+            _ id: NodeID, _ publicKey: PublicKey, _ isInbound: Bool, _ clientID: String, _ endpoint: Endpoint,
+            _ shared: [CapabilityName]
+        ) {
+            (self.id, self.publicKey, self.isInbound) = (id, publicKey, isInbound)
+            (self.clientID, self.endpoint, self.shared) = (clientID, endpoint, shared)
+        }
+    }
+
+    private var details: Details
+
     /// The connection to the peer.
     public let connection: ConnectionID
     /// The node id: the Keccak-256 hash of the public key.
-    public let id: NodeID
+    public var id: NodeID { details.id }
     /// The peer's static public key, proved by the RLPx handshake.
-    public let publicKey: PublicKey
+    public var publicKey: PublicKey { details.publicKey }
     /// Whether the peer dialed this node.
-    public let isInbound: Bool
+    public var isInbound: Bool { details.isInbound }
     /// The client name in the peer's Hello, such as `Geth/v1.16.0/linux-amd64/go1.25`. Untrusted.
-    public let clientID: String
+    public var clientID: String { details.clientID }
     /// The remote end of the TCP connection. Its port is the peer's listening port only if this node dialed.
-    public let endpoint: Endpoint
+    public var endpoint: Endpoint { details.endpoint }
     /// The version of the capability that this value was handed to; 0 in the events of a node, which belong to no
     /// capability.
     public package(set) var version: UInt64 = 0
     /// The capabilities that the peer shares with this node, each in the negotiated version.
-    public package(set) var shared: [CapabilityName] = []
+    public package(set) var shared: [CapabilityName] {
+        get { details.shared }
+        set { details = Details(id, publicKey, isInbound, clientID, endpoint, newValue) }
+    }
 
     public init(
         connection: ConnectionID, id: NodeID, publicKey: PublicKey, isInbound: Bool, clientID: String,
         endpoint: Endpoint
     ) {
         self.connection = connection
-        self.id = id
-        self.publicKey = publicKey
-        self.isInbound = isInbound
-        self.clientID = clientID
-        self.endpoint = endpoint
+        details = Details(id, publicKey, isInbound, clientID, endpoint, [])
     }
 }
 

@@ -33,6 +33,7 @@ public struct ServingJob: Sendable {
     }
 
     /// Returns the same job with another ticket.
+    @usableFromInline
     package func renamed(_ ticket: UInt64) -> ServingJob {
         ServingJob(name: name, ticket: ticket, connection: connection, bytes: bytes, since: since, work: work)
     }

@@ -43,7 +43,7 @@ struct DiscoveryV4: Sendable {
     /// The time at which to call `deadlineReached` next; nil if nothing is pending.
     var deadline: Instant? {
         var earliest = pings.deadline
-        for query in queries { earliest = min(earliest ?? .distantFuture, query.deadline) }
+        for index in queries.indices { earliest = .earliest(earliest, queries[index].deadline) }
         return earliest
     }
 
