@@ -31,6 +31,16 @@ import Testing
         #expect(limiter.admitDatagram(from: Endpoint(ip: .v4(0x0808_0809), port: 1), now: now) == true)
     }
 
+    @Test func aBucketIsRememberedUntilItIsFull() {
+        var limiter = IngressLimiter(now: now)
+        let (payer, other) = (Endpoint(ip: .v4(0x0808_0808), port: 1), Endpoint(ip: .v4(0x0909_0909), port: 1))
+        func admitted(after seconds: Int) -> Int {
+            _ = limiter.admitDatagram(from: other, now: now + .seconds(seconds))
+            return (0..<200).count { _ in limiter.admitRequest(.stranger(payer), now: now + .seconds(seconds)) }
+        }
+        #expect([4, 5, 6, 10, 30].map(admitted) == [100, 20, 20, 80, 100])
+    }
+
     @Test func aNetworkOfIPv6IsOneAddress() {
         var limiter = IngressLimiter(now: now)
         takeSpare(&limiter)

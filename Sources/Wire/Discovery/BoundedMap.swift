@@ -17,6 +17,9 @@ struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     /// The number of entries held; a key that is in both generations counts twice.
     var count: Int { young.count + old.count }
 
+    /// Drops the old generation: what hasn't been written since the call before this one.
+    mutating func age() { (old, young) = (young, [:]) }
+
     subscript(_ key: Key) -> Value? {
         get { young[key] ?? old[key] }
         set {
@@ -25,10 +28,7 @@ struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
                 old[key] = nil
                 return
             }
-            if young.count >= capacity, young[key] == nil {
-                old = young
-                young = [:]
-            }
+            if young.count >= capacity, young[key] == nil { age() }
             young[key] = newValue
         }
     }

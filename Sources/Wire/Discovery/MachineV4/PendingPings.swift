@@ -99,5 +99,7 @@ struct PendingPings: Sendable {
             hashes[ping.hash] = nil
         }
         deadlines.set(serial, to: nil)
+        // Tables don't shrink by themselves after a burst.
+        if pings.isEmpty, pings.capacity > 8 { (pings, peers, hashes, deadlines) = ([:], [:], [:], DeadlineHeap()) }
     }
 }

@@ -22,7 +22,8 @@ struct IngressLimiter: Sendable {
     /// Key recoveries for datagrams within the share of their address, and as many for those beyond it. 2,000 per
     /// second take less than a tenth of one core.
     static let recoveries = (burst: 2000.0, perSecond: 1000.0)
-    /// The number of addresses and senders remembered: at least this many of the latest, at most twice as many.
+    /// The number of addresses and senders remembered while their buckets fill: at least this many of the latest, at most
+    /// twice as many.
     static let capacity = 4096
 
     private enum Account: Hashable, Sendable {
@@ -34,14 +35,25 @@ struct IngressLimiter: Sendable {
     private var accounts = BoundedMap<Account, TokenBucket>(capacity: capacity)
     private var shared: TokenBucket
     private var spare: TokenBucket
+    private var aged: Instant
 
     init(now: Instant) {
         shared = TokenBucket(burst: Self.recoveries.burst, perSecond: Self.recoveries.perSecond, now: now)
         spare = shared
+        aged = now
+    }
+
+    /// Forgets buckets that have had the time to fill up, and so are like new ones.
+    private mutating func age(_ now: Instant) {
+        guard now - aged >= .seconds(Self.perPayer.burst / Self.perPayer.perSecond) else { return }
+        shares.age()
+        accounts.age()
+        aged = now
     }
 
     /// Charges a key recovery for a datagram from this address; false if the limits are reached.
     mutating func admitDatagram(from endpoint: Endpoint, now: Instant) -> Bool {
+        age(now)
         let source = DatagramSource(endpoint)
         var share = shares[source] ?? Self.fullBucket(now)
         let isWithinShare = share.take(now: now)
