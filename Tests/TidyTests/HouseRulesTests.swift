@@ -105,6 +105,12 @@ struct HouseRulesTests {
         }
     }
 
+    @Test func onlySimulationsShareResults() {
+        for file in Checkout.sources where file.room != "Simulator" {
+            report("SharedResults.current.withValue", in: file, "outside of a simulation")
+        }
+    }
+
     @Test func filesAreShort() {
         for file in Checkout.sources + Checkout.tests + Checkout.examples {
             #expect(file.lines.count < 600, "\(file.path) has \(file.lines.count) lines")

@@ -23,6 +23,7 @@ public struct Signature: Sendable, Hashable {
     }
 
     /// The signature encoded in 65 bytes: `r`, `s`, recovery id. Nil for another length.
+    @inlinable
     public init?(_ bytes: some Collection<UInt8>) {
         guard bytes.count == Signature.byteCount else { return nil }
         let sStart = bytes.index(bytes.startIndex, offsetBy: Hash32.byteCount)
@@ -59,6 +60,12 @@ public struct Signature: Sendable, Hashable {
     /// - Throws: `CryptoError.invalidSignature` if `r`, `s` or the recovery id is out of range or no key fits.
     public func recover(_ hash: Hash32) throws(CryptoError) -> PublicKey {
         if let signer = Self.standIn.get()?.signer(of: hash, self) { return signer }
+        guard let shared = SharedResults.current.get() else { return try recoverOnCurve(hash) }
+        shared.countRecovery()
+        return try shared.result(for: bytes + hash.bytes) { () throws(CryptoError) in try recoverOnCurve(hash) }
+    }
+
+    private func recoverOnCurve(_ hash: Hash32) throws(CryptoError) -> PublicKey {
         // libsecp256k1 aborts the process on any other id.
         guard recoveryID < 4 else { throw .invalidSignature }
         var parsed = secp256k1_ecdsa_recoverable_signature()

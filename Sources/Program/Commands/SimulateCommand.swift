@@ -67,6 +67,17 @@ struct SimulateCommand: ParsableCommand {
             valueName: "count"))
     var jobs: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            """
+            Number of threads for a single seed. Default: the number of cores, at most \(mostThreads). It doesn't affect \
+            the results. Scenarios with NAT or failing disks take one.
+            """, valueName: "count"))
+    var threads: Int?
+
+    /// A tenth of the work is that of one thread, so more bring little.
+    private static let mostThreads = 8
+
     @Option(help: ArgumentHelp("Duration in virtual time. Default: that of the scenario.", valueName: "seconds"))
     var duration: Double?
 
@@ -136,6 +147,7 @@ struct SimulateCommand: ParsableCommand {
             throw ValidationError("--seeds must be FROM..TO, such as 1..20")
         }
         guard jobs.map({ (1...1024).contains($0) }) ?? true else { throw ValidationError("--jobs must be 1 to 1024") }
+        guard threads.map({ (1...64).contains($0) }) ?? true else { throw ValidationError("--threads must be 1 to 64") }
         guard nodes.map({ $0 > 0 }) ?? true else { throw ValidationError("--nodes must be at least 1") }
         guard maxPeers.map({ (1...1000).contains($0) }) ?? true else {
             throw ValidationError("--max-peers must be 1 to 1000")
@@ -210,6 +222,7 @@ struct SimulateCommand: ParsableCommand {
 
     private func run(_ scenario: Scenario, _ seed: UInt64) throws -> Int32 {
         let run = try ScenarioRun(scenario, seed: seed, crypto: crypto.simulated)
+        run.use(threads: threads ?? min(ProcessInfo.processInfo.activeProcessorCount, Self.mostThreads))
         let bar = ProgressBar(isShown: !quiet)
         let clock = ContinuousClock()
         let begin = clock.now

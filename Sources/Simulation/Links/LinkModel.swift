@@ -41,6 +41,9 @@ public struct LinkModel: Sendable {
     public var connectTimeout: Duration = .seconds(15)
     /// The duration of a job on the virtual worker thread.
     public var jobDuration: Duration
+    /// Whether machines are as measured: a job takes the time of its signatures and writes in place of `jobDuration`, and TCP has a
+    /// congestion window, and headers that take bandwidth.
+    package var isMeasured = false
 
     /// Creates a model in which each pair of nodes has a random delay between two bounds.
     public init(

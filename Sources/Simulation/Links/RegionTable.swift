@@ -33,6 +33,9 @@ public struct RegionTable: Sendable {
     /// The one-way delay between two regions, by their indices in `regions`.
     public func delay(_ left: Int, _ right: Int) -> Duration { .milliseconds(milliseconds[left][right]) }
 
+    /// The shortest of all delays.
+    var leastDelay: Duration { .milliseconds(milliseconds.joined().min() ?? 0) }
+
     /// The region for a random `number`.
     func region(drawing number: UInt64) -> Int {
         var left = Int(number % UInt64(regions.reduce(0) { $0 + $1.weight }))

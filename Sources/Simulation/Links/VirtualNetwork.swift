@@ -4,13 +4,20 @@ package import SansIO
 
 /// The network between the nodes: decides whether and when packets arrive.
 package struct VirtualNetwork: Sendable {
-    /// The position of a node in the network.
-    private struct Place: Sendable {
+    /// The position of a node in the network, and its end of the links.
+    ///
+    /// It is a reference, so that threads can serve different nodes: the methods that aren't `mutating` change only the place of the
+    /// node that they are called for. All that is drawn at random is `mutating`.
+    private final class Place: @unchecked Sendable {
         let region: Int
         /// The side in partitions; see `setBlocked`.
         var side = 0
         var link: AccessLink
         var nat: NATTable?
+        /// The queues of links whose bandwidth a disruption limits, by receiver.
+        var bottlenecks: [Int: Bottleneck] = [:]
+
+        init(region: Int, link: AccessLink) { (self.region, self.link) = (region, link) }
     }
 
     /// The number of sides in partitions.
@@ -19,8 +26,8 @@ package struct VirtualNetwork: Sendable {
     package var model: LinkModel
     /// The faults of links, beside the model's.
     package var disruptions: [Disruption] = []
-    /// The queues of links whose bandwidth a disruption limits, by sender and receiver.
-    private var bottlenecks: [SIMD2<Int>: Bottleneck] = [:]
+    /// Whether a node is, or was, behind a NAT.
+    package private(set) var hasNAT = false
     private let seed: UInt64
     private var random: NodeRandom
     private var places: [Place] = []
@@ -46,8 +53,8 @@ package struct VirtualNetwork: Sendable {
             ? AccessLine(upload: model.uploadBytesPerSecond, download: model.downloadBytesPerSecond)
             : AccessLine.drawn(by: random.next(), from: model.lines)
         let link = AccessLink(upload: line.upload, download: line.download, now: now)
-        let isHidden = random.chance(model.natShare)
-        places.append(Place(region: region, link: link, nat: isHidden ? NATTable() : nil))
+        places.append(Place(region: region, link: link))
+        setBehindNAT(places.count - 1, random.chance(model.natShare))
     }
 
     // MARK: Nodes
@@ -58,7 +65,10 @@ package struct VirtualNetwork: Sendable {
 
     package func isBehindNAT(_ node: Int) -> Bool { places[node].nat != nil }
 
-    package mutating func setBehindNAT(_ node: Int, _ isHidden: Bool) { places[node].nat = isHidden ? NATTable() : nil }
+    package mutating func setBehindNAT(_ node: Int, _ isHidden: Bool) {
+        places[node].nat = isHidden ? NATTable() : nil
+        hasNAT = hasNAT || isHidden
+    }
 
     package mutating func setLink(of node: Int, upload: Double, download: Double) {
         places[node].link.upload = upload
@@ -86,15 +96,15 @@ package struct VirtualNetwork: Sendable {
     private func loss(_ from: Int, _ to: Int) -> Double { max(model.loss, fault(from, to).loss) }
 
     /// When bytes have left the sender's access link, and the link's bottleneck if it has one.
-    private mutating func leave(_ bytes: Int, _ from: Int, _ to: Int, _ now: Instant) -> Instant {
+    package func leave(_ bytes: Int, from: Int, to: Int, now: Instant) -> Instant {
         let (left, fault) = (places[from].link.send(bytes, now: now), fault(from, to))
         return fault.bandwidth == nil
-            ? left : bottlenecks[[from, to], default: Bottleneck()].pass(bytes, fault, now: left)
+            ? left : places[from].bottlenecks[to, default: Bottleneck()].pass(bytes, fault, now: left)
     }
 
     /// When the bottleneck of a link takes packets again; nil if it does now.
     package func linkFree(from: Int, to: Int, now: Instant) -> Instant? {
-        bottlenecks[SIMD2(from, to)]?.fullUntil(fault(from, to), now: now)
+        places[from].bottlenecks[to]?.fullUntil(fault(from, to), now: now)
     }
 
     // MARK: Delays
@@ -107,6 +117,14 @@ package struct VirtualNetwork: Sendable {
             let span = UInt64(max(0, (most - least).nanoseconds)) &+ 1
             return least + .nanoseconds(Int64(mix(seed ^ mix(pair)) % span))
         case .regions(let table): return table.delay(places[left].region, places[right].region)
+        }
+    }
+
+    /// The time that nothing between two nodes undercuts.
+    package var leastDistance: Duration {
+        switch model.distance {
+        case .uniform(let least, _): least
+        case .regions(let table): table.leastDelay
         }
     }
 
@@ -131,11 +149,20 @@ package struct VirtualNetwork: Sendable {
 
     /// When the copies of a datagram reach the far access link: none if it is lost, two if it is duplicated.
     package mutating func sendDatagram(_ bytes: Int, from: Int, to: Int, now: Instant) -> [Instant] {
+        leave(datagram: bytes, from: from, to: to, now: now).map { carryDatagram(from: from, to: to, left: $0) } ?? []
+    }
+
+    /// When a datagram has left its sender; nil if there is no room for it.
+    package func leave(datagram bytes: Int, from: Int, to: Int, now: Instant) -> Instant? {
         places[from].nat?.sent(to: to, now: now, memory: model.natMemory)
         guard places[from].link.uploadBacklog(now) + bytes <= model.queueBytes,
             linkFree(from: from, to: to, now: now) == nil
-        else { return [] }
-        let left = leave(bytes, from, to, now)
+        else { return nil }
+        return leave(bytes, from: from, to: to, now: now)
+    }
+
+    /// As `sendDatagram`, for one that has left its sender.
+    package mutating func carryDatagram(from: Int, to: Int, left: Instant) -> [Instant] {
         guard !isBlocked(from: from, to: to), !random.chance(loss(from, to)) else { return [] }
         var arrivals: [Instant] = []
         for _ in 0..<(random.chance(model.duplication) ? 2 : 1) {
@@ -147,7 +174,7 @@ package struct VirtualNetwork: Sendable {
     }
 
     /// What the far access link does with a packet that reaches it now.
-    package mutating func receive(_ bytes: Int, at node: Int, isDatagram: Bool, now: Instant) -> Reception {
+    package func receive(_ bytes: Int, at node: Int, isDatagram: Bool, now: Instant) -> Reception {
         if isDatagram, places[node].link.downloadBacklog(now) + bytes > model.queueBytes { return .lost }
         return places[node].link.receive(bytes, now: now).map { .later($0) } ?? .now
     }
@@ -190,15 +217,27 @@ package struct VirtualNetwork: Sendable {
 
     /// When the last of a connection's bytes reaches the far access link.
     package mutating func sendStream(_ bytes: Int, from: Int, to: Int, now: Instant) -> Instant {
-        let left = leave(bytes, from, to, now)
-        return left + delay(from, to) + retransmission(bytes, from, to)
+        carryStream(bytes, from: from, to: to, left: leave(bytes, from: from, to: to, now: now))
+    }
+
+    /// As `sendStream`, for bytes that have left their sender.
+    package mutating func carryStream(_ bytes: Int, from: Int, to: Int, left: Instant) -> Instant {
+        left + delay(from, to) + retransmission(bytes, from, to)
+    }
+
+    /// How long bytes wait for the congestion window of their connection.
+    package func wait(for bytes: Int, in window: inout CongestionWindow, from: Int, to: Int, now: Instant) -> Duration {
+        window.wait(for: bytes, roundTrip: roundTrip(from, to), bandwidth: places[from].link.upload, now: now)
+    }
+
+    private func roundTrip(_ from: Int, _ to: Int) -> Duration {
+        distance(from, to) * 2 + .seconds(fault(from, to).delay + fault(to, from).delay)
     }
 
     private mutating func retransmission(_ bytes: Int, _ from: Int, _ to: Int) -> Duration {
         let loss = loss(from, to)
         guard loss > 0 else { return .zero }
-        let roundTrip = distance(from, to) * 2 + .seconds(fault(from, to).delay + fault(to, from).delay)
-        return TCPModel.retransmission(of: bytes, loss: loss, roundTrip: roundTrip, using: &random)
+        return TCPModel.retransmission(of: bytes, loss: loss, roundTrip: roundTrip(from, to), using: &random)
     }
 }
 

@@ -10,7 +10,7 @@ struct Happening {
         /// A datagram has reached the node's access link; with `isThrough`, it has passed the link.
         case datagram([UInt8], from: Remote, isThrough: Bool)
         /// A connection from another node has arrived, or one that this node dialed is established.
-        case connected(ConnectionID, to: Remote, key: PublicKey?, remoteIsReady: Instant)
+        indirect case connected(ConnectionID, to: Remote, key: PublicKey?, remoteIsReady: Instant)
         case refused(ConnectionID)
         /// Bytes of a connection, which pass the access link like a datagram.
         case bytes(ConnectionID, [UInt8], from: Remote, isThrough: Bool)
@@ -22,9 +22,9 @@ struct Happening {
         /// A misbehaving node acts, if it still has the behaviour with this number.
         case deeds(Int)
         case jobCompleted(JobID)
-        case resolved(NameLookup, [IPAddress])
-        case textsResolved(TextLookup, [String]?)
-        case multicast([UInt8], from: IPAddress)
+        indirect case resolved(NameLookup, [IPAddress])
+        indirect case textsResolved(TextLookup, [String]?)
+        indirect case multicast([UInt8], from: IPAddress)
         /// A node that is down because of its disk starts again.
         case start
     }

@@ -9,7 +9,7 @@ extension Simulation {
     /// starts it again.
     public func cutPower(of node: SimulatedNode) {
         crash(node)
-        (node.store as? SimulatedDisk)?.losePower()
+        node.disk?.losePower()
     }
 
     /// Why each node that is down couldn't start again, by its index. The simulation tries again after a while.
@@ -19,7 +19,7 @@ extension Simulation {
     func endHalted() {
         for index in outages.takeHalted() {
             let node = nodes[index]
-            guard node.isRunning, let disk = node.store as? SimulatedDisk, let halt = disk.halt else { continue }
+            guard node.isRunning, let disk = node.disk, let halt = disk.halt else { continue }
             switch halt {
             case .breakdown: crash(node)
             case .powerCut: cutPower(of: node)
@@ -29,12 +29,12 @@ extension Simulation {
     }
 
     private func scheduleStart(of node: SimulatedNode, _ disk: SimulatedDisk) {
-        schedule(.start, at: now + disk.faults.outage, node)
+        lane.schedule(.start, at: now + disk.faults.outage, node)
     }
 
     /// Starts a node again, as a service manager does: after a failure, once more after a while.
     func start(_ node: SimulatedNode) {
-        guard !node.isRunning, !node.fault.life.isDown, let disk = node.store as? SimulatedDisk else { return }
+        guard !node.isRunning, !node.fault.life.isDown, let disk = node.disk else { return }
         do throws(NodeError) {
             try restart(node)
         } catch {
@@ -52,8 +52,7 @@ struct Outages {
     var failures: [Int: NodeError] = [:]
 
     mutating func note(_ node: SimulatedNode) {
-        guard let disk = node.store as? SimulatedDisk, disk.halt != nil, !halted.contains(node.index) else { return }
-        halted.append(node.index)
+        if !halted.contains(node.index) { halted.append(node.index) }
     }
 
     mutating func takeHalted() -> [Int] {

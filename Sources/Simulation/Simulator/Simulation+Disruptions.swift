@@ -15,7 +15,7 @@ extension Simulation {
     }
 
     private func set(_ fault: NodeFault, of node: SimulatedNode) throws(NodeError) {
-        let (old, disk) = (node.fault, node.store as? SimulatedDisk)
+        let (old, disk) = (node.fault, node.disk)
         node.fault = fault
         if fault.room != old.room { disk?.room = fault.room }
         if fault.drift != old.drift { setDrift(Int64(fault.drift), of: node) }
@@ -32,7 +32,7 @@ extension Simulation {
         guard old.life == .paused else { return }
         let missed = node.missed
         node.missed = []
-        for (kind, moment) in missed { happen(kind, to: node, at: moment) }
+        for (kind, moment) in missed { lane.happen(kind, to: node, at: moment) }
         releaseStreams()
     }
 }

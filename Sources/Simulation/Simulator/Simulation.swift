@@ -8,7 +8,7 @@ public import NodeCore
 public import Primitives
 public import SansIO
 
-/// Runs many whole nodes in one thread and in virtual time. The same seed and the same calls give the same trace.
+/// Runs many whole nodes in virtual time. The same seed and the same calls give the same trace.
 ///
 /// Compression, storage and chain are real, and so is encryption, unless the simulation is created with `Crypto.plain`.
 /// Only clocks, links and threads are virtual.
@@ -30,7 +30,7 @@ public final class Simulation {
     /// The versions of discovery that all nodes speak, whatever their configurations say.
     public let discovery: DiscoveryVersions
     /// The current virtual time.
-    public private(set) var now: Instant
+    public var now: Instant { lane.now }
     /// All nodes in the order of their addition, stopped ones included.
     public internal(set) var nodes: [SimulatedNode] = []
     /// The running hash over all events.
@@ -42,6 +42,12 @@ public final class Simulation {
     /// Called when a node has crashed, and when it starts again, whatever the reason.
     public var lifeObserver: ((SimulatedNode) -> Void)?
 
+    /// Called with each event of a node. Unlike the observers above it goes with several threads, and may be called after the node has
+    /// gone on; `now` is the time of the event.
+    package var eventObserver: ((SimulatedNode, NodeEvent) -> Void)?
+    /// The virtual time, for the job that runs.
+    package static let jobTime = TaskLocal<Instant?>(wrappedValue: nil)
+
     /// The addresses of host names, as a resolver would find them; other names have none.
     public var hostNames: [String: [IPAddress]] = [:]
     /// The TXT records at domain names; nil if no name server answers.
@@ -51,6 +57,12 @@ public final class Simulation {
     var queue = EventQueue<Happening>()
     var nodeByEndpoint: [Endpoint: Int] = [:]
     var outages = Outages()
+    /// Runs nodes on the caller's thread.
+    let lane: Lane
+    /// Run nodes side by side; none with one thread.
+    var lanes: [Lane] = []
+    /// Whether a node looks for others on its local network.
+    var hasMulticast = false
 
     /// - Parameter start: the wall-clock time at the start. It is fixed by default, so that runs are comparable.
     public init(
@@ -61,7 +73,8 @@ public final class Simulation {
         self.crypto = crypto
         self.discovery = discovery
         network = VirtualNetwork(links, seed: seed)
-        now = start
+        lane = Lane(now: start, shared: SharedResults())
+        lane.simulation = self
     }
 
     /// The properties of the network. They may change during a run; distances and regions that were already drawn stay.
@@ -94,6 +107,7 @@ public final class Simulation {
         network.add(now: now)
         setSide(side, of: node)
         nodeByEndpoint[node.endpoint] = node.index
+        hasMulticast = hasMulticast || configuration.hearsay.localNetwork
         node.isRunning = true
         handle(.start, at: node)
         return node
@@ -113,9 +127,9 @@ public final class Simulation {
     /// Stops a node like the death of its process: peers see closed connections, and the store remains.
     public func crash(_ node: SimulatedNode) {
         for (_, connection) in node.connections.sorted(by: { $0.key < $1.key }) {
-            tellClosed(connection, of: node)
+            carry(.closed(connection.remote, after: connection), of: node)
         }
-        trace.add(now, node: node.index, kind: 5)
+        trace.add(Trace.Event(kind: 5), at: now, node: node.index)
         node.connections = [:]
         node.missed = []
         node.isRunning = false
@@ -127,16 +141,16 @@ public final class Simulation {
     /// Starts a crashed node again, with its store.
     public func restart(_ node: SimulatedNode) throws(NodeError) {
         precondition(!node.isRunning)
-        (node.store as? SimulatedDisk)?.repair()
+        node.disk?.repair()
         node.core = try NodeCore(
             configuration: node.configuration, store: node.store, seal: node.seal, random: node.random.fork(),
             now: node.clock.local(now))
         for host in node.hosts { try node.core.register(host, store: node.store) }
         node.isRunning = true
         outages.failures[node.index] = nil
-        trace.add(now, node: node.index, kind: 6)
+        trace.add(Trace.Event(kind: 6), at: now, node: node.index)
         lifeObserver?(node)
-        scheduleDeeds(of: node)
+        lane.scheduleDeeds(of: node)
         handle(.start, at: node)
         if node.fault.skew != 0 { handle(.clockSet(offset: .seconds(node.fault.skew)), at: node) }
     }
@@ -147,8 +161,14 @@ public final class Simulation {
     /// Runs the network for a span of virtual time.
     public func run(for duration: Duration) {
         let end = now + duration
-        while let next = queue.nextMoment, next <= end { step() }
-        now = end
+        if let lookahead {
+            while let next = queue.nextMoment, next <= end {
+                runWindow(before: min(next + lookahead, end + .nanoseconds(1)))
+            }
+        } else {
+            lane.sharing { while let next = queue.nextMoment, next <= end { step() } }
+        }
+        lane.now = end
     }
 
     /// Runs the network until a condition holds, which is checked after every event. Returns false if it doesn't hold
@@ -157,29 +177,26 @@ public final class Simulation {
         let end = now + limit
         while !condition(self) {
             guard let next = queue.nextMoment, next <= end else { return false }
-            step()
+            lane.sharing(step)
         }
         return true
     }
 
     /// Passes one input to a node, as its user would: a transaction, or a peer to connect to.
     public func handle(_ input: NodeInput, at node: SimulatedNode) {
-        guard node.isRunning else { return }
-        inputObserver?(node, input, now)
-        let deeds = deeds(about: input, at: node)
-        node.core.handle(input, now: node.clock.local(now))
-        carryOut(of: node)
-        perform(deeds, by: node)
+        lane.sharing { lane.handle(input, at: node) }
+    }
+
+    /// Makes a node misbehave from now on; nil for honesty.
+    public func setBehaviour(_ behaviour: (any Behaviour)?, of node: SimulatedNode) {
+        node.behaviour = behaviour
+        node.behaviourCount += 1
+        lane.scheduleDeeds(of: node)
     }
 
     private func step() {
         guard let (at, happening) = queue.next() else { return }
-        now = max(now, at)
-        let node = nodes[Int(happening.node)]
-        let isStart = if case .start = happening.kind { true } else { false }
-        guard node.isRunning != isStart, node.life == happening.life else { return }
-        guard !node.isPaused else { return node.missed.append((happening.kind, at)) }
-        happen(happening.kind, to: node, at: at)
+        lane.take(happening, at: at)
         endHalted()
     }
 }
@@ -222,7 +239,7 @@ extension Simulation {
                 if !network.isBlocked(from: Int(connection.remote.node), to: node.index) {
                     connection.unacknowledged = 0
                 }
-                if connection.machine.hasBytes { flush(id, connection, of: node) }
+                if connection.machine.hasBytes { lane.flush(id, connection, of: node) }
             }
         }
     }
@@ -230,7 +247,7 @@ extension Simulation {
     /// Sets the drift of a node's clock, in parts per million.
     public func setDrift(_ partsPerMillion: Int64, of node: SimulatedNode) {
         node.clock.setDrift(partsPerMillion, now: now)
-        reschedule(node)
+        lane.reschedule(node)
     }
 
     /// Sets the offset of a node's clock. The clock of a running node can only be set forwards.
@@ -238,6 +255,6 @@ extension Simulation {
         let shown = node.clock.local(now)
         precondition(!node.isRunning || now + offset >= shown)
         node.clock.setOffset(offset, now: now)
-        reschedule(node)
+        lane.reschedule(node)
     }
 }

@@ -58,18 +58,26 @@ public struct Trace: Sendable {
     /// The hash of all events so far.
     public var hash: Hash32 { state.digest() }
 
-    mutating func add(_ now: Instant, node: Int, kind: UInt8, _ bytes: [UInt8] = []) {
+    /// What has happened at a node. The lane of the node hashes its bytes.
+    struct Event {
+        let kind: UInt8
+        let byteCount: Int
+        let hash: Hash32
+
+        init(kind: UInt8, _ bytes: [UInt8] = []) {
+            (self.kind, byteCount, hash) = (kind, bytes.count, Keccak256.hash(bytes))
+        }
+    }
+
+    mutating func add(_ event: Event, at now: Instant, node: Int) {
         count += 1
-        var record = (
-            now.nanoseconds.bigEndian, UInt32(node).bigEndian, UInt32(kind).bigEndian, UInt64(bytes.count).bigEndian
-        )
+        var record = (now.nanoseconds.bigEndian, UInt32(node).bigEndian, UInt32(event.kind).bigEndian, event.hash)
         withUnsafeBytes(of: &record) { state.update($0) }
-        state.update(bytes)
         if recorded.contains(count) {
             records.append(
                 Record(
-                    number: count, moment: now, node: node, kind: kind, byteCount: bytes.count,
-                    hash: Keccak256.hash(bytes)))
+                    number: count, moment: now, node: node, kind: event.kind, byteCount: event.byteCount,
+                    hash: event.hash))
         }
         if count % Self.interval == 0 { checkpoints.append(Checkpoint(count: count, moment: now, hash: hash)) }
     }

@@ -48,7 +48,13 @@ public struct NodeRecord: Sendable {
     /// Decodes and verifies a record; nothing may follow it.
     ///
     /// - Complexity: one square root, one signature check and two hashes (about 40 us).
-    public init(encoded bytes: some Collection<UInt8>) throws(NodeRecordError) { try self.init(bytes, signer: nil) }
+    public init(encoded bytes: some Collection<UInt8>) throws(NodeRecordError) {
+        guard let shared = SharedResults.current.get() else {
+            try self.init(bytes, signer: nil)
+            return
+        }
+        self = try shared.result(for: Array(bytes)) { () throws(NodeRecordError) in try Self(bytes, signer: nil) }
+    }
 
     /// - Parameter signer: the key that has just signed the record, whose signature needs no check; nil if others have made
     ///   the record.

@@ -14,9 +14,10 @@ public struct Block: Hashable, Sendable {
 
     /// A block of these parts; computes the hash.
     public init(header: Header, body: BlockBody) {
-        self.header = header
-        self.body = body
         hash = header.hash
+        let known = SharedResults.current.get()?.result(for: hash.bytes) { (header, body) }
+        // The hash doesn't tell false bodies apart, nor the seals of validators.
+        (self.header, self.body) = known.flatMap { $0 == (header, body) ? $0 : nil } ?? (header, body)
     }
 
     /// The header's block number.

@@ -125,7 +125,7 @@ public enum ScenarioFile {
         guard let field else { return LinkModel(regions: .world) }
         let members = try field.members([
             "regions", "delay_ms", "jitter_ms", "loss", "duplication", "reordering", "upload", "download",
-            "queue_bytes", "nat_share", "job_ms",
+            "queue_bytes", "nat_share", "job_ms", "measured",
         ])
         var links = LinkModel(regions: .world)
         if let delays = try members["delay_ms"]?.list() {
@@ -152,6 +152,10 @@ public enum ScenarioFile {
             try members["job_ms"].map { field throws(ScenarioError) in
                 .seconds(try field.number(0...10_000) / 1000)
             } ?? links.jobDuration
+        links.isMeasured = try members.bool("measured")
+        guard !links.isMeasured || members["job_ms"] == nil else {
+            throw field.error("needs either 'measured', or 'job_ms'")
+        }
         links.natShare = try members.number("nat_share", 0...1, 0)
         return links
     }

@@ -128,7 +128,7 @@ extension ScenarioRun {
         var bodies = 0.0
         var distinct = 0.0
         for node in nodes where !isGateway(node.index) {
-            bodies += Double(tally.transactionBodies[node.index])
+            bodies += Double(node.transactionCount)
             distinct += Double(transactions.distinct(at: node.index))
         }
         return distinct > 0 ? max(0, bodies / distinct - 1) : 0

@@ -2,6 +2,7 @@ import Chain
 import Execution
 import Primitives
 import SansIO
+import Simulator
 import Storage
 import Synchronization
 
@@ -28,7 +29,6 @@ final class Ledger: Sendable {
     }
 
     private struct State {
-        var now: Instant
         var order: [Hash32] = []
         var items: [Hash32: Item] = [:]
         /// The nodes that have a message before its sender has it.
@@ -36,7 +36,7 @@ final class Ledger: Sendable {
         /// The number of distinct transactions that each node has received.
         var first: [UInt64]
 
-        mutating func note(_ hash: Hash32, at node: Int) {
+        mutating func note(_ hash: Hash32, at node: Int, _ now: Instant) {
             if items[hash]?.note(node, now) == true { first[node] &+= 1 }
         }
     }
@@ -47,28 +47,26 @@ final class Ledger: Sendable {
 
     /// - Parameter keepsEarly: whether a message may arrive before `begin`, as a block on which many agree: its author may be
     ///   the last to have all votes.
-    init(nodes: Int, now: Instant, keepsEarly: Bool = false) {
+    init(nodes: Int, keepsEarly: Bool = false) {
         self.nodes = nodes
         self.keepsEarly = keepsEarly
-        state = Mutex(State(now: now, first: [UInt64](repeating: 0, count: nodes)))
+        state = Mutex(State(first: [UInt64](repeating: 0, count: nodes)))
     }
 
-    func setNow(_ now: Instant) { state.withLock { $0.now = now } }
-
     /// Records that a transaction or block is sent for the first time.
-    func begin(_ hash: Hash32) {
+    func begin(_ hash: Hash32, now: Instant) {
         state.withLock { state in
             guard state.items[hash] == nil else { return }
             state.order.append(hash)
-            state.items[hash] = Item(sent: state.now, nodes: nodes)
-            for node in state.early.removeValue(forKey: hash) ?? [] { state.note(hash, at: node) }
+            state.items[hash] = Item(sent: now, nodes: nodes)
+            for node in state.early.removeValue(forKey: hash) ?? [] { state.note(hash, at: node, now) }
         }
     }
 
-    func arrived(_ hash: Hash32, at node: Int) {
+    func arrived(_ hash: Hash32, at node: Int, now: Instant) {
         state.withLock { state in
             if keepsEarly, state.items[hash] == nil { return state.early[hash, default: []].append(node) }
-            state.note(hash, at: node)
+            state.note(hash, at: node, now)
         }
     }
 
@@ -87,18 +85,22 @@ struct ObservedExecutor: BlockExecutor {
     let ledger: Ledger
     let node: Int
 
+    private func note(_ transaction: RecoveredTransaction) {
+        if let now = Simulation.jobTime.get() { ledger.arrived(transaction.transaction.hash, at: node, now: now) }
+    }
+
     func apply(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, gasUsed: UInt64,
         config: ChainConfig
     ) throws(ExecutionError) -> Receipt {
-        ledger.arrived(transaction.transaction.hash, at: node)
+        note(transaction)
         return try executor.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
     }
 
     func check(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) {
-        ledger.arrived(transaction.transaction.hash, at: node)
+        note(transaction)
         try executor.check(transaction, on: &state, in: context, config: config)
     }
 }

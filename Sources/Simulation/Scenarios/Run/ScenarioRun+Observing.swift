@@ -6,7 +6,6 @@ import Faults
 import NodeCore
 import PeerBook
 import Primitives
-import RLP
 import SansIO
 import Simulator
 import Storage
@@ -16,22 +15,16 @@ extension ScenarioRun {
     func observe() {
         let indexes = Dictionary(
             network.keys.enumerated().map { ($1.publicKey.nodeID, $0) }, uniquingKeysWith: { first, _ in first })
-        simulation.observer = { [unowned self] node, effect, now in
-            guard case .event(let event) = effect else { return }
+        simulation.eventObserver = { [unowned self] node, event in
             if let event = event.event(of: EthNode.self) {
                 observe(event, by: node.index)
             } else {
-                observe(event, by: node.index, indexes, now)
+                observe(event, by: node.index, indexes)
             }
         }
         simulation.lifeObserver = { [unowned self] node in
             tally.disrupted(at: elapsed)
             node.isRunning ? started(node.index) : stopped(node.index)
-        }
-        simulation.inputObserver = { [unowned self] node, input, now in
-            transactions.setNow(now)
-            blocks.setNow(now)
-            if case .connection(_, let events) = input { observe(events, at: node) }
         }
     }
 
@@ -47,11 +40,11 @@ extension ScenarioRun {
         uptimes[index].append(last.lowerBound...max(last.lowerBound, elapsed))
     }
 
-    private func observe(_ event: NodeEvent, by node: Int, _ indexes: [NodeID: Int], _ now: Instant) {
+    private func observe(_ event: NodeEvent, by node: Int, _ indexes: [NodeID: Int]) {
         switch event {
         case .peerBook(let event):
             guard let id = event.node, let other = indexes[id] else { return }
-            observe(event, by: node, of: other, at: (now - start).inSeconds)
+            observe(event, by: node, of: other, at: elapsed)
         case .offence(_, let offence): tally.offences["\(offence)", default: 0] += 1
         default: break
         }
@@ -60,10 +53,10 @@ extension ScenarioRun {
     private func observe(_ event: EthNodeEvent, by node: Int) {
         switch event {
         case .blockArrived(let hash, _, _, let sealedHere):
-            if sealedHere { blocks.begin(hash) }
-            blocks.arrived(hash, at: node)
+            if sealedHere { blocks.begin(hash, now: simulation.now) }
+            blocks.arrived(hash, at: node, now: simulation.now)
         case .newHead(let head, let dropped):
-            blocks.arrived(head.hash, at: node)
+            blocks.arrived(head.hash, at: node, now: simulation.now)
             if dropped > 0 { judge.agreement.changed(node) }
             if isHonest(node) { tally.deepestReorganization = max(tally.deepestReorganization, dropped) }
         case .failed(let reason):
@@ -77,28 +70,6 @@ extension ScenarioRun {
         guard isHonest(node), isHonest(other) else { return }
         judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
         tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
-    }
-
-    private func observe(_ events: [ConnectionEvent], at node: SimulatedNode) {
-        for case .message(let index, let id, let payload) in events {
-            tally.messages += 1
-            let capabilities = node.core.localHello.capabilities
-            guard capabilities.indices.contains(index), capabilities[index].name.name == "eth" else { continue }
-            tally.transactionBodies[node.index] += Self.bodies(id: id, payload)
-        }
-    }
-
-    /// The number of transactions in a message. Transactions is a list of them; in PooledTransactions the list follows
-    /// an id.
-    private static func bodies(id: UInt8, _ payload: [UInt8]) -> UInt64 {
-        guard id == 0x02 || id == 0x0a else { return 0 }
-        var reader = RLPReader(payload)
-        guard var list = try? reader.readList() else { return 0 }
-        if id == 0x0a {
-            guard (try? list.skip()) != nil, let inner = try? list.readList() else { return 0 }
-            list = inner
-        }
-        return UInt64((try? list.countItems()) ?? 0)
     }
 
     /// Counts for how long each node has been far behind the highest. Nodes that have just started don't count.
@@ -124,7 +95,7 @@ extension ScenarioRun {
                 peers: node.core.status.peerCount, pool: status.pendingCount + status.queuedCount)
         }
         for node in nodes where !scenario.expectations.isEmpty {
-            for height in survey.heads(upTo: node.chain.status.head.number) {
+            for height in survey.heads(upTo: survey.readings[node.index]?.height ?? 0) {
                 survey.readings[node.index]?.hashes[height] = try? ChainStore(node.store).canonicalHash(height)
             }
         }
@@ -140,13 +111,16 @@ extension ScenarioRun {
             sent += bytes
             if isHonest(node.index) { tally.peakBytesPerSecond = max(tally.peakBytesPerSecond, bytes) }
         }
-        let heights = running.map(\.chain.status.head.number)
+        let survey = survey()
+        // Paused nodes aren't in the survey.
+        let heights = running.map { survey.readings[$0.index]?.height ?? $0.chain.status.head.number }
         for (node, head) in zip(running, heights) {
             judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
         noteOffline(zip(running, heights).map { ($0.index, $1) })
-        let peers = running.map(\.core.status.peerCount)
-        judge.observe(survey(), at: elapsed)
+        let peers = running.map { survey.readings[$0.index]?.peers ?? $0.core.status.peerCount }
+        tally.messages = simulation.nodes.reduce(0) { $0 + $1.messageCount }
+        judge.observe(survey, at: elapsed)
         samples.append(
             Report.Sample(
                 second: elapsed, running: simulation.nodes.filter(\.isRunning).count, lowest: heights.min() ?? 0,

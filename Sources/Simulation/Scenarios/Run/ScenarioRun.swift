@@ -62,8 +62,8 @@ public final class ScenarioRun {
         director = Director(scenario, hostile: Set(roles.map(\.0)), random: random)
         network = try ScenarioNetwork(
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
-        transactions = Ledger(nodes: scenario.nodes, now: start)
-        blocks = Ledger(nodes: scenario.nodes, now: start, keepsEarly: true)
+        transactions = Ledger(nodes: scenario.nodes)
+        blocks = Ledger(nodes: scenario.nodes, keepsEarly: true)
         tally = Tally(nodes: scenario.nodes)
         users = Users(network)
         judge = Judge(scenario, scenario.roster)
@@ -72,6 +72,11 @@ public final class ScenarioRun {
         uptimes = [[ClosedRange<Double>]](repeating: [], count: scenario.nodes)
         plan(roles)
         observe()
+    }
+
+    /// Lets nodes run on so many threads, unless disks may fail. The trace is the same.
+    package func use(threads: Int) {
+        simulation.threads = scenario.faults.contains { $0.kind == .disk || $0.kind == .writes } ? 1 : threads
     }
 
     /// The virtual time since the start, in seconds.
@@ -143,7 +148,8 @@ public final class ScenarioRun {
 
     func startNode(_ index: Int) throws(ScenarioError) {
         let executor = ObservedExecutor(executor: TransferExecutor(), ledger: transactions, node: index)
-        let disk = SimulatedDisk(sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index))
+        let disk = SimulatedDisk(
+            sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: !scenario.faults.isEmpty)
         do throws(NodeError) {
             let node = try simulation.add(
                 network.configuration(index, executor: executor), store: disk)

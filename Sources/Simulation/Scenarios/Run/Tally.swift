@@ -14,8 +14,6 @@ struct Tally {
     var deepestReorganization = 0
     var offences: [String: Int] = [:]
     var hearsay = Hearsay()
-    /// The number of transactions that each node has received in messages, duplicates included.
-    var transactionBodies: [UInt64]
     var messages: UInt64 = 0
     var failures: [String] = []
     /// The bytes sent in the busiest second of any honest node.
@@ -30,7 +28,6 @@ struct Tally {
     }
 
     init(nodes: Int) {
-        transactionBodies = [UInt64](repeating: 0, count: nodes)
         offline = [Int](repeating: 0, count: nodes)
     }
 }

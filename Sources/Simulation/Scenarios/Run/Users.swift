@@ -52,8 +52,7 @@ final class Users: Sendable {
             return state.nonces[account]
         }
         let transaction = network.transaction(nonce, from: account)
-        ledger.setNow(simulation.now)
-        ledger.begin(transaction.hash)
+        ledger.begin(transaction.hash, now: simulation.now)
         simulation.handle(submission(transaction, nonce, account), at: node)
         return turn + 1
     }

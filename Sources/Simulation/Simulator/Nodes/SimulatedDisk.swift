@@ -23,18 +23,25 @@ public final class SimulatedDisk: KeyValueStore {
         var faults: DiskFaults
         var random: NodeRandom
         var halt: Halt?
+        var work = JobWork()
     }
 
     private let memory = MemoryStore()
     private let state: Mutex<State>
     private let shared: SharedBytes?
+    private let mayLosePower: Bool
 
     /// - Parameters:
     ///   - shared: stores equal values of many disks only once.
     ///   - faults: see `faults`.
     ///   - seed: the seed of the disk's randomness. Give each disk of a simulation another one.
-    public init(sharing shared: SharedBytes? = nil, faults: DiskFaults = DiskFaults(), seed: UInt64 = 0) {
-        self.shared = shared
+    public convenience init(sharing shared: SharedBytes? = nil, faults: DiskFaults = DiskFaults(), seed: UInt64 = 0) {
+        self.init(sharing: shared, faults: faults, seed: seed, mayLosePower: true)
+    }
+
+    /// - Parameter mayLosePower: false saves the memory of all that was overwritten; a power cut then loses nothing.
+    package init(sharing shared: SharedBytes?, faults: DiskFaults = DiskFaults(), seed: UInt64, mayLosePower: Bool) {
+        (self.shared, self.mayLosePower) = (shared, mayLosePower)
         state = Mutex(State(faults: faults, random: NodeRandom(seed: seed, stream: 0x6469_736b)))
     }
 
@@ -97,6 +104,14 @@ public final class SimulatedDisk: KeyValueStore {
     /// Why the node's process must end now; nil if it may go on.
     var halt: Halt? { state.withLock { $0.halt } }
 
+    /// What was written since the last call.
+    func takeWork() -> JobWork {
+        state.withLock { state in
+            defer { state.work = JobWork() }
+            return state.work
+        }
+    }
+
     /// The node starts again.
     func repair() { state.withLock { $0.halt = nil } }
 
@@ -107,10 +122,16 @@ public final class SimulatedDisk: KeyValueStore {
     public func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
         let fate = state.withLock { $0.fate(of: batch) }
         if case .refused(let error) = fate { throw error }
-        let isSynced = durable && fate == .written
+        let batch = shared?.one(batch) ?? batch
+        let isSynced = durable && fate == .written || !mayLosePower
         let undo = isSynced ? [] : batch.changes.flatMap(before)
-        memory.write(shared.map(batch.sharing) ?? batch, durable: durable)
-        state.withLock { if isSynced { $0.unsynced = [] } else { $0.unsynced.append(undo) } }
+        memory.write(batch, durable: durable)
+        state.withLock { state in
+            if isSynced { state.unsynced = [] } else { state.unsynced.append(undo) }
+            state.work.changes += batch.changes.count
+            state.work.syncs += durable ? 1 : 0
+            state.work.syncedBytes += durable ? batch.byteCount : 0
+        }
         if fate == .cut { throw .closed }
     }
 
@@ -150,7 +171,7 @@ public final class SimulatedDisk: KeyValueStore {
         case .cut: throw .closed
         case .written: break
         }
-        memory.write(shared.map(batch.sharing) ?? batch, durable: true)
+        memory.write(shared?.one(batch) ?? batch, durable: true)
         state.withLock { state in
             for index in state.unsynced.indices {
                 state.unsynced[index].removeAll { $0.column == column && keys.contains($0.key) }
@@ -217,28 +238,31 @@ extension MemoryStore {
     }
 }
 
-extension WriteBatch {
-    fileprivate func sharing(_ shared: SharedBytes) -> WriteBatch {
-        var batch = WriteBatch()
-        for change in changes {
-            switch change {
-            case .put(let column, let key, let value): batch.put(column, shared.one(key), shared.one(value))
-            case .delete(let column, let key): batch.delete(column, key)
-            case .deleteRange(let column, let start, let end): batch.delete(column, from: start, to: end)
-            }
-        }
-        return batch
-    }
-}
-
 /// Stores equal byte strings only once: a thousand nodes have the same blocks.
 public final class SharedBytes: Sendable {
-    private let known = Mutex<Set<[UInt8]>>([])
+    private struct Bytes: Hashable {
+        let all: [UInt8]
+
+        func hash(into hasher: inout Hasher) { all.withUnsafeBytes { hasher.combine(bytes: $0) } }
+    }
+
+    private let known = Mutex<Set<Bytes>>([])
 
     public init() {}
 
-    func one(_ bytes: [UInt8]) -> [UInt8] {
-        // For short strings the lookup costs more than it saves.
-        bytes.count < 32 ? bytes : known.withLock { $0.insert(bytes).memberAfterInsert }
+    /// The same batch, of the strings that are there already.
+    func one(_ batch: WriteBatch) -> WriteBatch {
+        known.withLock { known in
+            func one(_ bytes: [UInt8]) -> [UInt8] { known.insert(Bytes(all: bytes)).memberAfterInsert.all }
+            var shared = WriteBatch()
+            for change in batch.changes {
+                switch change {
+                case .put(let column, let key, let value): shared.put(column, one(key), one(value))
+                case .delete(let column, let key): shared.delete(column, key)
+                case .deleteRange(let column, let start, let end): shared.delete(column, from: start, to: end)
+                }
+            }
+            return shared
+        }
     }
 }

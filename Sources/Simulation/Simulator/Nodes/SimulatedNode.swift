@@ -5,6 +5,7 @@ package import Faults
 public import KeyValue
 public import NodeCore
 public import Primitives
+import RLP
 import SansIO
 
 /// A whole node in the simulator, with the same `NodeCore` and connections as on real sockets.
@@ -33,6 +34,14 @@ public final class SimulatedNode {
     public internal(set) var behaviour: (any Behaviour)?
 
     package internal(set) var fault = NodeFault()
+    /// The number of capability messages that it has received.
+    package private(set) var messageCount: UInt64 = 0
+    /// The number of transactions in these messages, duplicates included.
+    package private(set) var transactionCount: UInt64 = 0
+    /// The store, if it can fail.
+    let disk: SimulatedDisk?
+    /// Which of its capabilities are versions of `eth`.
+    private let isEth: [Bool]
     /// What has happened while it was paused.
     var missed: [(kind: Happening.Kind, at: Instant)] = []
     let seal: any PacketSealV4
@@ -57,6 +66,8 @@ public final class SimulatedNode {
         self.core = core
         self.random = random
         self.clock = clock
+        disk = store as? SimulatedDisk
+        isEth = core.localHello.capabilities.map { $0.name.name == "eth" }
         endpoint = Endpoint(ip: configuration.advertisedIP, port: configuration.tcpPort)
     }
 
@@ -66,6 +77,31 @@ public final class SimulatedNode {
     public var chain: EthNode {
         guard let chain = core.host(EthNode.self) else { preconditionFailure("the node has no chain") }
         return chain
+    }
+
+    /// The node in its present life, as others see it.
+    func remote(_ connection: ConnectionID = ConnectionID(rawValue: 0)) -> Remote {
+        Remote(node: Int32(index), life: life, connection: connection)
+    }
+
+    func count(_ events: [ConnectionEvent]) {
+        for case .message(let index, let id, let payload) in events {
+            messageCount += 1
+            if isEth.indices.contains(index), isEth[index] { transactionCount += Self.transactions(id: id, payload) }
+        }
+    }
+
+    /// The number of transactions in a message of `eth`. Transactions is a list of them; in PooledTransactions the list follows
+    /// an id.
+    private static func transactions(id: UInt8, _ payload: [UInt8]) -> UInt64 {
+        guard id == 0x02 || id == 0x0a else { return 0 }
+        var reader = RLPReader(payload)
+        guard var list = try? reader.readList() else { return 0 }
+        if id == 0x0a {
+            guard (try? list.skip()) != nil, let inner = try? list.readList() else { return 0 }
+            list = inner
+        }
+        return UInt64((try? list.countItems()) ?? 0)
     }
 
     func keep(_ event: NodeEvent) {

@@ -1,4 +1,5 @@
 import DevP2P
+import Links
 import SansIO
 
 /// One end of a virtual TCP connection. It is a class because a dictionary can't hold the noncopyable `PeerConnection`
@@ -6,8 +7,9 @@ import SansIO
 final class VirtualConnection {
     var machine: PeerConnection
     let remote: Remote
-    /// When all bytes sent so far have arrived. Later ones don't overtake them.
+    /// When all bytes sent so far have arrived. Later ones don't overtake them. Only the network uses it, and no lane.
     var lastArrival: Instant
+    var window = CongestionWindow()
     /// The deadline that is already scheduled.
     var scheduled: Instant?
     /// Whether it waits for the uplink.

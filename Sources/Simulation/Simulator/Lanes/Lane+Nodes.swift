@@ -6,7 +6,17 @@ import Primitives
 import SansIO
 
 // Inputs to nodes, and the effects that follow.
-extension Simulation {
+extension Lane {
+    func handle(_ input: NodeInput, at node: SimulatedNode) {
+        guard node.isRunning else { return }
+        simulation.inputObserver?(node, input, now)
+        if case .connection(_, let events) = input { node.count(events) }
+        let deeds = deeds(about: input, at: node)
+        node.core.handle(input, now: node.clock.local(now))
+        carryOut(of: node)
+        perform(deeds, by: node)
+    }
+
     func happen(_ kind: Happening.Kind, to node: SimulatedNode, at moment: Instant) {
         switch kind {
         case .datagram(let bytes, let from, let isThrough): datagram(bytes, from: from, isThrough, at: node)
@@ -16,7 +26,7 @@ extension Simulation {
         case .bytes(let id, let bytes, let from, let isThrough):
             self.bytes(bytes, of: id, from: from, isThrough, at: node)
         case .remoteClosed(let id):
-            trace.add(now, node: node.index, kind: 3)
+            post(.trace(Trace.Event(kind: 3)), node)
             guard let connection = node.connections[id] else { return }
             connection.machine.remoteClosed(now: node.clock.local(now))
             flush(id, connection, of: node)
@@ -35,7 +45,7 @@ extension Simulation {
             handle(.deadlineReached, at: node)
         case .deeds(let count): doDeeds(count, of: node)
         case .jobCompleted(let id): handle(.jobCompleted(id), at: node)
-        case .start: start(node)
+        case .start: simulation.start(node)
         case .resolved(let lookup, let addresses): handle(.resolved(lookup, addresses), at: node)
         case .textsResolved(let lookup, let texts): handle(.textsResolved(lookup, texts), at: node)
         case .multicast(let bytes, let ip):
@@ -43,20 +53,12 @@ extension Simulation {
         }
     }
 
-    func schedule(_ kind: Happening.Kind, at moment: Instant, _ node: SimulatedNode) {
-        queue.insert(Happening(node: Int32(node.index), life: node.life, kind: kind), at: moment)
-    }
-
-    func schedule(_ kind: Happening.Kind, at moment: Instant, _ remote: Remote) {
-        queue.insert(Happening(node: remote.node, life: remote.life, kind: kind), at: moment)
-    }
-
     func carryOut(of node: SimulatedNode) {
         for effect in node.core.takeEffects() {
-            observer?(node, effect, now)
+            simulation.observer?(node, effect, now)
             switch effect {
             case .sendDatagram(let bytes, let to): sendDatagram(outgoing(bytes, by: node), to: to, from: node)
-            case .dial(let id, let to, let key): dial(id, to: to, key: key, from: node)
+            case .dial(let id, let to, let key): post(.dial(id, to: to, key), node)
             case .send(let id, let messages):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.send(outgoing(messages, on: id, by: node), now: node.clock.local(now))
@@ -75,28 +77,31 @@ extension Simulation {
                 connection.isPaused = false
                 flush(id, connection, of: node)
             case .resolve(let lookup):
-                let addresses = hostNames[lookup.host] ?? []
+                let addresses = simulation.hostNames[lookup.host] ?? []
                 schedule(.resolved(lookup, addresses), at: now + Self.resolutionTime, node)
             case .resolveTexts(let lookup):
-                let found = texts.map { $0[lookup.name] ?? [] }
+                let found = simulation.texts.map { $0[lookup.name] ?? [] }
                 schedule(.textsResolved(lookup, found), at: now + Self.resolutionTime, node)
-            case .sendMulticast(let bytes): multicast(bytes, from: node)
-            case .run(let id, let job):
-                job.work()
-                outages.note(node)
-                schedule(.jobCompleted(id), at: now + links.jobDuration, node)
-            case .reply(let reply): reply()
-            case .event(let event): node.keep(event)
+            case .sendMulticast(let bytes): post(.multicast(bytes), node)
+            case .run(let id, let job): schedule(.jobCompleted(id), at: now + run(job, of: node), node)
+            case .reply(let reply): post(.reply(reply), node)
+            case .event(let event):
+                node.keep(event)
+                post(.event(event), node)
             }
         }
         reschedule(node)
     }
 
-    /// All nodes that look for others on their local network are on one link.
-    private func multicast(_ bytes: [UInt8], from node: SimulatedNode) {
-        for other in nodes where other.isRunning && other.configuration.hearsay.localNetwork {
-            schedule(.multicast(bytes, from: node.endpoint.ip), at: now + .milliseconds(1), other)
-        }
+    /// Does a job at once, and returns the virtual time that it takes.
+    private func run(_ job: Job, of node: SimulatedNode) -> Duration {
+        let recoveries = shared.recoveries
+        Simulation.jobTime.withValue(now, operation: job.work)
+        if node.disk?.halt != nil { post(.halted, node) }
+        guard simulation.network.model.isMeasured else { return simulation.network.model.jobDuration }
+        var work = node.disk?.takeWork() ?? JobWork()
+        work.recoveries = shared.recoveries - recoveries
+        return work.duration
     }
 
     /// The time that a lookup of a host name takes.

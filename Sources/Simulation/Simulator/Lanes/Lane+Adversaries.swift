@@ -4,14 +4,8 @@ import NodeRecord
 import Primitives
 import SansIO
 
-extension Simulation {
-    /// Makes a node misbehave from now on; nil for honesty.
-    public func setBehaviour(_ behaviour: (any Behaviour)?, of node: SimulatedNode) {
-        node.behaviour = behaviour
-        node.behaviourCount += 1
-        scheduleDeeds(of: node)
-    }
-
+// What misbehaving nodes do.
+extension Lane {
     func scheduleDeeds(of node: SimulatedNode) {
         guard let period = node.behaviour?.period else { return }
         schedule(.deeds(node.behaviourCount), at: now + period, node)
@@ -37,7 +31,7 @@ extension Simulation {
 
     func doDeeds(_ count: Int, of node: SimulatedNode) {
         guard count == node.behaviourCount else { return }
-        let others = nodes.filter { $0.index != node.index }.map {
+        let others = simulation.nodes.filter { $0.index != node.index }.map {
             Endpoint(ip: $0.endpoint.ip, port: $0.configuration.udpPort)
         }
         let deeds = node.behaviour?.deeds(of: node, among: others, now: node.clock.local(now), random: &node.random)

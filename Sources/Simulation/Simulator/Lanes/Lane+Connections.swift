@@ -1,0 +1,145 @@
+import DevP2P
+import Faults
+import Links
+import NodeCore
+import Primitives
+import SansIO
+
+// A node's end of the network: datagrams, bytes of connections, and their ends.
+extension Lane {
+    // MARK: Datagrams
+
+    func sendDatagram(_ bytes: [UInt8], to: Endpoint, from node: SimulatedNode) {
+        guard let index = simulation.nodeByEndpoint[to], simulation.nodes[index].isRunning else { return }
+        node.traffic.bytesSent &+= UInt64(bytes.count)
+        guard let left = simulation.network.leave(datagram: bytes.count, from: node.index, to: index, now: now) else {
+            return
+        }
+        post(.datagram(bytes, to: index, left: left), node)
+    }
+
+    func datagram(_ bytes: [UInt8], from: Remote, _ isThrough: Bool, at node: SimulatedNode) {
+        if !isThrough {
+            guard simulation.network.admits(from: Int(from.node), to: node.index, now: now) else { return }
+            switch simulation.network.receive(bytes.count, at: node.index, isDatagram: true, now: now) {
+            case .now: break
+            case .later(let moment): return schedule(.datagram(bytes, from: from, isThrough: true), at: moment, node)
+            case .lost: return
+            }
+        }
+        post(.trace(Trace.Event(kind: 1, bytes)), node)
+        node.traffic.datagramsReceived &+= 1
+        node.traffic.bytesReceived &+= UInt64(bytes.count)
+        let sender = simulation.nodes[Int(from.node)]
+        handle(
+            .datagram(bytes, from: Endpoint(ip: sender.endpoint.ip, port: sender.configuration.udpPort)), at: node)
+    }
+
+    // MARK: Dials
+
+    func connected(
+        _ id: ConnectionID, to remote: Remote, key: PublicKey?, remoteIsReady: Instant, _ node: SimulatedNode
+    ) {
+        post(.trace(Trace.Event(kind: 4)), node)
+        node.traffic.connectionsOpened &+= 1
+        let connection = VirtualConnection(machine(key, of: node), remote: remote, lastArrival: remoteIsReady)
+        node.connections[id] = connection
+        if key == nil { handle(.accepted(id, from: simulation.nodes[Int(remote.node)].endpoint), at: node) }
+        flush(id, connection, of: node)
+    }
+
+    private func machine(_ key: PublicKey?, of node: SimulatedNode) -> PeerConnection {
+        let identity = node.configuration.key
+        let hello = node.core.localHello
+        let local = node.clock.local(now)
+        let random = node.random.fork()
+        if simulation.crypto == .plain {
+            return PeerConnection(plainWith: key, identity: identity, hello: hello, random: random, now: local)
+        }
+        guard let key else { return PeerConnection(recipient: identity, hello: hello, random: random, now: local) }
+        return PeerConnection(initiatorTo: key, identity: identity, hello: hello, random: random, now: local)
+    }
+
+    // MARK: Bytes
+
+    func bytes(_ bytes: [UInt8], of id: ConnectionID, from: Remote, _ isThrough: Bool, at node: SimulatedNode) {
+        if !isThrough,
+            case .later(let moment) = simulation.network.receive(
+                bytes.count, at: node.index, isDatagram: false, now: now)
+        {
+            return schedule(.bytes(id, bytes, from: from, isThrough: true), at: moment, node)
+        }
+        post(.trace(Trace.Event(kind: 2, bytes)), node)
+        node.traffic.bytesReceived &+= UInt64(bytes.count)
+        guard let connection = node.connections[id] else {
+            // The connection no longer exists here, which the far end may not know.
+            return post(.closed(from, after: nil), node)
+        }
+        connection.machine.receive(bytes[...], now: node.clock.local(now))
+        flush(id, connection, of: node)
+    }
+
+    /// Passes on what a connection has to send and to report, and schedules its deadline.
+    func flush(_ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
+        while true {
+            write(id, connection, of: node)
+            let isHeld = connection.isPaused && !connection.machine.wantsClose
+            let events = isHeld ? [] : connection.machine.takeEvents(now: node.clock.local(now))
+            if connection.machine.ending == .finished || connection.machine.wantsClose && !connection.machine.hasBytes {
+                if node.connections.removeValue(forKey: id) != nil {
+                    post(.closed(connection.remote, after: connection), node)
+                }
+            } else if let deadline = connection.machine.deadline {
+                waitFor(deadline, id, connection, of: node)
+            }
+            let control = connection.machine.takeControlBytes()
+            if control > 0 { handle(.controlSent(control), at: node) }
+            guard !events.isEmpty else { return }
+            handle(.connection(id, events), at: node)
+            // Reading the events may have released messages that the connection held back, or responses of the node.
+            guard connection.machine.hasEvents || connection.machine.hasBytes && !connection.isWaiting else { return }
+        }
+    }
+
+    /// Sends a connection's output, unless TCP can't accept it yet.
+    private func write(_ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
+        guard connection.machine.hasBytes, !connection.isWaiting else { return }
+        let remote = connection.remote
+        let far = Int(remote.node)
+        guard !simulation.network.isBlocked(from: node.index, to: far) else { return }
+        let isUnheard = simulation.network.isBlocked(from: far, to: node.index)
+        guard !isUnheard || connection.unacknowledged < TCPModel.initialWindow else { return }
+        if let free = simulation.network.uploadFree(of: node.index, now: now)
+            ?? simulation.network.linkFree(from: node.index, to: far, now: now)
+        {
+            connection.isWaiting = true
+            return schedule(.writable(id), at: max(free, now), node)
+        }
+        let bytes = connection.machine.takeBytes()
+        if isUnheard { connection.unacknowledged += bytes.count }
+        send(bytes, on: id, connection, of: node)
+    }
+
+    func send(_ bytes: [UInt8], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
+        node.traffic.bytesSent &+= UInt64(bytes.count)
+        let (far, isMeasured) = (Int(connection.remote.node), simulation.network.model.isMeasured)
+        let count = isMeasured ? TCPModel.withHeaders(bytes.count) : bytes.count
+        var left = simulation.network.leave(count, from: node.index, to: far, now: now)
+        if isMeasured {
+            left =
+                left
+                + simulation.network.wait(for: bytes.count, in: &connection.window, from: node.index, to: far, now: now)
+        }
+        post(.bytes(bytes, id, connection, left: left), node)
+    }
+
+    private func waitFor(
+        _ deadline: Instant, _ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode
+    ) {
+        // A timer that fires too early checks again, so a deadline that moves later costs nothing.
+        let moment = max(node.clock.moment(deadline), now)
+        guard moment < connection.scheduled ?? .distantFuture else { return }
+        connection.scheduled = moment
+        schedule(.connectionDeadline(id), at: moment, node)
+    }
+}
