@@ -135,6 +135,16 @@ struct RocksStoreTests {
         #expect(bytes > 100_000 && bytes < 200_000)
     }
 
+    @Test func compactionLeavesNothingOfAnEmptiedTable() throws {
+        let folder = try TemporaryFolder()
+        let store = try RocksStore.open(path: folder.path)
+        var batch = WriteBatch()
+        batch.delete(.hashes, from: [], to: nil)
+        try store.write(batch, durable: false)
+        try store.compact(.hashes)
+        #expect(try !FileManager.default.contentsOfDirectory(atPath: folder.path).contains { $0.hasSuffix(".sst") })
+    }
+
     @Test func aTableThatTheDatabaseLacksIsMade() throws {
         let folder = try TemporaryFolder()
         try RocksStore.open(path: folder.path, columns: [.texts]).put([([1], [1])])

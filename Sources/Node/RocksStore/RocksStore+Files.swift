@@ -103,6 +103,13 @@ extension RocksStore {
         try noting { () throws(StorageError) in
             try Self.checked(path) { rocksdb_flush_cf(database, options, handle(column), $0) }
         }
-        rocksdb_compact_range_cf(database, handle(column), nil, 0, nil, 0)
+        let compaction = rocksdb_compactoptions_create()
+        defer { rocksdb_compactoptions_destroy(compaction) }
+        rocksdb_compactoptions_set_bottommost_level_compaction(compaction, Self.rewritesLastLevel)
+        rocksdb_compact_range_cf_opt(database, handle(column), compaction, nil, 0, nil, 0)
     }
+
+    /// `kForceOptimized`. By default a file with nothing below it is only moved to the last level, with what marks removed ranges. Files
+    /// that are loaded later would lie above it, so each scan would merge them, until a compaction has rewritten them all.
+    private static let rewritesLastLevel: UInt8 = 3
 }

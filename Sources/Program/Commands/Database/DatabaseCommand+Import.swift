@@ -77,6 +77,7 @@ extension DatabaseCommand {
                     chain: chain, config: network.genesis.config, rules: choice.consensus.rules.forTrustedSource,
                     executor: choice.executor)
                 let signals = SignalTrap()
+                let before = try chain.head()?.number ?? 0
                 for path in paths where !signals.wasCaught {
                     let file = try first ?? BlockFile(path)
                     first = nil
@@ -85,6 +86,10 @@ extension DatabaseCommand {
                 }
                 guard let head = try chain.head() else { return }
                 if let state, !signals.wasCaught { try StateFile(state).load(into: chain, after: head) }
+                // Peers read accounts and slots in ranges, which is fastest from one run of files. Few new blocks aren't worth it.
+                if !signals.wasCaught, state != nil || head.number / 2 > before {
+                    for column in [Column.accounts, .slots] { try chain.store.compact(column) }
+                }
                 print("head \(head.number) \(head.hash)")
                 if signals.wasCaught {
                     print("stopped; the same command continues")
