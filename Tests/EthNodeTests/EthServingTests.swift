@@ -4,6 +4,7 @@ import EthWire
 import Execution
 import KeyValue
 import Primitives
+import RLP
 import SansIO
 import Storage
 import Sync
@@ -138,6 +139,67 @@ struct EthServingTests {
         stage.handle(.congested(Stage.connection(1), false))
         #expect(stage.eth(to: 1).compactMap(\.requestID) == Array(1...40) && stage.paused.isEmpty)
         #expect(stage.offences(of: 1).isEmpty)
+    }
+
+    /// A node with the blocks of a forge, whose peer has asked for the header of block 1.
+    private func asked(
+        _ forge: Forge, _ change: (inout ChainNodeConfiguration) -> Void = { _ in }
+    ) throws -> Stage {
+        var stage = try Stage(forge.genesis, change)
+        try stage.join(1, sharing: [Stage.eth69])
+        push(forge, to: &stage)
+        stage.say(.getBlockHeaders(requestID: 1, HeadersRequest(from: .number(1), limit: 1)), by: 1)
+        stage.clear()
+        return stage
+    }
+
+    private func push(_ forge: Forge, to stage: inout Stage) {
+        for (block, head) in zip(forge.blocks, forge.heads) {
+            stage.say(.newBlock(EncodedBlock(block), totalDifficulty: head.totalDifficulty), by: 1)
+        }
+    }
+
+    private func headers(_ count: UInt64, of stage: inout Stage) throws -> [Hash32] {
+        stage.clear()
+        stage.say(.getBlockHeaders(requestID: 2, HeadersRequest(from: .number(1), limit: count)), by: 1)
+        guard case .blockHeaders(2, let headers)? = stage.eth(to: 1).first else { return [] }
+        return try headers.decoded().map(\.hash)
+    }
+
+    @Test("recent headers need no job, and after a reorganization they are those of the new chain")
+    func recent() throws {
+        let forge = try Forge(Forge.genesis(), blocks: 2)
+        var stage = try asked(forge)
+        #expect(try headers(2, of: &stage) == forge.blocks.map(\.hash) && stage.jobs.isEmpty)
+        let other = try Forge(forge.genesis, blocks: 3, vanity: "other")
+        push(other, to: &stage)
+        #expect(try headers(2, of: &stage) == other.blocks.prefix(2).map(\.hash) && stage.jobs == ["serve eth"])
+        #expect(try headers(3, of: &stage) == other.blocks.map(\.hash) && stage.jobs.isEmpty)
+    }
+
+    @Test("but they wait for a peer that doesn't read, and for upload limits")
+    func recentWithinLimits() throws {
+        let forge = try Forge(Forge.genesis(), blocks: 2)
+        var stage = try asked(forge)
+        stage.handle(.congested(Stage.connection(1), true))
+        #expect(try headers(1, of: &stage).isEmpty)
+        stage.handle(.congested(Stage.connection(1), false))
+        #expect(stage.eth(to: 1).compactMap(\.requestID) == [2])
+        #expect(try headers(1, of: &stage).count == 1 && stage.jobs.isEmpty)
+        let limit = try #require(UploadLimit(bytesPerSecond: 1 << 20))
+        stage = try asked(forge) { $0.node.uploadLimits = [limit] }
+        #expect(try headers(1, of: &stage).count == 1 && stage.jobs == ["serve eth"])
+    }
+
+    @Test("and one instant has 256 KiB of them at most")
+    func recentAtOnce() throws {
+        let forge = try Forge(Forge.genesis(), blocks: 2)
+        var stage = try asked(forge)
+        var atOnce = 0
+        for _ in 0..<500 where try headers(1, of: &stage).count == 1 && stage.jobs.isEmpty { atOnce += 1 }
+        #expect(atOnce == (256 << 10) / forge.blocks[0].header.rlp.count)
+        stage.run(for: .milliseconds(1))
+        #expect(try headers(1, of: &stage).count == 1 && stage.jobs.isEmpty)
     }
 
     @Test("of too many hashes the first are answered, and nobody is charged")

@@ -18,6 +18,26 @@ import Testing
         }
     }
 
+    @Test(arguments: StoreKind.allCases) func scansInPlaceGiveTheSameEntries(kind: StoreKind) throws {
+        try kind.with { store in
+            try store.put([([1], [10]), ([2], []), ([3, 0], [30, 31]), ([4], [40])])
+            let snapshot = try store.snapshot()
+            try store.put([([2], [20])])
+            func entries(_ reader: any KeyValueReader, limit: Int = .max, wanted: Int = .max) throws -> [[UInt8]] {
+                var found: [[UInt8]] = []
+                try reader.scanInPlace(.texts, from: [1, 0], limit: limit) { key, value in
+                    found += [Array(key), Array(value)]
+                    return found.count / 2 < wanted
+                }
+                return found
+            }
+            #expect(try entries(store) == [[2], [20], [3, 0], [30, 31], [4], [40]])
+            #expect(try entries(snapshot, limit: 2) == [[2], [], [3, 0], [30, 31]])
+            #expect(try entries(store, wanted: 1) == [[2], [20]])
+            #expect(try entries(store, limit: 0).isEmpty)
+        }
+    }
+
     @Test(arguments: StoreKind.allCases) func tablesAreApart(kind: StoreKind) throws {
         try kind.with { store in
             for (index, column) in Column.all.enumerated() { try store.put([([1], [UInt8(index)])], in: column) }

@@ -9,6 +9,29 @@ struct RLPValueTests {
         #expect(try Value(rlp: bytes) == value)
     }
 
+    @Test(
+        "lists that are written without moving their items are like others",
+        arguments: [0, 1, 22, 23, 55, 56, 222, 223, 256, 70_000])
+    func listsInPlace(count: Int) {
+        let payload = [UInt8](repeating: 1, count: count)
+        func written(_ body: (inout RLPWriter) -> Void) -> [UInt8] {
+            var writer = RLPWriter(prefix: [9])
+            body(&writer)
+            return writer.bytes
+        }
+        let list = written { $0.list { $0.writeRaw(payload) } }
+        #expect(written { $0.write(listOf: payload[...]) } == list)
+        for guess in [0, count, 300, 1 << 17] {
+            #expect(written { $0.list(ofAbout: guess) { $0.writeRaw(payload) } } == list)
+        }
+        for string in [0, 1, 32, 56].map({ [UInt8](repeating: 2, count: $0) }) {
+            let pair = written { writer in
+                string.withUnsafeBytes { string in payload.withUnsafeBytes { writer.write(pairOf: string, $0) } }
+            }
+            #expect(pair == written { $0.list { $0.writeRaw(written { $0.write(string) }.dropFirst() + payload) } })
+        }
+    }
+
     @Test func values() throws {
         try expect(UInt64(1024), is: [0x82, 4, 0])
         try expect(UInt8(0), is: [0x80])

@@ -17,9 +17,25 @@ public protocol KeyValueReader: Sendable {
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int,
         _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
     ) throws(StorageError)
+
+    /// As an ascending `scan`, without an array for each key and value: the buffers are valid during the call of `body` only.
+    func scanInPlace(
+        _ column: Column, from start: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError)
 }
 
 extension KeyValueReader {
+    /// A store in memory has the arrays anyway.
+    public func scanInPlace(
+        _ column: Column, from start: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        try scan(column, from: start, reverse: false, limit: limit) { key, value in
+            key.withUnsafeBytes { key in value.withUnsafeBytes { body(key, $0) } }
+        }
+    }
+
     /// The entries from `start` upwards.
     public func scan(
         _ column: Column, from start: [UInt8]? = nil, limit: Int = .max,

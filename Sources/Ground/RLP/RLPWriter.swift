@@ -113,6 +113,48 @@ public struct RLPWriter: Sendable {
         endList(start)
     }
 
+    /// A long list whose payload `body` writes, and whose size is known roughly.
+    ///
+    /// - Complexity: the payload isn't moved, unless its size needs a header of another length than `count` does.
+    package mutating func list<E: Error>(ofAbout count: Int, _ body: (inout RLPWriter) throws(E) -> Void) throws(E) {
+        let start = bytes.count
+        // With room for the headers of lists within this one.
+        bytes.reserveCapacity(start + count + 32)
+        appendListHeader(count)
+        let payload = bytes.count
+        try body(&self)
+        var header = RLPWriter()
+        header.appendListHeader(bytes.count - payload)
+        bytes.replaceSubrange(start..<payload, with: header.bytes)
+    }
+
+    /// A list of items that are encoded already.
+    package mutating func write(listOf payload: ArraySlice<UInt8>) {
+        appendListHeader(payload.count)
+        bytes.append(contentsOf: payload)
+    }
+
+    /// A list of a byte string and an item that is encoded already.
+    package mutating func write(pairOf string: UnsafeRawBufferPointer, _ item: UnsafeRawBufferPointer) {
+        guard (2..<56).contains(string.count), case let count = 1 + string.count + item.count, count < 256 else {
+            return list { list in
+                list.write(string)
+                list.bytes.append(contentsOf: item)
+            }
+        }
+        bytes.append(addingCapacity: 2 + count) { span in
+            if count >= 56 { span.append(0xf8) }
+            span.append(UInt8(truncatingIfNeeded: count >= 56 ? count : 0xc0 + count))
+            span.append(0x80 + UInt8(truncatingIfNeeded: string.count))
+            span.append(string)
+            span.append(item)
+        }
+    }
+
+    private mutating func appendListHeader(_ count: Int) {
+        if count < 56 { bytes.append(0xc0 + UInt8(count)) } else { appendLongHeader(0xc0, count) }
+    }
+
     /// Reserves one byte for the header; returns the offset of the payload.
     @usableFromInline
     mutating func beginList() -> Int {
@@ -148,11 +190,7 @@ public struct RLPWriter: Sendable {
     private mutating func appendShort(_ base: UInt8, _ string: UnsafeRawBufferPointer) {
         bytes.append(addingCapacity: 1 + string.count) { span in
             span.append(base + UInt8(truncatingIfNeeded: string.count))
-            span.withUnsafeMutableBufferPointer { buffer, initialized in
-                UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[initialized...])
-                    .copyMemory(from: string)
-                initialized += string.count
-            }
+            span.append(string)
         }
     }
 
@@ -166,6 +204,16 @@ public struct RLPWriter: Sendable {
 }
 
 extension OutputSpan<UInt8> {
+    /// Appends bytes, for which there must be room.
+    @inline(__always)
+    fileprivate mutating func append(_ bytes: UnsafeRawBufferPointer) {
+        withUnsafeMutableBufferPointer { buffer, initialized in
+            UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[initialized...])
+                .copyMemory(from: bytes)
+            initialized += bytes.count
+        }
+    }
+
     /// Appends the last `count` bytes of `word`, big-endian. All eight bytes are stored at once, for which there must
     /// be room; the next append overwrites the surplus.
     @inline(__always)

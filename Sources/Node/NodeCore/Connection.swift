@@ -15,8 +15,6 @@ struct Connection: Sendable {
     var session: PendingSession?
     /// The peer, once its session is open and it has a slot.
     var peer: Peer?
-    /// Whether the peer reads more slowly than this node sends.
-    var isCongested = false
     /// The responses that wait until the peer has read the earlier ones.
     var owed: [(host: Int, job: ServingJob)] = []
     /// The limit for requests of an ignored peer.

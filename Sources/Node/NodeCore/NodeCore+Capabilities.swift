@@ -25,6 +25,7 @@ extension NodeCore {
         var context = HostContext<any Sendable>(
             now: now, wall: time.wall, random: random, uploadRoom: upload.isLimited ? upload.relayRoom(now: now) : .max,
             store: archive.store)
+        context.congested = upload.congested
         body(&hosts, &context)
         random = context.random
     }

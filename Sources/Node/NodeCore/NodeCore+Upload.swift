@@ -15,7 +15,7 @@ extension NodeCore {
     /// Runs a job that builds a response for a peer, or queues it until the upload limits allow it and a thread is free for it.
     mutating func serve(_ job: ServingJob, for host: Int) {
         guard let connection = connections[job.connection], !connection.isClosing else { return }
-        guard !connection.isCongested || connection.owed.count >= Self.maxOwed else {
+        guard !upload.congested.contains(job.connection) || connection.owed.count >= Self.maxOwed else {
             connections[job.connection]?.owed.append((host, job))
             return
         }
@@ -27,7 +27,8 @@ extension NodeCore {
     private static let maxOwed = 64
 
     mutating func congested(_ id: ConnectionID, _ isCongested: Bool) {
-        connections[id]?.isCongested = isCongested
+        guard connections[id] != nil else { return }
+        if isCongested { upload.congested.insert(id) } else { upload.congested.remove(id) }
         guard !isCongested, let owed = connections[id]?.owed, !owed.isEmpty else { return }
         connections[id]?.owed = []
         for (host, job) in owed { serve(job, for: host) }

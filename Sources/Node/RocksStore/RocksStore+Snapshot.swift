@@ -68,7 +68,14 @@ extension RocksStore {
             _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int,
             _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
         ) throws(StorageError) {
-            try store.scan(column, from: start, reverse: reverse, limit: limit, options, body)
+            try store.scan(column, from: start, reverse: reverse, limit: limit, options) { body(Array($0), Array($1)) }
+        }
+
+        func scanInPlace(
+            _ column: Column, from start: [UInt8], limit: Int,
+            _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+        ) throws(StorageError) {
+            try store.scan(column, from: start, reverse: false, limit: limit, options, body)
         }
     }
 }

@@ -232,16 +232,25 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int,
         _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
     ) throws(StorageError) {
-        try scan(column, from: start, reverse: reverse, limit: limit, reading, body)
+        try scan(column, from: start, reverse: reverse, limit: limit, reading) { body(Array($0), Array($1)) }
+    }
+
+    public func scanInPlace(
+        _ column: Column, from start: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        try scan(column, from: start, reverse: false, limit: limit, reading, body)
     }
 
     func scan(
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ options: ReadOptions,
-        _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
         try enter()
         defer { gate.leave() }
         guard has(column) else { return }
+        // By default RocksDB counts each step for this thread, which nobody reads: a twentieth of a long scan.
+        rocksdb_set_perf_level(Int32(rocksdb_disable))
         let chosen = limit <= Self.maxCachedScan ? options.short : options.long
         let iterator = rocksdb_create_iterator_cf(database, chosen, handle(column))
         defer { rocksdb_iter_destroy(iterator) }
@@ -255,11 +264,11 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         while left > 0, rocksdb_iter_valid(iterator) != 0 {
             var count = 0
             let key = rocksdb_iter_key(iterator, &count)
-            let keyBytes = [UInt8](UnsafeRawBufferPointer(start: key, count: count))
+            let keyBytes = UnsafeRawBufferPointer(start: key, count: count)
             let value = rocksdb_iter_value(iterator, &count)
-            guard body(keyBytes, [UInt8](UnsafeRawBufferPointer(start: value, count: count))) else { return }
-            if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
             left -= 1
+            guard body(keyBytes, UnsafeRawBufferPointer(start: value, count: count)), left > 0 else { return }
+            if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
         }
         // An iterator becomes invalid at an error as well as at its end.
         try Self.checked { error in rocksdb_iter_get_error(iterator, error) }

@@ -1,3 +1,4 @@
+package import Chain
 public import KeyValue
 public import Primitives
 import RLP
@@ -7,6 +8,11 @@ import RLP
 extension ChainStore {
     /// The header's RLP.
     public func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.headers, hash) }
+
+    /// The header's RLP, in one look-up.
+    package func encodedHeader(of block: BlockID) throws(StorageError) -> [UInt8]? {
+        try store.get(Schema.blockKey(block.number, block.hash), in: .headers)
+    }
 
     /// The body's RLP, as in the BlockBodies message.
     public func encodedBody(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.bodies, hash) }
@@ -31,11 +37,18 @@ extension ChainStore {
     public func forEachCanonicalHeader(
         from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: [UInt8]) -> Bool
     ) throws(StorageError) {
-        // `limit` is at most the number of headers in a response.
+        try visitCanonicalHeaders(from: number, limit: limit) { body($0, Array($1)) }
+    }
+
+    /// As `forEachCanonicalHeader`, with bytes that are valid during the call of `body` only.
+    package func visitCanonicalHeaders(
+        from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        // `limit` is some thousands at most.
         var hashes: [Hash32] = []
-        try store.scan(.canonical, from: Schema.numberKey(number), limit: limit) { _, value in
-            guard let hash = Hash32(value) else { return false }
-            hashes.append(hash)
+        try store.scanInPlace(.canonical, from: Schema.numberKey(number), limit: limit) { _, value in
+            guard value.count == Hash32.byteCount else { return false }
+            hashes.append(value.loadUnaligned(as: Hash32.self))
             return true
         }
         guard !hashes.isEmpty else { return }
@@ -54,13 +67,21 @@ extension ChainStore {
     public func forEachRecord(
         in column: Column, of hashes: [Hash32], _ body: (_ encoded: [UInt8]) -> Bool
     ) throws(StorageError) {
+        try visitRecords(in: column, of: hashes) { body(Array($0)) }
+    }
+
+    /// As `forEachRecord`, with bytes that are valid during the call of `body` only.
+    package func visitRecords(
+        in column: Column, of hashes: [Hash32], _ body: (_ encoded: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
         var index = 0
         while index < hashes.count {
             guard let number = try number(of: hashes[index]) else { return }
             let rest = hashes[index...]
             let successor = rest.count > 1 ? try self.number(of: rest[index + 1]) : nil
             guard successor == number &+ 1 else {
-                guard let record = try store.get(Schema.blockKey(number, hashes[index]), in: column), body(record)
+                guard let record = try store.get(Schema.blockKey(number, hashes[index]), in: column),
+                    record.withUnsafeBytes(body)
                 else {
                     return
                 }
@@ -77,19 +98,20 @@ extension ChainStore {
     ///
     /// - Returns: the number of blocks; nil if `body` has returned false.
     private func scan(
-        _ column: Column, _ hashes: ArraySlice<Hash32>, from number: UInt64, _ body: (_ encoded: [UInt8]) -> Bool
+        _ column: Column, _ hashes: ArraySlice<Hash32>, from number: UInt64,
+        _ body: (_ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) -> Int? {
         var count = 0
         var isEnded = false
-        var next = Schema.blockKey(number, hashes[hashes.startIndex])
-        try store.scan(column, from: next, limit: Self.scanLimit(hashes.count)) { key, value in
+        let first = Schema.blockKey(number, hashes[hashes.startIndex])
+        try store.scanInPlace(column, from: first, limit: Self.scanLimit(hashes.count)) { key, value in
+            guard let found = Schema.block(key) else { return false }
+            let next = BlockID(number: number &+ UInt64(count), hash: hashes[hashes.startIndex + count])
             // Blocks of other branches are skipped.
-            guard key == next else { return key.lexicographicallyPrecedes(next) }
+            guard found == next else { return (found.number, found.hash) < (next.number, next.hash) }
             count += 1
             isEnded = !body(value)
-            guard !isEnded, count < hashes.count else { return false }
-            next = Schema.blockKey(number &+ UInt64(count), hashes[hashes.startIndex + count])
-            return true
+            return !isEnded && count < hashes.count
         }
         return isEnded ? nil : count
     }

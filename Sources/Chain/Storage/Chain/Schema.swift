@@ -1,3 +1,4 @@
+import Chain
 import Primitives
 
 /// The layout of the database. Only this file makes keys.
@@ -13,6 +14,7 @@ import Primitives
 /// | | `history` | the number of the first block whose body and receipts weren't dropped; absent if none was |
 /// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it have a record in the table, if blocks aren't
 /// executed |
+/// | | `~logs` ‖ section ‖ part | rows of the index of logs (`LogIndex`); may be absent or outdated |
 /// | `headers` | number ‖ block hash | the header's RLP |
 /// | `bodies` | number ‖ block hash | the body's RLP, as in the BlockBodies message |
 /// | `receipts` | number ‖ block hash | RLP list of receipts in the form of eth/69: without blooms |
@@ -48,6 +50,19 @@ enum Schema {
     }
 
     static func blockKey(_ number: UInt64, _ hash: Hash32) -> [UInt8] { numberKey(number) + hash.bytes }
+
+    /// The block in a key that `blockKey` has made.
+    static func block(_ key: UnsafeRawBufferPointer) -> BlockID? {
+        guard key.count == 8 + Hash32.byteCount else { return nil }
+        return BlockID(
+            number: UInt64(bigEndian: key.loadUnaligned(as: UInt64.self)),
+            hash: key.loadUnaligned(fromByteOffset: 8, as: Hash32.self))
+    }
+
+    /// After all other keys of `metadata`, so that their compactions leave most of these records alone.
+    static func logIndexKey(section: UInt64, part: Int) -> [UInt8] {
+        Array("~logs".utf8) + numberKey(section) + [UInt8(part)]
+    }
 
     static func number(_ bytes: some Collection<UInt8>) -> UInt64? {
         bytes.count == 8 ? bytes.reduce(0) { $0 << 8 | UInt64($1) } : nil

@@ -10,23 +10,30 @@ public enum PlainAccount {
     /// - Parameter slim: the short form, as the `snap` protocol and the database have it.
     /// - Returns: nil for any other account. Wrong bytes give wrong ones, which the root shows.
     public static func rlp(slim: ArraySlice<UInt8>) -> [UInt8]? {
+        var rlp: [UInt8]?
+        _ = slim.withUnsafeBytes { withRLP(slim: $0) { rlp = Array($0) } }
+        return rlp
+    }
+
+    /// Calls `body` with what `rlp(slim:)` returns, in bytes that are valid during the call only.
+    ///
+    /// - Returns: false, without a call, for any other account.
+    package static func withRLP(slim: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer) -> Void) -> Bool {
         // The items of a list of at most 55 bytes begin after one byte.
         guard let first = slim.first, (0xc4...0xf7).contains(first), slim.count == Int(first) - 0xc0 + 1, isPlain(slim)
-        else { return nil }
+        else { return false }
         let count = slim.count - 3 + end.count
-        return [UInt8](unsafeUninitializedCapacity: count + 2) { bytes, initialized in
+        withUnsafeTemporaryAllocation(byteCount: 128, alignment: 8) { bytes in
             bytes[0] = 0xf8
             bytes[1] = UInt8(truncatingIfNeeded: count)
-            let raw = UnsafeMutableRawBufferPointer(bytes)
-            slim.withUnsafeBytes { slim in
-                UnsafeMutableRawBufferPointer(rebasing: raw[2...]).copyMemory(
-                    from: UnsafeRawBufferPointer(rebasing: slim[1..<slim.count - 2]))
-            }
+            UnsafeMutableRawBufferPointer(rebasing: bytes[2...]).copyMemory(
+                from: UnsafeRawBufferPointer(rebasing: slim[1..<slim.count - 2]))
             end.withUnsafeBytes {
-                UnsafeMutableRawBufferPointer(rebasing: raw[(slim.count - 1)...]).copyMemory(from: $0)
+                UnsafeMutableRawBufferPointer(rebasing: bytes[(slim.count - 1)...]).copyMemory(from: $0)
             }
-            initialized = count + 2
+            body(UnsafeRawBufferPointer(rebasing: bytes[..<(count + 2)]))
         }
+        return true
     }
 
     /// Whether an account has neither slots nor code: two empty strings follow its nonce and balance, and nothing else.
@@ -34,7 +41,7 @@ public enum PlainAccount {
     /// The last two bytes alone don't show it, because a storage root or a code hash may end like that.
     ///
     /// - Parameter slim: the short form (`Account.slim`).
-    private static func isPlain(_ slim: ArraySlice<UInt8>) -> Bool {
+    private static func isPlain(_ slim: UnsafeRawBufferPointer) -> Bool {
         var next = slim.startIndex + 1
         for _ in 0..<2 {
             guard next < slim.endIndex else { return false }

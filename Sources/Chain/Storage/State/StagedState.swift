@@ -2,7 +2,7 @@ public import Chain
 public import KeyValue
 public import Primitives
 import RLP
-import Trie
+package import Trie
 
 // Accounts, slots and trie nodes from peers wait in a table of their own, `staged_state`, as they have come. So a response is a few
 // records in the log instead of thousands. Many of them together become sorted files of their tables. These are never rewritten,
@@ -40,6 +40,11 @@ extension WriteBatch {
     /// - Parameter owner: zero for accounts, else the account whose slots they are.
     /// - Returns: the size of the nodes in bytes.
     public mutating func stage(_ nodes: [StateNode], of owner: Hash32, in range: HashRange) -> Int {
+        stage(PackedEntries(nodes.lazy.map { ($0.path, $0.encoding) }), of: owner, in: range)
+    }
+
+    /// The same for the paths and encodings of nodes.
+    package mutating func stage(_ nodes: PackedEntries, of owner: Hash32, in range: HashRange) -> Int {
         // Without the digits that any path may have below a node.
         var (first, last) = (
             TriePath(range.first.bytes, count: 64).nibbles, TriePath(range.last.bytes, count: 64).nibbles
@@ -47,17 +52,19 @@ extension WriteBatch {
         while first.last == 0 { first.removeLast() }
         while last.last == 15 { last.removeLast() }
         var writer = RLPWriter()
-        for node in nodes {
-            let path = node.path[...]
-            let isWithin =
-                (path.count >= first.count || !first.starts(with: path))
-                && (path.starts(with: last) || path.lexicographicallyPrecedes(last) && !last.starts(with: path))
-            if isWithin {
-                writer.write(node.path)
-                writer.write(node.encoding)
-            } else {
-                put(.stagedState, [StagedKind.edgeNode.rawValue] + Schema.nodeKey(owner, node.path), node.encoding)
+        writer.reserveCapacity(nodes.byteCount + 5 * nodes.count)
+        for index in 0..<nodes.count {
+            let isWithin = nodes.withEntry(at: index) { path, encoding in
+                guard path.count >= first.count || !first.starts(with: path),
+                    path.starts(with: last) || path.lexicographicallyPrecedes(last) && !last.starts(with: path)
+                else { return false }
+                writer.write(path)
+                writer.write(encoding)
+                return true
             }
+            guard !isWithin else { continue }
+            let key = Schema.nodeKey(owner, Array(nodes.key(at: index)))
+            put(.stagedState, [StagedKind.edgeNode.rawValue] + key, Array(nodes.value(at: index)))
         }
         if !writer.bytes.isEmpty {
             put(.stagedState, [StagedKind.nodes.rawValue] + owner.bytes + range.first.bytes, writer.bytes)
@@ -98,8 +105,13 @@ extension ChainStore {
             slot.replaceSubrange(32..., with: try item.readBytes())
             return (slot[...], try item.readBytes())
         }
+        var node: [UInt8] = []
         try load(.nodes, into: .trieNodes) { items, key throws(RLPError) in
-            (key[1..<33] + (try items.readBytes()) + [Schema.pathEnd], try items.readBytes())
+            node.removeAll(keepingCapacity: true)
+            node += key[1..<33]
+            node += try items.readBytes()
+            node.append(Schema.pathEnd)
+            return (node[...], try items.readBytes())
         }
     }
 

@@ -1,6 +1,7 @@
 import Chain
 public import KeyValue
 public import Primitives
+import Trie
 
 extension StateReader {
     /// A bound for scans that end by themselves, so that the store caches what they read.
@@ -105,10 +106,10 @@ extension StateReader {
     /// - Parameter prefix: the beginning of all keys that are wanted.
     func forEach(
         _ table: StateTable, from start: [UInt8], within prefix: [UInt8],
-        _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
         guard !path.isEmpty else {
-            return try store.scan(table.column, from: start) { key, value in
+            return try store.scanInPlace(table.column, from: start, limit: .max) { key, value in
                 key.starts(with: prefix) && body(key, value)
             }
         }
@@ -117,24 +118,38 @@ extension StateReader {
         var next = start
         var size = 8
         while true {
-            var piece: [(key: [UInt8], value: [UInt8])] = []
-            try store.scan(table.column, from: next, limit: size) { key, value in
+            var piece = PackedEntries()
+            try store.scanInPlace(table.column, from: next, limit: size) { key, value in
                 guard key.starts(with: prefix) else { return false }
-                piece.append((key, value))
+                piece.append(key, value)
                 return true
             }
-            let last = piece.count == size ? piece.last?.key : nil
+            let last = piece.count == size ? Array(piece.key(at: size - 1)) : nil
             let changed = try versions(table, from: next, through: last, within: prefix)
-            if !changed.isEmpty {
-                piece.removeAll { changed[$0.key] != nil }
-                piece += changed.lazy.filter { !$0.value.isEmpty }.map { ($0.key, $0.value) }
-                piece.sort { $0.key.lexicographicallyPrecedes($1.key) }
-            }
-            for (key, value) in piece { guard body(key, value) else { return } }
-            guard let last else { return }
+            guard Self.merge(piece, changed, body), let last else { return }
             next = last + [0]
             size = min(2 * size, 1024)
         }
+    }
+
+    /// Calls `body` with the records of both in ascending order. A changed one replaces that of `piece`; an empty one removes it.
+    ///
+    /// - Returns: false if `body` has.
+    private static func merge(
+        _ piece: PackedEntries, _ changed: [[UInt8]: [UInt8]],
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) -> Bool {
+        var index = 0
+        for (key, value) in changed.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            while index < piece.count, piece.withEntry(at: index, { own, _ in !key.lexicographicallyPrecedes(own) }) {
+                guard piece.withEntry(at: index, { key.elementsEqual($0) || body($0, $1) }) else { return false }
+                index += 1
+            }
+            guard value.isEmpty || key.withUnsafeBytes({ key in value.withUnsafeBytes { body(key, $0) } }) else {
+                return false
+            }
+        }
+        return (index..<piece.count).allSatisfy { piece.withEntry(at: $0, body) }
     }
 }
 
@@ -147,8 +162,15 @@ extension StateReader {
     public func forEachAccount(
         from start: Hash32 = .zero, _ body: (_ hash: Hash32, _ slim: [UInt8]) -> Bool
     ) throws(StorageError) {
+        try visitAccounts(from: start) { body($0, Array($1)) }
+    }
+
+    /// As `forEachAccount`, with bytes that are valid during the call of `body` only.
+    package func visitAccounts(
+        from start: Hash32, _ body: (_ hash: Hash32, _ slim: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
         try forEach(.accounts, from: start.bytes, within: []) { key, value in
-            Hash32(key).map { body($0, value) } ?? false
+            key.count == Hash32.byteCount && body(key.loadUnaligned(as: Hash32.self), value)
         }
     }
 
@@ -158,8 +180,16 @@ extension StateReader {
     public func forEachSlot(
         of account: Hash32, from start: Hash32 = .zero, _ body: (_ slot: Hash32, _ value: [UInt8]) -> Bool
     ) throws(StorageError) {
+        try visitSlots(of: account, from: start) { body($0, Array($1)) }
+    }
+
+    /// As `forEachSlot`, with bytes that are valid during the call of `body` only.
+    package func visitSlots(
+        of account: Hash32, from start: Hash32, _ body: (_ slot: Hash32, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
         try forEach(.slots, from: Schema.slotKey(account, start), within: account.bytes) { key, value in
-            Hash32(key[32...]).map { body($0, value) } ?? false
+            key.count == 2 * Hash32.byteCount
+                && body(key.loadUnaligned(fromByteOffset: Hash32.byteCount, as: Hash32.self), value)
         }
     }
 }

@@ -248,7 +248,7 @@ private struct NodeSource: TrieNodeSource {
             let nibbles = path.nibbles
             try reader.forEach(table, from: prefix + TriePath(nibbles: nibbles).key, within: prefix) { key, value in
                 let key = Array(key[prefix.count...])
-                if TriePath(key, count: path.count).nibbles == nibbles { entry = (key, value) }
+                if TriePath(key, count: path.count).nibbles == nibbles { entry = (key, Array(value)) }
                 return false
             }
         }

@@ -1,37 +1,40 @@
 extension MerkleTrie {
-    /// Calls `body` with each branch and extension in memory that isn't embedded in its parent: children before their parents, and
-    /// from left to right.
-    mutating func forEachNode(_ body: (_ path: [UInt8], _ encoding: [UInt8]) -> Void) {
+    /// The paths and encodings of the branches and extensions in memory that aren't embedded in their parents: children before their
+    /// parents, and from left to right.
+    mutating func nodesInMemory() -> PackedEntries {
         _ = rootHash()
+        var nodes = PackedEntries()
+        // The branches of random keys have four children on average.
+        nodes.reserve(count: nodeCount / 3, bytes: 48 * nodeCount)
         var encoder = NodeEncoder()
         arena.withView { view in
-            // A stack of nodes to visit, each with the path above it. A node comes again after its children.
-            var pending: [(index: UInt32, path: [UInt8], isAgain: Bool)] = []
-            func add(_ index: UInt32, _ path: @autoclosure () -> [UInt8]) {
-                switch view.nodes[Int(index)].kind {
-                case .branch, .extension: pending.append((index, path(), false))
-                case .leaf, .unresolved: break
-                }
+            // The nodes from the root down to the present one, each with the length of the path above it, and its next child.
+            var open: [(index: UInt32, depth: Int, next: Int)] = []
+            var path: [UInt8] = []
+            func isInner(_ index: UInt32) -> Bool {
+                view.nodes[Int(index)].kind == .branch || view.nodes[Int(index)].kind == .extension
             }
-            add(root, [])
-            while let (index, path, isAgain) = pending.popLast() {
+            if isInner(root) { open.append((root, 0, 0)) }
+            while let (index, depth, first) = open.popLast() {
+                var next = first
                 let node = view.nodes[Int(index)]
-                guard !isAgain else {
+                path.removeLast(path.count - depth)
+                if node.kind == .branch {
+                    while next < 16, !isInner(view.children[Int(node.link) + next]) { next += 1 }
+                }
+                if node.kind == .branch ? next < 16 : next == 0 && isInner(node.link) {
+                    open.append((index, depth, next + 1))
+                    if node.kind == .branch { path.append(UInt8(next)) } else { path += arena.nibbles(node.path) }
+                    open.append(
+                        (node.kind == .branch ? view.children[Int(node.link) + next] : node.link, path.count, 0))
+                } else if index == root || node.referenceCount == 32 {
                     encoder.clear()
                     view.encode(index, with: &encoder)
-                    body(path, encoder.bytes)
-                    continue
-                }
-                if index == root || node.referenceCount == 32 { pending.append((index, path, true)) }
-                guard node.kind == .branch else {
-                    add(node.link, path + arena.nibbles(node.path))
-                    continue
-                }
-                for nibble in (0..<16).reversed() {
-                    add(view.children[Int(node.link) + nibble], path + [UInt8(truncatingIfNeeded: nibble)])
+                    path.withUnsafeBytes { path in encoder.withBytes { nodes.append(path, $0) } }
                 }
             }
         }
+        return nodes
     }
 
     /// Calls `body` with each entry whose key is `start` or greater, in ascending order of the keys, until it returns

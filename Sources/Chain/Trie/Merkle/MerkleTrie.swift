@@ -88,6 +88,13 @@ public struct MerkleTrie: Sendable {
             try remove(key, replacing: old)
             return
         }
+        try insert(key, value, replacing: old)
+    }
+
+    /// As `set`, with a value that isn't empty.
+    mutating func insert(
+        _ key: some Collection<UInt8>, _ value: some Collection<UInt8>, replacing old: [UInt8]? = nil
+    ) throws(TrieError) {
         let start = arena.keys.count * 2
         arena.keys.append(contentsOf: key)
         let end = arena.keys.count * 2
@@ -97,7 +104,7 @@ public struct MerkleTrie: Sendable {
             let index = position.index
             guard index != 0 else { break }
             if arena[index].kind == .unresolved {
-                try read(index, at: TriePath(key, count: position.at - start), expecting: old)
+                try read(index, at: TriePath(Array(key), count: position.at - start), expecting: old)
                 continue
             }
             // The child of an extension is always a branch, which `descend` passes.
@@ -116,7 +123,9 @@ public struct MerkleTrie: Sendable {
     }
 
     // Inserts a branch where the path of leaf or extension `index` and a new key diverge, after `common` nibbles.
-    private mutating func split(_ index: UInt32, after common: Int, key: Range<Int>, _ value: [UInt8]) -> UInt32 {
+    private mutating func split(_ index: UInt32, after common: Int, key: Range<Int>, _ value: some Collection<UInt8>)
+        -> UInt32
+    {
         let branch = arena.addBranch()
         let old = arena[index]
         if common == old.path.count {

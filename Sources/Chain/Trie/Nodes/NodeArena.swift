@@ -129,7 +129,7 @@ struct NodeArena: Sendable {
         freeNodes.append(index)
     }
 
-    mutating func replaceValue(of leaf: UInt32, with value: [UInt8]) {
+    mutating func replaceValue(of leaf: UInt32, with value: some Collection<UInt8>) {
         let old = self[leaf].value
         if value.count <= old.count {
             values.replaceSubrange(old.lowerBound..<old.lowerBound + value.count, with: value)

@@ -18,38 +18,48 @@ public enum RangeProof {
         _ receive: ((_ path: [UInt8], _ encoding: [UInt8]) -> Void)? = nil
     ) throws(TrieError) -> Bool {
         guard keys.count == values.count else { throw .countMismatch(keys: keys.count, values: values.count) }
-        try checkOrder(keys)
-        // A key path would take as long here as a tenth of the proof.
-        guard !values.contains(where: { $0.isEmpty }) else { throw .emptyValue }
-        guard let nodes else {
-            try verifyWhole(root, keys, values, receive)
-            return false
-        }
+        let (hasMore, found) = try verify(
+            root: root, first: first, entries: PackedEntries(zip(keys, values)), nodes: nodes,
+            keepsNodes: receive != nil)
+        for index in 0..<found.count { receive?(Array(found.key(at: index)), Array(found.value(at: index))) }
+        return hasMore
+    }
+
+    /// As `verify(root:first:keys:values:nodes:_:)`, without an array for each key, value and node.
+    ///
+    /// - Returns: whether the trie has more entries; with `keepsNodes`, the paths and encodings of the nodes above the entries.
+    package static func verify(
+        root: Hash32, first: [UInt8], entries: PackedEntries, nodes: [[UInt8]]?, keepsNodes: Bool
+    ) throws(TrieError) -> (hasMore: Bool, nodes: PackedEntries) {
+        let indices = 0..<entries.count
+        try checkOrder(entries)
+        guard indices.allSatisfy({ entries.withEntry(at: $0) { !$1.isEmpty } }) else { throw .emptyValue }
+        guard let nodes else { return (false, try verifyWhole(root, entries, keepsNodes: keepsNodes)) }
         var trie = MerkleTrie(proven: root, nodes: NodeSet(nodes))
-        guard let last = keys.last, let least = keys.first else {
+        guard let last = indices.last.map({ Array(entries.key(at: $0)) }) else {
             guard try trie.get(first) == nil, !trie.hasEntries(after: first) else { throw .incompleteRange }
-            return false
+            return (false, PackedEntries())
         }
-        guard first <= least else { throw .invalidBounds }
+        guard !entries.key(at: 0).lexicographicallyPrecedes(first) else { throw .invalidBounds }
         if first == last {
-            guard try trie.get(first) == values[0] else { throw .valueMismatch }
-            if let receive { trie.forEachNode(receive) }
-            return trie.hasEntries(after: first)
+            guard try trie.get(first) == Array(entries.value(at: 0)) else { throw .valueMismatch }
+            return (trie.hasEntries(after: first), keepsNodes ? trie.nodesInMemory() : PackedEntries())
         }
-        guard keys.allSatisfy({ $0.count == first.count }) else { throw .invalidBounds }
+        guard indices.allSatisfy({ entries.withEntry(at: $0) { key, _ in key.count == first.count } }) else {
+            throw .invalidBounds
+        }
         // Reads the nodes on the paths of both bounds, whether the bounds exist or not.
         _ = try trie.get(first)
         _ = try trie.get(last)
         try trie.removeAll(from: first, through: last)
         // If an entry within the range needs a node from outside of it, the range has a gap: `missingNode`.
         trie.source = NodeSet()
-        trie.arena.reserve(
-            entries: keys.count, keyBytes: keys.count * first.count, valueBytes: values.reduce(0) { $0 + $1.count })
-        for (key, value) in zip(keys, values) { try trie.set(key, to: value) }
+        let keyBytes = entries.count * first.count
+        trie.arena.reserve(entries: entries.count, keyBytes: keyBytes, valueBytes: entries.byteCount - keyBytes)
+        for index in indices { try trie.insert(entries.key(at: index), entries.value(at: index)) }
         let found = trie.rootHash()
         guard found == root else { throw .rootMismatch(expected: root, found: found) }
-        if let receive { trie.forEachNode(receive) }
-        return trie.hasEntries(after: last)
+        return (trie.hasEntries(after: last), keepsNodes ? trie.nodesInMemory() : PackedEntries())
     }
 
     /// The nodes that prove the range from `first` to `last`, each once: those on the paths of both.
@@ -64,27 +74,27 @@ public enum RangeProof {
         return left + right[shared...]
     }
 
-    private static func checkOrder(_ keys: [[UInt8]]) throws(TrieError) {
-        for (key, next) in zip(keys, keys.dropFirst()) {
-            guard key < next, !next.starts(with: key) else { throw .keysOutOfOrder }
+    private static func checkOrder(_ entries: PackedEntries) throws(TrieError) {
+        for index in (0..<entries.count).dropFirst() {
+            let isAscending = entries.withEntry(at: index - 1) { key, _ in
+                entries.withEntry(at: index) { next, _ in key.lexicographicallyPrecedes(next) && !next.starts(with: key)
+                }
+            }
+            guard isAscending else { throw .keysOutOfOrder }
         }
     }
 
     private static func verifyWhole(
-        _ root: Hash32, _ keys: [[UInt8]], _ values: [[UInt8]], _ receive: (([UInt8], [UInt8]) -> Void)?
-    ) throws(TrieError) {
+        _ root: Hash32, _ entries: PackedEntries, keepsNodes: Bool
+    ) throws(TrieError) -> PackedEntries {
         var trie = StackTrie(reportsLeaves: false)
         var nodes: [StackTrie.Node] = []
-        let collect: StackTrie.NodeReceiver? = receive == nil ? nil : { nodes.append($0) }
-        for (key, value) in zip(keys, values) { try trie.append(key, value, collect) }
+        let collect: StackTrie.NodeReceiver? = keepsNodes ? { nodes.append($0) } : nil
+        for index in 0..<entries.count {
+            try trie.append(Array(entries.key(at: index)), Array(entries.value(at: index)), collect)
+        }
         let found = trie.finish(collect)
         guard found == root else { throw .rootMismatch(expected: root, found: found) }
-        if let receive { for node in nodes { receive(node.path, node.encoding) } }
+        return PackedEntries(nodes.lazy.map { ($0.path, $0.encoding) })
     }
-}
-
-// Compares byte strings lexicographically.
-extension [UInt8] {
-    fileprivate static func < (left: [UInt8], right: [UInt8]) -> Bool { left.lexicographicallyPrecedes(right) }
-    fileprivate static func <= (left: [UInt8], right: [UInt8]) -> Bool { !(right < left) }
 }

@@ -16,6 +16,8 @@ struct EthSessions: Capability {
     struct JobResult: Sendable {
         let peer: Peer
         let answer: EthMessage?
+        /// Headers to keep in memory.
+        var recent: RecentHeaders.Run?
     }
 
     static let name = EthVersion.newest.name
@@ -53,7 +55,15 @@ struct EthSessions: Capability {
     /// so an honest peer stays far below this number.
     private static var maxWaiting: Int { 32_768 }
 
-    var chain: EthView
+    /// The bytes of the responses that are sent without a job at one instant, to all peers together. This bounds the time of a call,
+    /// and what a peer is sent before the node can see that it doesn't read.
+    private static var maxBytesAtOnce: Int { 256 << 10 }
+
+    var chain: EthView {
+        didSet { recent.follow(chain.head) }
+    }
+    private var recent: RecentHeaders
+    private var sentAtOnce: (at: Instant?, bytes: Int) = (nil, 0)
     var forkWatch = ForkWatch()
     let server: ChainServer
     /// The versions that are offered to peers.
@@ -77,6 +87,7 @@ struct EthSessions: Capability {
     init(chain: EthView, server: ChainServer, withCells: Bool = false, newest: UInt64? = nil) {
         self.chain = chain
         self.server = server
+        recent = RecentHeaders(head: chain.head.id)
         descriptors = EthVersion.offered(withCells: withCells).map(\.descriptor)
             .filter { $0.name.version <= newest ?? .max }
     }
@@ -136,14 +147,16 @@ struct EthSessions: Capability {
     }
 
     mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
+        if let run = result.recent { recent.add(run) }
         let peer = result.peer
         guard case .open(var serving) = sessions[peer.connection] else { return }
         // This removes the second reference to the queue, so that changing it doesn't copy it.
         sessions[peer.connection] = nil
         if let answer = result.answer { node.send(answer, to: peer) }
-        let next = serving.waiting.popFirst()
-        serving.isUnderway = next != nil
-        if let next { answer(next, to: peer, &node) }
+        serving.isUnderway = false
+        while !serving.isUnderway, let next = serving.waiting.popFirst() {
+            serving.isUnderway = answer(next, to: peer, &node)
+        }
         if serving.isBusy, serving.waiting.count < Self.idleBelow {
             serving.isBusy = false
             node.resume(peer)
@@ -190,18 +203,31 @@ struct EthSessions: Capability {
                 node.pause(peer)
             }
         } else {
-            serving.isUnderway = true
-            answer(request, to: peer, &node)
+            serving.isUnderway = answer(request, to: peer, &node)
         }
         sessions[peer.connection] = .open(serving)
     }
 
-    /// Reads the response from the store on a worker thread, once the upload limit allows it.
-    private func answer(_ request: Request, to peer: Peer, _ node: inout CapabilityContext<Self>) {
+    /// Responds at once with headers that are in memory. Otherwise a worker thread builds the response, once the upload limit allows it.
+    ///
+    /// - Returns: whether a job is under way.
+    private mutating func answer(_ request: Request, to peer: Peer, _ node: inout CapabilityContext<Self>) -> Bool {
         let (server, message, version) = (server, request.message, EthVersion(of: peer))
-        node.serve("serve eth", to: peer, bytes: server.largestAnswer(to: message), since: request.at) { bytes in
-            JobResult(peer: peer, answer: server.answer(to: message, version: version, maxBytes: bytes))
+        let known = recent.response(to: message)
+        if sentAtOnce.at != node.now { sentAtOnce = (node.now, 0) }
+        if let known, node.mayRespondAtOnce(to: peer), sentAtOnce.bytes + known.byteCount <= Self.maxBytesAtOnce {
+            sentAtOnce.bytes += known.byteCount
+            node.send(known.message(), to: peer)
+            return false
         }
+        let gap = recent.gap
+        node.serve("serve eth", to: peer, bytes: server.largestAnswer(to: message), since: request.at) { bytes in
+            if let known { return JobResult(peer: peer, answer: known.message(maxBytes: bytes)) }
+            return JobResult(
+                peer: peer, answer: server.answer(to: message, version: version, maxBytes: bytes),
+                recent: bytes > 0 ? try? gap?.read(for: message, from: server) : nil)
+        }
+        return true
     }
 
     /// Sends a message to those of `peers` whose Status is compatible. It is encoded once for each version.

@@ -15,6 +15,8 @@ struct Upload: Sendable {
     /// more; with an empty response they can ask another peer earlier.
     static let patience = Duration.seconds(4)
 
+    /// The connections whose peers read more slowly than this node sends.
+    var congested: Set<ConnectionID> = []
     private var budget: UploadBudget
     private var backlog: RelayBacklog
     private var requests = ServingQueue()
@@ -130,6 +132,7 @@ struct Upload: Sendable {
 
     /// Removes everything that is queued for a closed connection.
     mutating func remove(_ connection: ConnectionID) {
+        congested.remove(connection)
         backlog.remove(connection)
         requests.remove(connection)
     }

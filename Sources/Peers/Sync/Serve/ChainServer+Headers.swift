@@ -7,6 +7,8 @@ import Storage
 extension ChainServer {
     /// The maximum number of steps outside the canonical chain for one response (go-ethereum's `maxNonCanonical`).
     private static let maxBranchSteps = 100
+    /// Up to so many headers are looked up one by one, which is faster than beginning two scans.
+    private static let maxLookups = 2
 
     /// Returns the requested headers that this node has.
     ///
@@ -32,24 +34,22 @@ extension ChainServer {
                 _ = answer.append(header)
             }
         }
-        return EncodedList(encoded: answer.items)
+        return EncodedList(payload: answer.payload, count: answer.count)
     }
 
     /// Appends canonical headers `step` numbers apart; only the first one if `step` is nil.
     private func appendCanonical(
         from start: UInt64, step: UInt64?, _ isReverse: Bool, _ answer: inout Answer
     ) throws(StorageError) {
-        if step == 1, !isReverse, answer.hasRoom {
-            var adjacent = answer
-            try chain.forEachCanonicalHeader(from: start, limit: answer.left) { _, encoded in
-                adjacent.append(encoded) && adjacent.hasRoom
+        if step == 1, !isReverse, answer.hasRoom, answer.left > Self.maxLookups {
+            return try chain.visitCanonicalHeaders(from: start, limit: answer.left) { _, encoded in
+                answer.append(encoded) && answer.hasRoom
             }
-            answer = adjacent
-            return
         }
         var number = start
         while answer.hasRoom {
-            guard let hash = try chain.canonicalHash(number), let header = try chain.encodedHeader(hash),
+            guard let hash = try chain.canonicalHash(number),
+                let header = try chain.encodedHeader(of: BlockID(number: number, hash: hash)),
                 answer.append(header), let step
             else { return }
             let next = isReverse ? number.subtractingReportingOverflow(step) : number.addingReportingOverflow(step)
@@ -66,7 +66,8 @@ extension ChainServer {
         var number = startNumber
         var branchSteps = Self.maxBranchSteps
         while answer.hasRoom {
-            guard let header = try chain.encodedHeader(hash), answer.append(header), let step, step <= number,
+            guard let header = try chain.encodedHeader(of: BlockID(number: number, hash: hash)), answer.append(header),
+                let step, step <= number,
                 let ancestor = try ancestor(of: hash, number, distance: step, &branchSteps)
             else { return }
             hash = ancestor

@@ -60,10 +60,9 @@ public struct ChainServer: Sendable {
     public func bodies(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedList<BlockBody> {
-        var answer = Answer(maxCount: EthLimits.maxBodies, maxBytes: maxBytes)
-        guard answer.hasRoom else { return EncodedList(encoded: answer.items) }
-        try chain.forEachRecord(in: .bodies, of: hashes) { answer.append($0) && answer.hasRoom }
-        return EncodedList(encoded: answer.items)
+        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxBodies), maxBytes: maxBytes)
+        if answer.hasRoom { try chain.visitRecords(in: .bodies, of: hashes) { answer.append($0) && answer.hasRoom } }
+        return EncodedList(payload: answer.payload, count: answer.count)
     }
 
     /// Returns the receipts of these blocks up to the first one whose receipts this node doesn't have.
@@ -75,13 +74,13 @@ public struct ChainServer: Sendable {
     public func receipts(
         _ hashes: [Hash32], skipping: UInt64 = 0, _ version: EthVersion, maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedReceipts {
-        var answer = Answer(maxCount: EthLimits.maxReceipts, maxBytes: maxBytes)
+        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxReceipts), maxBytes: maxBytes)
         if version.receiptForm == .withoutBloom, skipping == 0, answer.hasRoom {
-            try chain.forEachRecord(in: .receipts, of: hashes) { answer.append($0) && answer.hasRoom }
+            try chain.visitRecords(in: .receipts, of: hashes) { answer.append($0) && answer.hasRoom }
         }
         var isLastIncomplete = false
         // What is left: other forms, and a block whose receipts don't fit.
-        for (index, hash) in hashes.enumerated().dropFirst(answer.items.count) {
+        for (index, hash) in hashes.enumerated().dropFirst(answer.count) {
             guard answer.hasRoom, let receipts = try encodedReceipts(hash, version.receiptForm) else { break }
             let skipped = index == 0 ? skipping : 0
             if skipped == 0, answer.append(receipts) { continue }
@@ -92,7 +91,7 @@ public struct ChainServer: Sendable {
             isLastIncomplete = !part.isComplete
             if isLastIncomplete { break }
         }
-        var receipts = EncodedReceipts(encoded: answer.items, form: version.receiptForm)
+        var receipts = EncodedReceipts(payload: answer.payload, count: answer.count, form: version.receiptForm)
         receipts.isLastIncomplete = isLastIncomplete
         return receipts
     }
@@ -127,11 +126,11 @@ public struct ChainServer: Sendable {
     public func accessLists(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedItems {
-        var answer = Answer(maxCount: EthLimits.maxAccessLists, maxBytes: maxBytes)
+        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxAccessLists), maxBytes: maxBytes)
         for hash in hashes {
             guard answer.hasRoom, answer.append(try chain.encodedAccessList(hash) ?? [0x80]) else { break }
         }
-        return EncodedItems(answer.items)
+        return EncodedItems(payload: answer.payload, count: answer.count)
     }
 
     private func encodedReceipts(_ hash: Hash32, _ form: ReceiptForm) throws(StorageError) -> [UInt8]? {
@@ -146,8 +145,9 @@ public struct ChainServer: Sendable {
 struct Answer {
     private let maxCount: Int
     private let maxBytes: Int
-    private(set) var items: [[UInt8]] = []
-    private var bytes = 0
+    /// The concatenated items.
+    private(set) var payload: [UInt8] = []
+    private(set) var count = 0
 
     /// The size of the list header, the request id and their framing, in bytes.
     private static let envelope = 32
@@ -158,19 +158,23 @@ struct Answer {
     }
 
     /// The number of further items allowed.
-    var left: Int { maxCount - items.count }
+    var left: Int { maxCount - count }
 
     /// The size of the largest item that fits, in bytes.
-    var room: Int { EthLimits.maxMessageBytes - Self.envelope - bytes }
+    var room: Int { EthLimits.maxMessageBytes - Self.envelope - payload.count }
 
     /// Whether another item is wanted. The item that exceeds the soft limit is still sent.
-    var hasRoom: Bool { left > 0 && bytes < maxBytes }
+    var hasRoom: Bool { left > 0 && payload.count < maxBytes }
 
     /// Appends an item. Returns false, without a change, if the message would be larger than peers accept.
-    mutating func append(_ item: [UInt8]) -> Bool {
-        guard bytes + item.count <= EthLimits.maxMessageBytes - Self.envelope else { return false }
-        items.append(item)
-        bytes += item.count
+    mutating func append(_ item: UnsafeRawBufferPointer) -> Bool {
+        guard item.count <= room else { return false }
+        // The others are probably about as large as the first.
+        if count == 0 { payload.reserveCapacity(item.count + min(maxBytes, (maxCount - 1) * item.count * 9 / 8)) }
+        payload.append(contentsOf: item)
+        count += 1
         return true
     }
+
+    mutating func append(_ item: [UInt8]) -> Bool { item.withUnsafeBytes { append($0) } }
 }

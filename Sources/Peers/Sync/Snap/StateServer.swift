@@ -71,18 +71,17 @@ public struct StateServer: Sendable {
         }
         var last: Hash32?
         var size = 0
-        var items = RLPWriter()
-        try state.forEachAccount(from: origin) { hash, slim in
-            items.list { item in
-                item.write(hash)
-                item.writeRaw(slim)
+        // The framing adds a tenth at most, and the proof some kilobytes.
+        writer.reserveCapacity(bytes + bytes / 10 + 16_384)
+        try writer.list(ofAbout: bytes) { items in
+            try state.visitAccounts(from: origin) { hash, slim in
+                hash.withUnsafeBytes { items.write(pairOf: $0, slim) }
+                size += 32 + slim.count
+                last = hash
+                // Like go-ethereum, with one account beyond the limit, so that a range without accounts is proved too.
+                return hash < limit && size <= bytes
             }
-            size += 32 + slim.count
-            last = hash
-            // Like go-ethereum, with one account beyond the limit, so that a range without accounts is proved too.
-            return hash < limit && size <= bytes
         }
-        writer.list { $0.writeRaw(items.bytes) }
         var tries = try StateTries(state)
         writer.writeProof(
             try tries.withTrie(of: nil) { trie throws(TrieError) in
@@ -109,7 +108,7 @@ public struct StateServer: Sendable {
             var last: Hash32?
             // Whether slots may follow: no room is left, or the limit is reached.
             var isCutOff = false
-            try state.forEachSlot(of: account, from: first) { slot, value in
+            try state.visitSlots(of: account, from: first) { slot, value in
                 guard size < hardLimit else {
                     isCutOff = true
                     return false
@@ -123,7 +122,7 @@ public struct StateServer: Sendable {
                 isCutOff = slot >= end && end < SnapRequest.lastHash
                 return slot < end
             }
-            if last != nil { lists.list { $0.writeRaw(items.bytes) } }
+            if last != nil { lists.write(listOf: items.bytes[...]) }
             guard !first.isZero || isCutOff && last != nil else { continue }
             var tries = try StateTries(state)
             proof = try tries.withTrie(of: account) { trie throws(TrieError) in
@@ -131,7 +130,7 @@ public struct StateServer: Sendable {
             }
             break
         }
-        writer.list { $0.writeRaw(lists.bytes) }
+        writer.write(listOf: lists.bytes[...])
         writer.writeProof(proof)
     }
 

@@ -47,6 +47,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// The number of bytes that may be relayed now within the node's upload limits.
     public var uploadRoom: Int { node.uploadRoom }
 
+    /// Whether a response may be sent without `serve`: upload is unlimited, and the peer reads what it is sent.
+    package func mayRespondAtOnce(to peer: Peer) -> Bool {
+        node.uploadRoom == .max && !node.congested.contains(peer.connection)
+    }
+
     /// The records that this capability keeps in the node's store. They touch the disk, so use them in jobs.
     public var records: Records { Records(node.store, owner: C.name.name) }
 

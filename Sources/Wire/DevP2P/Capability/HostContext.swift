@@ -11,6 +11,8 @@ public struct HostContext<Event: Sendable>: Sendable {
     public var random: NodeRandom
     /// The number of bytes that may be relayed now within the node's upload limits.
     public var uploadRoom: Int
+    /// The connections whose peers read more slowly than this node sends.
+    package var congested: Set<ConnectionID> = []
     /// The node's store, to be used in jobs.
     public let store: any KeyValueStore
     /// The effects, in order. A host appends to those that are there already.
@@ -32,6 +34,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// - Returns: the effects of that host.
     public mutating func lend<Other>(_ body: (inout HostContext<Other>) -> Void) -> [HostEffect<Other>] {
         var context = HostContext<Other>(now: now, wall: wall, random: random, uploadRoom: uploadRoom, store: store)
+        context.congested = congested
         body(&context)
         random = context.random
         return context.effects

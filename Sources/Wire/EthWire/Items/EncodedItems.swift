@@ -15,6 +15,9 @@ public struct EncodedItems: Hashable, Sendable {
         count = items.count
     }
 
+    /// The list of `count` items that are already concatenated.
+    package init(payload: [UInt8], count: Int) { (self.payload, self.count) = (payload[...], count) }
+
     /// Reads a list of at most `limit` items.
     public init(from reader: inout RLPReader, limit: Int) throws(RLPError) {
         let list = try reader.readList()
@@ -28,6 +31,6 @@ public struct EncodedItems: Hashable, Sendable {
 
 extension EncodedItems: RLPEncodable {
     public func encode(to writer: inout RLPWriter) {
-        writer.list { $0.writeRaw(payload) }
+        writer.write(listOf: payload)
     }
 }

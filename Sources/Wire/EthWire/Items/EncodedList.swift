@@ -27,6 +27,9 @@ public struct EncodedList<Element: WireItem>: Sendable {
         count = items.count
     }
 
+    /// The list of `count` items that are already encoded and concatenated.
+    package init(payload: [UInt8], count: Int) { (self.payload, self.count) = (payload[...], count) }
+
     /// Reads a list of at most `limit` items.
     ///
     /// - Throws: `tooMany`, before any item is decoded.
@@ -63,7 +66,7 @@ public struct EncodedList<Element: WireItem>: Sendable {
 
 extension EncodedList: RLPEncodable {
     public func encode(to writer: inout RLPWriter) {
-        writer.list { $0.writeRaw(payload) }
+        writer.write(listOf: payload)
     }
 }
 

@@ -53,6 +53,11 @@ public struct EncodedReceipts: Hashable, Sendable {
         count = blocks.count
     }
 
+    /// The lists of `count` blocks that are already encoded in this form, and concatenated.
+    package init(payload: [UInt8], count: Int, form: ReceiptForm) {
+        (self.payload, self.count, self.form) = (payload[...], count, form)
+    }
+
     init(from reader: inout RLPReader, form: ReceiptForm, limit: Int) throws(RLPError) {
         let list = try reader.readList()
         count = try list.countItems(limit: limit)
@@ -87,6 +92,6 @@ public struct EncodedReceipts: Hashable, Sendable {
 
 extension EncodedReceipts: RLPEncodable {
     public func encode(to writer: inout RLPWriter) {
-        writer.list { $0.writeRaw(payload) }
+        writer.write(listOf: payload)
     }
 }

@@ -10,8 +10,9 @@ extension EthMessage {
         case .newBlockHashes(let blocks): writer.write(list: blocks)
         case .transactions(let transactions): writer.write(transactions)
         case .getBlockHeaders(let id, let request): writer.request(id) { $0.write(request) }
-        case .blockHeaders(let id, let headers): writer.request(id) { $0.write(headers) }
-        case .blockBodies(let id, let bodies): writer.request(id) { $0.write(bodies) }
+        case .blockHeaders(let id, let headers):
+            writer.request(id, ofAbout: headers.payload.count) { $0.write(headers) }
+        case .blockBodies(let id, let bodies): writer.request(id, ofAbout: bodies.payload.count) { $0.write(bodies) }
         case .getBlockBodies(let id, let hashes), .getPooledTransactions(let id, let hashes),
             .getBlockAccessLists(let id, let hashes):
             writer.request(id) { $0.write(list: hashes) }
@@ -30,7 +31,7 @@ extension EthMessage {
         case .pooledTransactions(let id, let transactions): writer.request(id) { $0.write(transactions) }
         case .receipts(let id, let receipts):
             precondition(receipts.form == version.receiptForm, "receipts encoded for another version")
-            writer.request(id) { list in
+            writer.request(id, ofAbout: receipts.payload.count) { list in
                 if version.hasPartialReceipts { list.write(receipts.isLastIncomplete) }
                 list.write(receipts)
             }
@@ -53,6 +54,14 @@ extension RLPWriter {
     /// `[id, body]`, the form of requests and responses since eth/66 (EIP-2481).
     fileprivate mutating func request(_ id: UInt64, _ body: (inout RLPWriter) -> Void) {
         list { list in
+            list.write(id)
+            body(&list)
+        }
+    }
+
+    /// The same for a response that may be large, with about `count` bytes.
+    fileprivate mutating func request(_ id: UInt64, ofAbout count: Int, _ body: (inout RLPWriter) -> Void) {
+        list(ofAbout: count) { list in
             list.write(id)
             body(&list)
         }

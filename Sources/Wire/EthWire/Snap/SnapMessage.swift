@@ -96,12 +96,14 @@ extension SnapMessage: VersionedMessage {
     }
 
     public func encode(version: UInt64, into writer: inout RLPWriter) {
-        writer.list { list in
-            switch self {
-            case .request(let id, let request):
+        switch self {
+        case .request(let id, let request):
+            writer.list { list in
                 list.write(id)
                 request.encode(to: &list)
-            case .response(_, let id, let items):
+            }
+        case .response(_, let id, let items):
+            writer.list(ofAbout: items.count) { list in
                 list.write(id)
                 list.writeRaw(items)
             }

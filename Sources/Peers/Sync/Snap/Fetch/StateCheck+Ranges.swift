@@ -18,22 +18,30 @@ extension StateCheck {
         /// The RLP items with them.
         var items: ArraySlice<UInt8> = []
         var keys: [Hash32] = []
-        var values: [[UInt8]] = []
+        /// All that has come, as the trie has it.
+        var packed = PackedEntries()
+        /// The index in `packed` of the first of `keys`.
+        var start = 0
         /// Accounts with storage or code, which are few.
         var contracts: [(hash: Hash32, account: Account)] = []
+
+        mutating func append(_ key: Hash32, _ value: UnsafeRawBufferPointer) {
+            keys.append(key)
+            key.withUnsafeBytes { packed.append($0, value) }
+        }
 
         /// Leaves out what lies outside of a range, as the last entry may.
         mutating func cut(to range: HashRange) throws(RLPError) {
             guard let first = keys.first, let last = keys.last, first < range.first || last > range.last else { return }
             let below = keys.prefix { $0 < range.first }.count
             keys = Array(keys[below...].prefix { $0 <= range.last })
-            values = Array(values[below..<below + keys.count])
+            start = below
             contracts.removeAll { !range.contains($0.hash) }
             var reader = RLPReader(items)
             for _ in 0..<below { try reader.skip() }
-            let start = reader.remaining.startIndex
+            let offset = reader.remaining.startIndex
             for _ in keys { try reader.skip() }
-            items = items[start..<reader.remaining.startIndex]
+            items = items[offset..<reader.remaining.startIndex]
         }
     }
 
@@ -98,19 +106,17 @@ extension StateCheck {
             let proof = try Self.readProof(&reader)
             if list.isAtEnd, proof.isEmpty { return nil }
             var entries = Entries(items: list.remaining)
+            // An account has 38 bytes at least, and some 64 more in the trie.
+            entries.packed.reserve(count: entries.items.count / 38, bytes: 3 * entries.items.count)
             while !list.isAtEnd {
                 var item = try list.readList()
                 let hash = try item.read(Hash32.self)
                 let slim = try item.readRaw()
                 try item.expectEnd()
-                entries.keys.append(hash)
-                if let plain = PlainAccount.rlp(slim: slim) {
-                    entries.values.append(plain)
-                } else {
-                    let account = try Account(slim: Array(slim))
-                    entries.values.append(account.rlp)
-                    entries.contracts.append((hash, account))
-                }
+                if slim.withUnsafeBytes({ PlainAccount.withRLP(slim: $0) { entries.append(hash, $0) } }) { continue }
+                let account = try Account(slim: Array(slim))
+                account.rlp.withUnsafeBytes { entries.append(hash, $0) }
+                entries.contracts.append((hash, account))
             }
             // Without a proof the accounts are all that the state has.
             let nodes = proof.isEmpty ? nil : proof
@@ -127,11 +133,8 @@ extension StateCheck {
     private mutating func verify(
         _ entries: Entries, of owner: Hash32, _ range: HashRange, _ root: Hash32, _ proof: [[UInt8]]?
     ) throws(TrieError) -> Bool {
-        var nodes: [StateNode] = []
-        let receive = { nodes.append(StateNode(owner: owner, path: $0, encoding: $1)) }
-        let hasMore = try RangeProof.verify(
-            root: root, first: range.first.bytes, keys: entries.keys.map { $0.bytes }, values: entries.values,
-            nodes: proof, isOfOneState ? receive : nil)
+        let (hasMore, nodes) = try RangeProof.verify(
+            root: root, first: range.first.bytes, entries: entries.packed, nodes: proof, keepsNodes: isOfOneState)
         var here = range
         // What follows the last entry comes with the next response.
         if hasMore, let last = entries.keys.last { here.last = min(last, range.last) }
@@ -199,8 +202,8 @@ extension StateCheck {
         var entries = Entries(items: list.remaining)
         while !list.isAtEnd {
             var item = try list.readList()
-            entries.keys.append(try item.read(Hash32.self))
-            entries.values.append(Array(try item.readBytes(limit: 33)))
+            let hash = try item.read(Hash32.self)
+            try item.readBytes(limit: 33).withUnsafeBytes { entries.append(hash, $0) }
             try item.expectEnd()
         }
         return entries
@@ -211,7 +214,7 @@ extension StateCheck {
             // One slot. If it is gone, the next one has come.
             let slot = part.range.first
             return changes.set(
-                slot: slot, of: part.account, to: slots.keys.isEmpty ? [] : slots.values[0])
+                slot: slot, of: part.account, to: slots.keys.isEmpty ? [] : Array(slots.packed.value(at: slots.start)))
         }
         batch.delete(.slots(part))
         noteOrigin()

@@ -1,0 +1,50 @@
+/// Keys with values in one array, in the order in which they were added: thousands of small ones need no array each.
+package struct PackedEntries: Sendable {
+    private var bytes: [UInt8] = []
+    /// Where in `bytes` each key begins and ends, and where its value ends.
+    private var bounds: [(start: Int, middle: Int, end: Int)] = []
+
+    package init() {}
+
+    package init(_ entries: some Sequence<([UInt8], [UInt8])>) {
+        for (key, value) in entries { key.withUnsafeBytes { key in value.withUnsafeBytes { append(key, $0) } } }
+    }
+
+    package var count: Int { bounds.count }
+    /// The size of all keys and values.
+    package var byteCount: Int { bytes.count }
+
+    package mutating func reserve(count: Int, bytes byteCount: Int) {
+        bounds.reserveCapacity(count)
+        bytes.reserveCapacity(byteCount)
+    }
+
+    package mutating func append(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
+        let start = bytes.count
+        bytes.append(addingCapacity: key.count + value.count) { span in
+            span.withUnsafeMutableBufferPointer { buffer, initialized in
+                let free = UnsafeMutableRawBufferPointer(buffer)[initialized...]
+                UnsafeMutableRawBufferPointer(rebasing: free).copyMemory(from: key)
+                UnsafeMutableRawBufferPointer(rebasing: free.dropFirst(key.count)).copyMemory(from: value)
+                initialized += key.count + value.count
+            }
+        }
+        bounds.append((start, start + key.count, bytes.count))
+    }
+
+    package func key(at index: Int) -> ArraySlice<UInt8> { bytes[bounds[index].start..<bounds[index].middle] }
+
+    package func value(at index: Int) -> ArraySlice<UInt8> { bytes[bounds[index].middle..<bounds[index].end] }
+
+    /// Returns what `body` says of an entry, whose bytes are valid during the call only.
+    package func withEntry(
+        at index: Int, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) -> Bool {
+        let (start, middle, end) = bounds[index]
+        return bytes.withUnsafeBytes {
+            body(
+                UnsafeRawBufferPointer(rebasing: $0[start..<middle]), UnsafeRawBufferPointer(rebasing: $0[middle..<end])
+            )
+        }
+    }
+}
