@@ -1,5 +1,6 @@
 import Chain
 import Primitives
+import Storage
 
 /// The filter object of eth_getLogs. The texts of the errors are go-ethereum's.
 struct LogFilter: Sendable {
@@ -19,6 +20,8 @@ struct LogFilter: Sendable {
     private let addresses: Set<Address>
     /// For each position the topics that match; empty for any topic.
     private let topics: [Set<Hash32>]
+    /// What the bloom filter of a block with matching logs has.
+    private(set) var query = BloomQuery()
 
     init(_ json: JSON) throws(ArgumentError) {
         guard case .object = json else { throw .wrongKind("a filter object") }
@@ -41,6 +44,8 @@ struct LogFilter: Sendable {
         var topics: [Set<Hash32>] = []
         for position in positions { topics.append(Set(try Self.choices(position, "common.Hash") ?? [])) }
         self.topics = topics
+        query.require(oneOf: addresses)
+        for choices in topics { query.require(oneOf: choices) }
     }
 
     /// One value, or an array of values; nil if one of them is null, which matches everything.
@@ -55,12 +60,6 @@ struct LogFilter: Sendable {
             choices.append(try value.fixedBytes(name))
         }
         return choices
-    }
-
-    /// Whether a block with this bloom filter may have matching logs. Without any bit, it has no logs.
-    func mayMatch(_ bloom: Bloom) -> Bool {
-        bloom != Bloom() && (addresses.isEmpty || addresses.contains { bloom.mayContain($0) })
-            && topics.allSatisfy { choices in choices.isEmpty || choices.contains { bloom.mayContain($0) } }
     }
 
     func matches(_ log: Log) -> Bool {

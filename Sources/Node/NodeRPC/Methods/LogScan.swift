@@ -1,21 +1,17 @@
 import Chain
 import KeyValue
 import Primitives
-import RLP
 import Storage
 
-/// The search of eth_getLogs. Only blocks whose bloom filter matches are read; for the others, two scans of the database take some
-/// microseconds for each header.
+/// The search of eth_getLogs. Only blocks whose bloom filter matches are read; `LogIndex` finds them.
 struct LogScan: Scan {
     private static let maxBlocks: UInt64 = 100_000
     private static let maxLogs = 20_000
     /// Maximum size of the result, in bytes.
     private static let maxBytes = 25_000_000
-    /// Number of headers in a step.
-    private static let headersPerStep: UInt64 = 512
 
     private let filter: LogFilter
-    /// The headers that aren't read yet.
+    /// The blocks that aren't searched yet.
     private var next: UInt64 = 1
     private var last: UInt64 = 0
     /// Blocks to read; the next one is last.
@@ -50,7 +46,7 @@ struct LogScan: Scan {
         if let hash = candidates.popLast() {
             try search(hash, chain)
         } else if next <= last {
-            try readHeaders(chain)
+            try findCandidates(chain)
         }
         guard candidates.isEmpty, next > last else { return false }
         text.append(UInt8(ascii: "]"))
@@ -58,31 +54,22 @@ struct LogScan: Scan {
     }
 
     /// Finds the next blocks that may have matching logs.
-    private mutating func readHeaders(_ chain: ChainReader) throws(RPCError) {
-        var found: [Hash32] = []
-        var read: UInt64 = 0
-        var failure: RLPError?
-        let limit = min(Self.headersPerStep, last - next + 1)
-        try chain.load { () throws(StorageError) in
-            try chain.store.forEachCanonicalHeader(from: next, limit: Int(limit)) { hash, encoded in
-                read += 1
-                do throws(RLPError) {
-                    if filter.mayMatch(try Header.logsBloom(in: encoded)) { found.append(hash) }
-                } catch {
-                    failure = error
-                }
-                return failure == nil
-            }
+    private mutating func findCandidates(_ chain: ChainReader) throws(RPCError) {
+        let found = try chain.load { () throws(StorageError) in
+            try LogIndex(chain.store).search(next...last, for: filter.query)
         }
-        if let failure { throw .internalError("the header of block \(next + read - 1) can't be read: \(failure)") }
-        // A block without a header is passed over.
-        next += max(1, read)
-        candidates = found.reversed()
+        (candidates, next) = (found.blocks.reversed().map(\.hash), found.next)
     }
 
     private mutating func search(_ hash: Hash32, _ chain: ChainReader) throws(RPCError) {
-        guard let block = try chain.block(.hash(hash, mustBeCanonical: false)) else { return }
-        for log in JSON.logs(try chain.receipts(of: block), of: block, matching: filter) {
+        // Full bloom filters match by chance; then the body isn't needed.
+        let stored = try chain.load { () throws(StorageError) in try chain.store.receipts(hash) }
+        guard stored?.contains(where: { $0.logs.contains(where: filter.matches) }) ?? true,
+            let block = try chain.block(.hash(hash, mustBeCanonical: false))
+        else { return }
+        let receipts =
+            if let stored, stored.count == block.transactions.count { stored } else { try chain.receipts(of: block) }
+        for log in JSON.logs(receipts, of: block, matching: filter) {
             if count > 0 { text.append(UInt8(ascii: ",")) }
             log.write(to: &text)
             count += 1
@@ -93,16 +80,5 @@ struct LogScan: Scan {
         guard text.count <= Self.maxBytes else {
             throw .failed("the logs have more than \(Self.maxBytes) bytes: choose fewer blocks, or more topics")
         }
-    }
-}
-
-extension Header {
-    /// The bloom filter of an encoded header, without decoding the rest.
-    fileprivate static func logsBloom(in encoded: [UInt8]) throws(RLPError) -> Bloom {
-        var reader = RLPReader(encoded)
-        var fields = try reader.readList()
-        // Parent, ommers, beneficiary, and the roots of state, transactions and receipts.
-        for _ in 0..<6 { try fields.skip() }
-        return try fields.read()
     }
 }
