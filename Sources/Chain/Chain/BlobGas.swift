@@ -50,15 +50,16 @@ public enum BlobGas {
 
     /// The parameters that are in force at a time; nil before Cancun, or if the genesis file doesn't have them.
     public static func parameters(at time: UInt64, config: ChainConfig) -> BlobParameters? {
-        schedule.last { entry in
-            config.blobSchedule[entry.name] != nil && config[keyPath: entry.path].map { $0 <= time } ?? false
-        }.flatMap { config.blobSchedule[$0.name] }
+        for (name, start) in schedule.reversed() where start(config).map({ $0 <= time }) ?? false {
+            if let parameters = config.blobSchedule[name] { return parameters }
+        }
+        return nil
     }
 
     /// The forks that can change the parameters, in order. As in go-ethereum, Osaka and Amsterdam can't, whatever the genesis file says.
-    private static let schedule: [(name: String, path: any KeyPath<ChainConfig, UInt64?> & Sendable)] = [
-        ("cancun", \.cancunTime), ("prague", \.pragueTime), ("bpo1", \.bpo1Time),
-        ("bpo2", \.bpo2Time), ("bpo3", \.bpo3Time), ("bpo4", \.bpo4Time), ("bpo5", \.bpo5Time),
+    private static let schedule: [(name: String, start: @Sendable (ChainConfig) -> UInt64?)] = [
+        ("cancun", { $0.cancunTime }), ("prague", { $0.pragueTime }), ("bpo1", { $0.bpo1Time }),
+        ("bpo2", { $0.bpo2Time }), ("bpo3", { $0.bpo3Time }), ("bpo4", { $0.bpo4Time }), ("bpo5", { $0.bpo5Time }),
     ]
 
     private static func price(_ excess: UInt64, _ parameters: BlobParameters) -> UInt256? {
@@ -68,6 +69,7 @@ public enum BlobGas {
 
     /// e to the power of `numerator / denominator`, by the EIP's Taylor series in integers.
     private static func exponential(_ numerator: UInt64, over denominator: UInt64) -> UInt256? {
+        guard numerator > 0 else { return .one }
         var sum = UInt256.zero
         var term = UInt256(denominator)
         var step: UInt64 = 1

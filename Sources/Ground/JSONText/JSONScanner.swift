@@ -90,8 +90,8 @@ package struct JSONScanner: Sendable {
         while let byte = next {
             switch byte {
             case UInt8(ascii: "\""):
-                units.append(contentsOf: text[runStart..<offset])
-                guard let string = String(validating: units, as: UTF8.self) else {
+                let run = text[runStart..<offset]
+                guard let string = String(validating: units.isEmpty ? run : units + run, as: UTF8.self) else {
                     throw expected("text in UTF-8 up to here")
                 }
                 offset += 1

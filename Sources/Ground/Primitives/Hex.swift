@@ -1,6 +1,7 @@
 /// Hexadecimal text.
 public enum Hex {
     /// Lower-case digits, two a byte, without a prefix.
+    @inlinable
     public static func encode(_ bytes: some Collection<UInt8>) -> String {
         String(unsafeUninitializedCapacity: bytes.count * 2) { text in
             var at = 0
@@ -13,8 +14,27 @@ public enum Hex {
         }
     }
 
-    @inline(__always)
-    private static func digit(_ nibble: UInt8) -> UInt8 { nibble < 10 ? 0x30 + nibble : 0x57 + nibble }
+    @inlinable @inline(__always)
+    static func digit(_ nibble: UInt8) -> UInt8 { nibble < 10 ? 0x30 + nibble : 0x57 + nibble }
+
+    /// The bytes that UTF-8 text writes, with or without `0x`; nil for an odd number of digits or another character.
+    package static func decode(_ text: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
+        let digits = UnsafeBufferPointer(rebasing: text.dropFirst(text.starts(with: "0x".utf8) ? 2 : 0))
+        guard digits.count.isMultiple(of: 2) else { return nil }
+        var all: UInt8 = 0
+        let bytes = [UInt8](unsafeUninitializedCapacity: digits.count / 2) { bytes, count in
+            count = digits.count / 2
+            for index in 0..<count {
+                let (high, low) = (values[Int(digits[2 * index])], values[Int(digits[2 * index + 1])])
+                all |= high | low
+                bytes[index] = high << 4 | low
+            }
+        }
+        return all < 16 ? bytes : nil
+    }
+
+    /// `value` of each character, and 255 for none. Digits and letters come at random, so a branch would be mispredicted.
+    private static let values = (0...255).map { value($0) ?? 255 }
 
     /// The value of a digit, 0 ... 15; nil for any other character.
     @inline(__always)
@@ -31,16 +51,8 @@ public enum Hex {
 extension Array where Element == UInt8 {
     /// The bytes that `hex` writes, with or without `0x`; nil for an odd number of digits or another character.
     public init?(hex: some StringProtocol) {
-        var digits = Array(hex.utf8)[...]
-        if digits.starts(with: [0x30, 0x78]) { digits = digits.dropFirst(2) }
-        guard digits.count.isMultiple(of: 2) else { return nil }
-        self.init()
-        reserveCapacity(digits.count / 2)
-        var at = digits.startIndex
-        while at < digits.endIndex {
-            guard let high = Hex.value(digits[at]), let low = Hex.value(digits[at + 1]) else { return nil }
-            append(high << 4 | low)
-            at += 2
-        }
+        var text = Substring(hex)
+        guard let bytes = text.withUTF8(Hex.decode) else { return nil }
+        self = bytes
     }
 }

@@ -79,15 +79,19 @@ extension Journal {
     /// Dragon on (EIP-161).
     package func finish() -> [Record] {
         let accounts = accounts
-        var records = (0..<accounts.count).map { record(accounts[$0].pointee) }
+        // Most accounts of a transfer are precompiled contracts, which are only warm.
+        var places = (0..<accounts.count).filter { accounts[$0].pointee.marks.contains(.isLoaded) }
+        places.sort { accounts[$0].pointee.address < accounts[$1].pointee.address }
+        var records = places.map { record(accounts[$0].pointee) }
+        guard storageSlots.count > 0 else { return records }
+        var indices = [Int?](repeating: nil, count: accounts.count)
+        for (index, place) in places.enumerated() { indices[place] = index }
         for place in 0..<storageSlots.count {
             let slot = storageSlots[place].pointee
-            guard slot.isLoaded else { continue }
-            let isGone = records[slot.account].isStorageCleared
-            records[slot.account].slots[slot.key] = (slot.original, isGone ? .zero : slot.current)
+            guard slot.isLoaded, let index = indices[slot.account] else { continue }
+            records[index].slots[slot.key] = (slot.original, records[index].isStorageCleared ? .zero : slot.current)
         }
-        return zip(0..., records).filter { accounts[$0.0].pointee.marks.contains(.isLoaded) }.map(\.1)
-            .sorted { $0.address < $1.address }
+        return records
     }
 
     private func record(_ account: JournalAccount) -> Record {

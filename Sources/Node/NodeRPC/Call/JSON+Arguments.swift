@@ -31,6 +31,7 @@ extension JSON {
 
     /// Any number of bytes: `0x` and two hexadecimal digits for each.
     func bytes() throws(ArgumentError) -> [UInt8] {
+        if let text = string, text.hasPrefix("0x"), let bytes = [UInt8](hex: text) { return bytes }
         guard let bytes = [UInt8](hex: try digits()) else { throw ArgumentError("hex string of odd length") }
         return bytes
     }

@@ -10,6 +10,7 @@ extension JSON {
     static func quantity(_ value: Int) -> JSON { .quantity(UInt64(max(0, value))) }
 
     /// Bytes in Ethereum's JSON-RPC: `0x` and two hexadecimal digits for each.
+    @inlinable
     public static func data(_ bytes: some Collection<UInt8>) -> JSON { .string("0x" + Hex.encode(bytes)) }
 
     /// A hash or an address: `0x` and two hexadecimal digits for each byte.

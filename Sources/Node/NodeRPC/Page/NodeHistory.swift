@@ -3,6 +3,7 @@ import EthNode
 import Files
 import NodeCore
 import NodeNIO
+import RLP
 import SansIO
 import Storage
 import Synchronization
@@ -71,7 +72,10 @@ final class NodeHistory: Sendable {
         for number in last + 1...head {
             count += try chain.load { () throws(StorageError) in
                 guard let hash = try chain.store.canonicalHash(number) else { return 0 }
-                return try chain.store.body(hash)?.transactions.count ?? 0
+                // Decoding would hash each transaction.
+                var body = RLPReader(try chain.store.encodedBody(hash) ?? [])
+                guard var parts = try? body.readList() else { return 0 }
+                return (try? parts.readList().countItems()) ?? 0
             }
         }
         return UInt64(count)
