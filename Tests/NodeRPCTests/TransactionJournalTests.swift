@@ -30,7 +30,7 @@ struct TransactionJournalTests {
         defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = Self.journal(path)
         #expect(await journal.transactions().isEmpty)
-        for transaction in all[..<3] { await journal.append(transaction, pooled: none) }
+        await journal.append(Array(all[..<3]), pooled: none)
         #expect(await Self.journal(path).transactions() == Array(all[..<3]))
 
         // Killed in the middle of a line; and a line of something else.
@@ -40,7 +40,7 @@ struct TransactionJournalTests {
         #expect(await next.transactions() == Array(all[..<2]))
         // As at the start: then no new line is written behind half of one.
         await next.rotate { Set($0) }
-        await next.append(all[3], pooled: none)
+        await next.append([all[3]], pooled: none)
         #expect(await Self.journal(path).transactions() == [all[0], all[1], all[3]])
     }
 
@@ -49,7 +49,7 @@ struct TransactionJournalTests {
         let path = Self.path()
         defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = Self.journal(path)
-        for transaction in all { await journal.append(transaction, pooled: none) }
+        for transaction in all { await journal.append([transaction], pooled: none) }
         let kept = Set([all[1].hash, all[4].hash])
         await journal.rotate { _ in kept }
         #expect(await journal.transactions() == [all[1], all[4]])
@@ -62,17 +62,32 @@ struct TransactionJournalTests {
         let line = 2 * all[0].encoded.count + 1
         let journal = Self.journal(path, maxBytes: 3 * line + 20)
         // All are in the pool: the first ones stay.
-        for transaction in all { await journal.append(transaction) { Set($0) } }
+        for transaction in all { await journal.append([transaction]) { Set($0) } }
         #expect(await journal.transactions() == Array(all[..<3]))
         // They are mined.
-        await journal.append(all[4], pooled: none)
+        await journal.append([all[4]], pooled: none)
         #expect(await journal.transactions() == [all[4]])
+    }
+
+    @Test("of a batch it keeps what fits, and while the pool has all of a full file, it isn't written anew")
+    func full() async throws {
+        let path = Self.path()
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        func identity() throws -> UInt64? {
+            try FileManager.default.attributesOfItem(atPath: path)[.systemFileNumber] as? UInt64
+        }
+        let journal = Self.journal(path, maxBytes: 3 * (2 * all[0].encoded.count + 1) + 20)
+        await journal.append(Array(all[..<4])) { Set($0) }
+        let before = try #require(try identity())
+        await journal.append([all[4]]) { Set($0) }
+        #expect(try identity() == before)
+        #expect(await journal.transactions() == Array(all[..<3]))
     }
 
     @Test("a disk that refuses costs no transaction")
     func unwritable() async throws {
         let journal = Self.journal("/nowhere/transactions")
-        await journal.append(all[0], pooled: none)
+        await journal.append([all[0]], pooled: none)
         await journal.rotate(none)
         #expect(await journal.transactions().isEmpty)
     }
@@ -90,14 +105,14 @@ struct TransactionJournalTests {
             sync: { onSync.yield(try String(contentsOfFile: $0, encoding: .utf8).count { $0 == "\n" }) },
             pause: { for await _ in pauses { return } })
         var lines = syncs.makeAsyncIterator()
-        await journal.append(all[0], pooled: none)
+        await journal.append([all[0]], pooled: none)
         #expect(await lines.next() == 1)
-        for transaction in all[1..<4] { await journal.append(transaction, pooled: none) }
+        for transaction in all[1..<4] { await journal.append([transaction], pooled: none) }
         endPause.yield()
         // One round for three.
         #expect(await lines.next() == 4)
         endPause.yield()
-        await journal.append(all[4], pooled: none)
+        await journal.append([all[4]], pooled: none)
         #expect(await lines.next() == 5)
         endPause.finish()
     }

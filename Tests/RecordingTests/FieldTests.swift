@@ -110,6 +110,9 @@ struct FieldTests {
             .call(ConsensusCall("m", values, ReplyTo { _ in })), .follow(hash, [HandedBlock(block)], ReplyTo { _ in }),
         ]
         try Self.check(commands.map { .command(Self.name, $0) })
+        let transfer = LegacyTransaction(nonce: 0, gasPrice: 1, gasLimit: 21_000, to: nil, value: 1)
+        let pooled = (0..<2).map { PooledTransaction(transfer.signed(by: DevAccounts.key($0), chainID: 1)) }
+        try Self.check([.command(Self.name, SubmissionBatch(pooled, ReplyTo { _ in }))])
     }
 
     @Test func commandsOfASidecar() throws {

@@ -1,5 +1,6 @@
 public import Chain
 public import ConsensusPort
+package import Primitives
 public import Storage
 
 /// The result of an import. If a block fails, the blocks before it stay imported.
@@ -21,6 +22,9 @@ public struct ImportOutcome: Sendable {
     public var failure: ImportFailure?
     /// The state after the last block, for the next import.
     package var state: KeptState?
+    /// The accounts that may differ between the old head and the new one, as they are now. Nil unless the import was of one
+    /// executed block on the old head.
+    package var changedAccounts: [Address: Account]?
 
     /// The maximum number of `droppedTransactions`. A pool couldn't hold more anyway.
     public static let maxDroppedTransactions = 16_384

@@ -59,6 +59,9 @@ struct ImportRun {
         let candidate = ChainHead(hash: block.hash, header: block.header, totalDifficulty: total)
         let isBetter = prefers(candidate, to: current)
         try commit(candidate, block, over: isBetter ? current : nil, batch, execution?.state, durable: durable)
+        if outcome.imported.count == 1, outcome.newHead != nil, parent.hash == current.hash {
+            outcome.changedAccounts = execution?.accounts
+        }
     }
 
     private func prefers(_ candidate: ChainHead, to current: ChainHead) -> Bool {
@@ -97,6 +100,11 @@ struct ImportRun {
             outcome.state = KeptState(state, after: last, tables: tables)
         }
         guard outcome.droppedBlocks > 0 else { return outcome }
+        if outcome.imported.count == 1, outcome.failure == nil {
+            let added = Set(outcome.addedTransactions.lazy.map(\.hash))
+            outcome.droppedTransactions.removeAll { added.contains($0.hash) }
+            return outcome
+        }
         // A block may have joined the canonical chain and left it again within the run.
         let chain = self.chain
         func isIncluded(_ transaction: Transaction) -> Bool {
@@ -186,6 +194,7 @@ struct ImportRun {
         durable: Bool
     ) throws(ImportError.Reason) {
         var batch = changes
+        outcome.changedAccounts = nil
         let move = try current.flatMap { (current) throws(ImportError.Reason) in try self.move(from: current, to: block)
         }
         if let move {

@@ -54,7 +54,7 @@ extension EthNode {
             forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
             targetGasLimit: configuration.targetGasLimit, head: chain.head,
             transactions: transactions.needed(for: work, head: chain.head), executions: chain.executions,
-            keptState: chain.keptState, senders: transactions.pool.senders, now: node.unixTime)
+            keptState: chain.keptState, senders: transactions.pool.unsortedSenders, now: node.unixTime)
         node.run(work.name) { .chain(job.run(work)) }
     }
 

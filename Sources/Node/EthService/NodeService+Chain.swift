@@ -24,6 +24,24 @@ extension NodeService {
         try await submitted { EthCommand.submit(transaction, $0) }
     }
 
+    /// Adds transactions to the pool, with the results that `submit` would have for one after the other. They are checked together.
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, SubmissionError>] {
+        if transactions.count > 1,
+            let results = try? await ask(EthNode.builtIn[0], { SubmissionBatch(transactions, $0) })
+        {
+            return results.map { $0.mapError(SubmissionError.rejected) }
+        }
+        var results: [Result<Hash32, SubmissionError>] = []
+        for transaction in transactions {
+            do throws(SubmissionError) {
+                results.append(.success(try await submit(transaction)))
+            } catch {
+                results.append(.failure(error))
+            }
+        }
+        return results
+    }
+
     /// Sends a command that submits a transaction, and waits for the answer.
     func submitted(
         _ command: (ReplyTo<Result<Hash32, PoolError>?>) -> some Sendable

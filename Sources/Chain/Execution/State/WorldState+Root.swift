@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import EVM
 import EthCrypto
 import KeyValue
@@ -20,6 +20,7 @@ extension WorldState {
             for (address, old) in changedAccounts.sorted(by: { $0.key < $1.key }) {
                 try update(address, old, in: &tries)
             }
+            updatedAccounts.formUnion(changedAccounts.keys)
             changedAccounts = [:]
             journal = []
             defer { self.tries = tries }
@@ -39,8 +40,14 @@ extension WorldState {
         _ = try root()
         guard var diff = tries?.commit() else { preconditionFailure("`root` has made the tries") }
         diff.codes = newCodes.sorted().compactMap { hash in codes[hash].map { (hash, $0.bytes) } }
-        newCodes = []
+        (newCodes, updatedAccounts) = ([], [])
         return diff
+    }
+
+    /// The accounts that may have changed since the last commit, as they are now; an empty one for one that is gone.
+    package var uncommittedAccounts: [Address: Account] {
+        let addresses = updatedAccounts.union(changedAccounts.keys)
+        return Dictionary(uniqueKeysWithValues: addresses.lazy.map { ($0, (accounts[$0] ?? nil) ?? Account()) })
     }
 
     private mutating func update(_ address: Address, _ old: Account?, in tries: inout StateTries) throws(StateError) {

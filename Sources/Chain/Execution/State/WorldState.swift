@@ -29,6 +29,8 @@ public struct WorldState: Sendable {
     private var readCodeBytes = 0
     /// The accounts that may differ from the tries, with what these have.
     var changedAccounts: [Address: Account?] = [:]
+    /// The accounts that `root` has put into the tries since the last commit.
+    var updatedAccounts: Set<Address> = []
     /// The slots that may differ from the tries, with what these have.
     var changedSlots: [Address: [Hash32: UInt256]] = [:]
     /// What the present block has read and changed; nil before Amsterdam.

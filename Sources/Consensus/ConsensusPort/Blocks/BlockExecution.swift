@@ -1,7 +1,7 @@
 package import Chain
 import EthCrypto
 package import Execution
-import Primitives
+package import Primitives
 package import Storage
 
 /// The result of executing a block on its parent's state: the receipts, and the changes of the state, which aren't
@@ -17,6 +17,8 @@ public struct BlockExecution: Sendable {
     package let outcome: ExecutionOutcome
     /// What the block changes in the state.
     package let state: StateDiff
+    /// The accounts that the block may have changed, as they are after it. Their storage roots may be older.
+    package let accounts: [Address: Account]
 
     /// - Parameters:
     ///   - header: the block's header, with the roots of its body.
@@ -30,6 +32,7 @@ public struct BlockExecution: Sendable {
         withdrawalsRoot = header.withdrawalsRoot
         self.context = context
         self.outcome = outcome
+        accounts = state.uncommittedAccounts
         self.state = try state.commit()
     }
 

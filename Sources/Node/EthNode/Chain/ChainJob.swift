@@ -28,7 +28,7 @@ struct ChainJob: Sendable {
     let executions: [BlockExecution]
     /// The state after the last imported block.
     let keptState: KeptState?
-    /// The senders whose accounts the pool needs after a new head.
+    /// The senders whose accounts the pool needs after a new head, in no defined order.
     let senders: [Address]
     let now: Instant
 
@@ -160,11 +160,22 @@ struct ChainJob: Sendable {
         }
     }
 
+    /// The accounts of up to this many senders are read after each block, whatever it has changed.
+    private static let maxSendersReadAlways = 1_024
+
     /// If an account can't be read, the pool keeps its old values.
     private func readAccounts(at head: ChainHead, _ result: inout ChainJobResult) {
+        var senders = senders
+        if let changed = result.outcome.changedAccounts {
+            // Also for senders that have entered the pool while this job ran.
+            for (address, account) in changed where !account.hasCode {
+                result.accounts[address] = PoolAccount(nonce: account.nonce, balance: account.balance)
+            }
+            if senders.count > Self.maxSendersReadAlways { senders.removeAll { changed[$0]?.hasCode != true } }
+        }
         guard var state = try? WorldState(after: head.hash, in: store) else { return }
         let acceptsContracts = (executor as? EVMExecutor)?.acceptsContracts ?? false
-        for sender in senders {
+        for sender in senders.sorted() where result.accounts[sender] == nil {
             guard let account = try? state.poolAccount(sender, acceptsContracts: acceptsContracts) else { continue }
             result.accounts[sender] = account
         }

@@ -12,8 +12,8 @@ import SansIO
 struct Admission: Sendable {
     enum Origin: Sendable {
         case peer(Peer)
-        /// The node's own user, who waits for a reply.
-        case user(ticket: UInt64)
+        /// The node's own user, who waits for a reply, and the place among the transactions that came together.
+        case user(ticket: UInt64, index: Int = 0)
         /// The transaction was in a block that left the canonical chain, or its sender's account wasn't known before.
         case reorganization
     }
@@ -57,6 +57,11 @@ struct Admission: Sendable {
     private var local = SharedQueue<Local, Entry>(localLimits)
     private var remote = SharedQueue<Remote, Entry>(remoteLimits)
     private(set) var isUnderway = false
+    /// Whether the batch that is being checked may have transactions of blocks that have left the chain.
+    private var isReturning = false
+
+    /// Whether transactions of blocks that have left the chain may still be on their way back to the pool.
+    var hasReturns: Bool { local.hasElements(of: .reorganization) || isReturning }
 
     /// Appends a transaction. Returns false if the share of its origin is full.
     mutating func enqueue(_ entry: Entry) -> Bool {
@@ -66,6 +71,13 @@ struct Admission: Sendable {
         case .reorganization: local.append(entry, bytes: bytes, of: .reorganization)
         case .peer(let peer): remote.append(entry, bytes: bytes, of: .peer(peer.connection))
         }
+    }
+
+    /// Whether the user's transactions may be appended together. Batches fill at most half of the share, so that they never cause
+    /// the refusal of a single transaction.
+    func hasRoom(forBatch batch: [PooledTransaction]) -> Bool {
+        local.count + batch.count <= Self.localLimits.count / 2
+            && batch.reduce(local.bytes) { $0 + $1.size } <= Self.localLimits.bytes / 2
     }
 
     /// Called when a peer leaves. Its transactions move to the common share of disconnected peers.
@@ -80,7 +92,7 @@ struct Admission: Sendable {
     /// The next batch; nil if one is being checked, or if there is none.
     mutating func begin() -> [Entry]? {
         guard !isUnderway, !local.isEmpty || !remote.isEmpty else { return nil }
-        isUnderway = true
+        (isUnderway, isReturning) = (true, local.hasElements(of: .reorganization))
         var batch: [Entry] = []
         var weight = 0
         func add(_ entry: Entry) {
@@ -92,5 +104,5 @@ struct Admission: Sendable {
         return batch
     }
 
-    mutating func finish() { isUnderway = false }
+    mutating func finish() { (isUnderway, isReturning) = (false, false) }
 }

@@ -28,6 +28,8 @@ struct SharedQueue<Party: Hashable & Sendable, Element: Sendable>: Sendable {
 
     var isEmpty: Bool { count == 0 }
 
+    func hasElements(of party: Party) -> Bool { shares[party] != nil }
+
     /// Appends an element. Returns false, and changes nothing, if there is no room.
     mutating func append(_ element: Element, bytes size: Int, of party: Party) -> Bool {
         var share = shares[party] ?? BoundedQueue(maxCount: limits.count, maxBytes: limits.bytes)

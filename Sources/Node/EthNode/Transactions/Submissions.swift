@@ -8,21 +8,37 @@ import Primitives
 struct Submissions: Sendable {
     typealias Receiver = ReplyTo<Result<Hash32, PoolError>?>
 
-    private var waiting: [UInt64: Receiver] = [:]
+    private struct Waiting: Sendable {
+        let reply: @Sendable (SubmissionBatch.Results?) -> Reply
+        var results: [Result<Hash32, PoolError>?]
+        var missing: Int
+    }
+
+    private var waiting: [UInt64: Waiting] = [:]
     private var lastTicket: UInt64 = 0
 
-    /// - Returns: the ticket by which to find the receiver.
-    mutating func add(_ receiver: Receiver) -> UInt64 {
+    /// Adds a user who waits for the results of `count` transactions, at least one.
+    ///
+    /// - Returns: the ticket by which to find the user.
+    mutating func add(count: Int, _ reply: @escaping @Sendable (SubmissionBatch.Results?) -> Reply) -> UInt64 {
         lastTicket += 1
-        waiting[lastTicket] = receiver
+        waiting[lastTicket] = Waiting(reply: reply, results: Array(repeating: nil, count: count), missing: count)
         return lastTicket
     }
 
-    mutating func take(_ ticket: UInt64) -> Receiver? { waiting.removeValue(forKey: ticket) }
+    /// Notes the result of one transaction. Returns the reply to its user if it was the last one.
+    mutating func note(_ result: Result<Hash32, PoolError>, at index: Int, of ticket: UInt64) -> Reply? {
+        guard var user = waiting.removeValue(forKey: ticket) else { return nil }
+        user.results[index] = result
+        user.missing -= 1
+        guard user.missing > 0 else { return user.reply(user.results.compactMap { $0 }) }
+        waiting[ticket] = user
+        return nil
+    }
 
-    /// Removes and returns all receivers, in the order of their tickets.
-    mutating func takeAll() -> [Receiver] {
+    /// Removes all users. Returns their replies, without results, in the order of their tickets.
+    mutating func cancelAll() -> [Reply] {
         defer { waiting = [:] }
-        return waiting.sorted { $0.key < $1.key }.map(\.value)
+        return waiting.sorted { $0.key < $1.key }.map { $0.value.reply(nil) }
     }
 }

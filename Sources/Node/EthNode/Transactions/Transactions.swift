@@ -20,6 +20,7 @@ struct Transactions: Sendable {
     /// The users who wait for results.
     private var submissions = Submissions()
     private var origins = TransactionOrigins()
+    private var recent = RecentSenders()
     private(set) var readyLog = ReadyLog()
     /// The block that a consensus client has made the head. If it is the head, it is as new as the chain is.
     private var confirmedHead: Hash32?
@@ -67,16 +68,32 @@ struct Transactions: Sendable {
         _ transaction: PooledTransaction, sender: Address? = nil, _ receiver: Submissions.Receiver,
         _ node: inout ChainContext
     ) {
-        let entry = Admission.Entry(
-            transaction: transaction, sender: sender, origin: .user(ticket: submissions.add(receiver)))
-        do throws(PoolError) {
-            if pool.contains(transaction.hash) { throw .alreadyKnown }
-            try pool.check(transaction.transaction)
-            guard admission.enqueue(entry) else { throw .queueFull }
-        } catch {
-            return settle(entry, .failure(error), &node)
+        let ticket = submissions.add(count: 1) { receiver.reply($0?.first) }
+        enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .user(ticket: ticket)), &node)
+        beginAdmission(&node)
+    }
+
+    /// Takes several transactions of the node's own user, who gets one reply for all.
+    mutating func submit(_ batch: SubmissionBatch, _ node: inout ChainContext) {
+        guard !batch.transactions.isEmpty else { return node.reply([], to: batch.receiver) }
+        guard admission.hasRoom(forBatch: batch.transactions) else { return node.reply(nil, to: batch.receiver) }
+        let ticket = submissions.add(count: batch.transactions.count) { [receiver = batch.receiver] in
+            receiver.reply($0)
+        }
+        for (index, transaction) in batch.transactions.enumerated() {
+            enqueue(Admission.Entry(transaction: transaction, origin: .user(ticket: ticket, index: index)), &node)
         }
         beginAdmission(&node)
+    }
+
+    private mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
+        do throws(PoolError) {
+            if pool.contains(entry.transaction.hash) { throw .alreadyKnown }
+            try pool.check(entry.transaction.transaction)
+            guard admission.enqueue(entry) else { throw .queueFull }
+        } catch {
+            settle(entry, .failure(error), &node)
+        }
     }
 
     /// Removes all transactions.
@@ -87,7 +104,7 @@ struct Transactions: Sendable {
 
     /// The node stops. Users who wait for a result get none.
     mutating func close(_ node: inout ChainContext) {
-        for receiver in submissions.takeAll() { node.reply(nil, to: receiver) }
+        for reply in submissions.cancelAll() { node.ask(.reply(reply)) }
     }
 
     /// Carries out what gossip wants done.
@@ -206,7 +223,8 @@ struct Transactions: Sendable {
                 node.credit(.firstTransaction, to: peer)
                 origins.add(hash, from: peer, at: node.unixTime)
             }
-        case .user(let ticket): if let receiver = submissions.take(ticket) { node.reply(result, to: receiver) }
+        case .user(let ticket, let index):
+            if let reply = submissions.note(result, at: index, of: ticket) { node.ask(.reply(reply)) }
         case .reorganization: break
         }
     }
@@ -223,12 +241,17 @@ struct Transactions: Sendable {
                 node.credit(.includedTransaction, to: peer)
             }
         }
-        let update = pool.newHead(poolHead(node), included: included, accounts: result.accounts, now: node.now)
+        let dropped = result.outcome.droppedTransactions
+        for (transaction, sender) in zip(dropped, recent.senders(of: dropped)) {
+            _ = admission.enqueue(
+                .init(transaction: PooledTransaction(transaction), sender: sender, origin: .reorganization))
+        }
+        recent.add(included.compactMap { hash in pool[hash].map { (hash, $0.sender) } })
+        let update = pool.newHead(
+            poolHead(node), included: included, accounts: result.accounts, expectsReturns: admission.hasReturns,
+            now: node.now)
         gossip.added(update.promoted, pool: pool, now: node.now)
         readyLog.append(update.promoted)
-        for transaction in result.outcome.droppedTransactions {
-            _ = admission.enqueue(.init(transaction: transaction, origin: .reorganization))
-        }
         beginAdmission(&node)
     }
 
@@ -242,17 +265,24 @@ struct Transactions: Sendable {
     /// The transactions of the pool that a `ChainJob` needs: for a new block more than it can hold, because some may
     /// fail; for other blocks those that they include.
     func needed(for work: ChainQueue.Work, head: ChainHead) -> [RecoveredTransaction] {
-        let known: [PoolEntry] =
-            switch work {
-            case .request(.build, _):
-                pool.candidates(baseFee: pool.head.baseFee, gasLimit: head.header.gasLimit)
-            case .request(.judge(let block), _), .request(.commit(let block), _):
-                block.transactions.compactMap { pool[$0.hash] }
-            case .request(.insert(let handed), _): handed.block.transactions.compactMap { pool[$0.hash] }
-            case .pushed(let checked): checked.block.transactions.compactMap { pool[$0.hash] }
-            case .request, .download, .trusted, .state, .openState, .change: []
-            }
-        return known.map { RecoveredTransaction($0.transaction, sender: $0.sender) }
+        switch work {
+        case .request(.build, _):
+            pool.candidates(baseFee: pool.head.baseFee, gasLimit: head.header.gasLimit)
+                .map { RecoveredTransaction($0.transaction, sender: $0.sender) }
+        case .request(.judge(let block), _), .request(.commit(let block), _): known(in: block, head: head)
+        case .request(.insert(let handed), _): known(in: handed.block, head: head)
+        case .pushed(let checked): known(in: checked.block, head: head)
+        case .request, .download, .trusted, .state, .openState, .change: []
+        }
+    }
+
+    /// The transactions of a block whose senders are known.
+    private func known(in block: Block, head: ChainHead) -> [RecoveredTransaction] {
+        let all = block.transactions
+        let earlier = block.header.parentHash == head.hash ? nil : recent.senders(of: all)
+        return all.indices.compactMap { index in
+            (earlier?[index] ?? pool[all[index].hash]?.sender).map { RecoveredTransaction(all[index], sender: $0) }
+        }
     }
 
     private func poolHead(_ node: ChainContext) -> PoolHead {

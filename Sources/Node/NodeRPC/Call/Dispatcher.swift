@@ -4,6 +4,10 @@ import Primitives
 struct Dispatcher: Sendable {
     /// The size of the requests that are read where they arrive. It takes less than a millisecond.
     private static let maxBytesOnTask = 32 << 10
+    /// The maximum number of calls that are made at once. A client that hangs up can't stop them.
+    private static let maxTogether = 512
+    /// The room in the response that is reserved for each of them, besides its id.
+    private static let bytesTogether = 512
 
     /// Maximum number of calls in a batch.
     let maxBatchCount: Int
@@ -60,20 +64,53 @@ struct Dispatcher: Sendable {
             return Self.failure(.invalidRequest("batch too large"), id: .null).encoded
         }
         var text: [UInt8] = []
-        for call in calls {
+        var rest = calls[...]
+        while let call = rest.first {
             guard !Task.isCancelled else { return nil }
-            // Notifications get no response, not even this error.
-            let answer =
-                text.count > maxResponseBytes
-                ? call["id"].map { Self.failure(.responseTooLarge, id: $0).encoded }
-                : await self.answer(toCall: call, context)
-            guard let answer else { continue }
-            text.append(text.isEmpty ? UInt8(ascii: "[") : UInt8(ascii: ","))
-            text += answer
+            let answers: [[UInt8]?]
+            if text.count > maxResponseBytes {
+                // Notifications get no response, not even this error.
+                answers = [call["id"].map { Self.failure(.responseTooLarge, id: $0).encoded }]
+            } else if let together = await answerTogether(rest, room: maxResponseBytes - text.count, context) {
+                answers = together
+            } else {
+                answers = [await answer(toCall: call, context)]
+            }
+            rest.removeFirst(answers.count)
+            for case let answer? in answers {
+                text.append(text.isEmpty ? UInt8(ascii: "[") : UInt8(ascii: ","))
+                text += answer
+            }
         }
         guard !text.isEmpty else { return nil }
         text.append(UInt8(ascii: "]"))
         return text
+    }
+
+    /// Answers the first calls at once, as far as they are well-formed calls of one method that can do that, and their responses
+    /// have room. Nil if there is no such call.
+    private func answerTogether(_ calls: ArraySlice<JSON>, room: Int, _ context: RPCContext) async -> [[UInt8]?]? {
+        guard let name = calls.first?["method"]?.string, let method = methods[name],
+            case .together(let body) = method.body
+        else { return nil }
+        var (ids, arguments, room) = ([JSON?](), [RPCArguments](), room)
+        for call in calls.prefix(Self.maxTogether) where room >= 0 {
+            guard let request = try? RPCRequest(call), request.method == name,
+                let checked = try? RPCArguments(request.parameters, of: method)
+            else { break }
+            ids.append(request.id)
+            arguments.append(checked)
+            room -= Self.bytesTogether + (request.id?.encoded.count ?? 0)
+        }
+        guard !ids.isEmpty else { return nil }
+        let start = ContinuousClock.now
+        return zip(ids, await body(context, arguments)).map { id, result in
+            context.node.clients.note(name, since: start, isError: (try? result.get()) == nil)
+            return switch result {
+            case .success(let value): id.map { Self.success(value.encoded, id: $0) }
+            case .failure(let error): id.map { Self.failure(error, id: $0).encoded }
+            }
+        }
     }
 
     private func answer(toCall value: JSON, _ context: RPCContext) async -> [UInt8]? {
@@ -106,7 +143,9 @@ struct Dispatcher: Sendable {
 
     /// - Parameter result: the text of the result.
     private static func success(_ result: [UInt8], id: JSON) -> [UInt8] {
-        var text = Array(#"{"jsonrpc":"2.0","id":"#.utf8)
+        var text: [UInt8] = []
+        text.reserveCapacity(result.count + 64)
+        text += #"{"jsonrpc":"2.0","id":"#.utf8
         id.write(to: &text)
         text += #","result":"#.utf8
         text += result

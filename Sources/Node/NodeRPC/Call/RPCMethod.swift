@@ -28,7 +28,11 @@ public struct RPCMethod: Sendable {
         case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
         /// As the text of a large value, which is written on the thread that has read it.
         case write(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
+        /// For several calls that follow each other in a batch at once, with a result for each. Results and errors are short.
+        case together(Together)
     }
+
+    typealias Together = @Sendable (RPCContext, [RPCArguments]) async -> [Result<JSON, RPCError>]
 
     /// A method of a program's own.
     ///
@@ -92,6 +96,7 @@ public struct RPCMethod: Sendable {
             return try await context.read(work) { (chain) throws(RPCError) in try body(chain, arguments).encoded }
         case .ask(let body): return try await body(context, arguments).encoded
         case .write(let body): return try await body(context, arguments)
+        case .together(let body): return try await body(context, [arguments])[0].get().encoded
         }
     }
 }

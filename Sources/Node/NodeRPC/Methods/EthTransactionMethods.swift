@@ -6,10 +6,7 @@ extension RPCMethod {
     static let ethTransactions: [RPCMethod] = [
         RPCMethod(
             "eth_sendRawTransaction", ["transaction"],
-            "Adds a signed transaction to the pool, which sends it to the peers; returns its hash."
-        ) { (context, arguments) async throws(RPCError) in
-            .data(try await context.node.submit(try transaction(arguments)))
-        },
+            "Adds a signed transaction to the pool, which sends it to the peers; returns its hash.", .together(send)),
         RPCMethod(
             "eth_sendRawTransactionSync", ["transaction", "timeout?"],
             "As eth_sendRawTransaction, and returns the receipt once the transaction is in a block (EIP-7966). After `timeout` "
@@ -83,6 +80,13 @@ extension RPCMethod {
                 return .data(found.map { $0.block.transactions[$0.index].encoded } ?? [])
             }
         }
+    }
+
+    @Sendable private static func send(_ context: RPCContext, _ calls: [RPCArguments]) async -> [Result<JSON, RPCError>]
+    {
+        let decoded = calls.map { arguments in Result { () throws(RPCError) in try transaction(arguments) } }
+        var results = await context.node.submit(all: decoded.compactMap { try? $0.get() })[...]
+        return decoded.map { $0.flatMap { _ in results.removeFirst() }.map { .data($0) } }
     }
 
     /// Decodes a transaction as go-ethereum does, with its errors.

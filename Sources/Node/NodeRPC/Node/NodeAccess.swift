@@ -31,6 +31,9 @@ package protocol NodeAccess: Sendable {
     /// - Throws: the pool's reason, as the client gets it.
     func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32
 
+    /// Adds transactions, with the results that `submit` would have for one after the other.
+    func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>]
+
     /// A transaction in the pool; nil if it isn't there.
     func pooledTransaction(_ hash: Hash32) async -> Transaction?
 
@@ -98,4 +101,19 @@ extension NodeAccess {
 extension NodeAccess {
     package var development: DevelopmentChain? { nil }
     package var clients: ClientActivity { ClientActivity() }
+
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+        await submit(each: transactions)
+    }
+
+    /// Submits one transaction after the other.
+    func submit(each transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+        var results: [Result<Hash32, RPCError>] = []
+        for transaction in transactions {
+            do throws(RPCError) { results.append(.success(try await submit(transaction))) } catch {
+                results.append(.failure(error))
+            }
+        }
+        return results
+    }
 }

@@ -44,7 +44,10 @@ public struct RunningNode: Sendable {
         profile.author = { (try? rules.author(of: $0)) ?? $0.beneficiary }
         self.profile = profile
         guard let journal else { return }
-        for transaction in await journal.transactions() { _ = try? await service.submit(transaction) }
+        let kept = await journal.transactions()
+        for start in stride(from: 0, to: kept.count, by: 1_024) {
+            _ = await service.submit(all: Array(kept[start...].prefix(1_024)))
+        }
         await journal.rotate(pooled)
     }
 
@@ -58,7 +61,7 @@ public struct RunningNode: Sendable {
         let service = service
         return { hashes in
             // If the node can't be asked, all of them count as pooled, so that none is lost.
-            let kept = try? await service.chain { chain in hashes.filter { chain.transactionPool[$0] != nil } }
+            let kept = try? await service.chain { chain in hashes.filter(chain.transactionPool.contains) }
             return Set(kept ?? hashes)
         }
     }
@@ -71,16 +74,18 @@ extension RunningNode: NodeAccess {
 
     package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {
         if let development { return try await development.submit(transaction) }
-        let hash: Hash32
-        do throws(SubmissionError) {
-            hash = try await service.submit(transaction)
-        } catch {
-            // The pool's texts are go-ethereum's.
-            throw .failed("\(error)")
-        }
-        // Before the client gets the hash: from then on it relies on the transaction.
-        await journal?.append(transaction, pooled: pooled)
-        return hash
+        return try await submit(all: [transaction])[0].get()
+    }
+
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+        // A development chain may seal a block for each.
+        guard development == nil else { return await submit(each: transactions) }
+        let results = await service.submit(all: transactions)
+        let accepted = zip(transactions, results).compactMap { (try? $1.get()) == nil ? nil : $0 }
+        // Before the client gets the hashes: from then on it relies on the transactions.
+        await journal?.append(accepted, pooled: pooled)
+        // The pool's texts are go-ethereum's.
+        return results.map { $0.mapError { .failed("\($0)") } }
     }
 
     package func pooledTransaction(_ hash: Hash32) async -> Transaction? {

@@ -8,8 +8,8 @@ package import Primitives
 /// A file with the transactions that clients of JSON-RPC have sent. Those that aren't in a block when the node stops
 /// are added to the pool again when it starts: peers may have dropped them, and the client relies on them.
 ///
-/// Each line is a transaction in hexadecimal. It is written with one system call, so a node that is killed leaves
-/// complete lines; an incomplete one is ignored. The file is rewritten without the transactions that have left the
+/// Each line is a transaction in hexadecimal. The lines of a batch are written with one system call, so a node that is
+/// killed leaves complete lines; an incomplete one is ignored. The file is rewritten without the transactions that have left the
 /// pool: after the start, and each time that it has grown by half of its maximum size.
 ///
 /// The file is synced to the disk once a second at most, and clients don't wait for that. So a power cut loses the
@@ -21,6 +21,8 @@ public actor TransactionJournal {
     private let path: String
     private let maxBytes: Int
     private let logger: Logger
+    /// The lines of the file, so that a rewrite needn't decode them; nil until the file was read.
+    private var lines: [Line]?
     private var bytes = 0
     /// The size after the last rewrite.
     private var bytesKept = 0
@@ -31,6 +33,12 @@ public actor TransactionJournal {
     private var isSyncing = false
     private let sync: Sync
     private let pause: @Sendable () async -> Void
+
+    private struct Line {
+        let hash: Hash32
+        /// Its place in the file, without the line feed.
+        let range: Range<Int>
+    }
 
     /// Syncs a file to the disk.
     typealias Sync = @Sendable (_ path: String) async throws -> Void
@@ -63,18 +71,31 @@ public actor TransactionJournal {
     }
 
     /// The transactions in the file, in the order in which they were written.
-    package func transactions() -> [PooledTransaction] { lines().map(\.transaction) }
+    package func transactions() -> [PooledTransaction] { Self.decode(content()).map(\.transaction) }
 
-    /// Writes a transaction to the file. If that fails, or if the file is full, a warning is logged; the transaction
-    /// stays in the pool.
+    /// Writes transactions to the file. If that fails, or as far as the file is full, a warning is logged; the transactions stay
+    /// in the pool.
     ///
     /// - Parameter pooled: called if the file has to be rewritten first.
-    package func append(_ transaction: PooledTransaction, pooled: Pooled) async {
-        let line = Data((Hex.encode(transaction.encoded) + "\n").utf8)
-        if bytes + line.count > bytesKept + maxBytes / 2 || bytes + line.count > maxBytes { await rotate(pooled) }
-        guard bytes + line.count <= maxBytes else { return fail("\(path) is full (\(maxBytes) bytes)") }
+    package func append(_ transactions: [PooledTransaction], pooled: Pooled) async {
+        guard !transactions.isEmpty else { return }
+        await makeRoom(for: transactions.reduce(0) { $0 + 2 * $1.size + 1 }, pooled)
+        var (text, added) = ([UInt8](), [Line]())
+        for transaction in transactions {
+            let start = bytes + text.count
+            guard start + 2 * transaction.size < maxBytes else {
+                fail("\(path) is full (\(maxBytes) bytes)")
+                continue
+            }
+            text += Hex.encode(transaction.encoded).utf8
+            added.append(Line(hash: transaction.hash, range: start..<bytes + text.count))
+            text.append(Self.lineFeed)
+        }
+        guard !text.isEmpty else { return }
         do {
-            try write(line)
+            let expected = bytes + text.count
+            try write(Data(text))
+            if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
         } catch {
             return fail("\(path) can't be written: \(error.localizedDescription)")
         }
@@ -99,43 +120,63 @@ public actor TransactionJournal {
         isSyncing = false
     }
 
+    private func makeRoom(for size: Int, _ pooled: Pooled) async {
+        guard bytes + size > min(maxBytes, bytesKept + maxBytes / 2) else { return }
+        if bytes + size > maxBytes, let lines, !lines.isEmpty {
+            // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
+            let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
+            guard await !pooled(sample).isSuperset(of: sample) else { return }
+        }
+        await rotate(pooled)
+    }
+
     /// Rewrites the file without the transactions that have left the pool.
     package func rotate(_ pooled: Pooled) async {
-        let before = lines().map(\.transaction.hash)
+        let before = (lines ?? Self.decode(content()).map(\.line)).map(\.hash)
         let gone = Set(before).subtracting(await pooled(before))
         // Others may have been written while `pooled` ran.
-        let text = lines().filter { !gone.contains($0.transaction.hash) }.map { $0.text + "\n" }.joined()
-        if text.isEmpty, !FileManager.default.fileExists(atPath: path) { return }
+        let old = content()
+        var (text, kept) = ([UInt8](), [Line]())
+        for line in (old.count == bytes ? lines : nil) ?? Self.decode(old).map(\.line) where !gone.contains(line.hash) {
+            kept.append(Line(hash: line.hash, range: text.count..<text.count + line.range.count))
+            text += old[line.range]
+            text.append(Self.lineFeed)
+        }
         do throws(FileError) {
-            try AtomicFile.write(text.utf8, to: path, mode: 0o600)
-            bytes = text.utf8.count
+            if !text.isEmpty || FileManager.default.fileExists(atPath: path) {
+                try AtomicFile.write(text, to: path, mode: 0o600)
+            }
+            (lines, bytes) = (kept, text.count)
         } catch {
             fail("\(error)")
         }
         bytesKept = bytes
     }
 
-    private func lines() -> [(text: Substring, transaction: PooledTransaction)] {
-        guard let file = FileHandle(forReadingAtPath: path), let data = try? file.read(upToCount: maxBytes) else {
-            return []
-        }
-        return String(decoding: data, as: UTF8.self).split(separator: "\n").compactMap { line in
-            guard let bytes = [UInt8](hex: line), let transaction = try? PooledTransaction(encoded: bytes[...]) else {
-                return nil
-            }
-            return (line, transaction)
+    private static let lineFeed = UInt8(ascii: "\n")
+
+    private func content() -> [UInt8] {
+        (try? FileHandle(forReadingAtPath: path)?.read(upToCount: maxBytes)).map { [UInt8]($0) } ?? []
+    }
+
+    private static func decode(_ text: [UInt8]) -> [(line: Line, transaction: PooledTransaction)] {
+        text.split(separator: lineFeed).compactMap { line in
+            guard let bytes = line.withUnsafeBufferPointer(Hex.decode),
+                let transaction = try? PooledTransaction(encoded: bytes[...])
+            else { return nil }
+            return (Line(hash: transaction.hash, range: line.indices), transaction)
         }
     }
 
-    /// Appends a complete line, or nothing.
-    private func write(_ line: Data) throws {
+    /// Appends all of the text, or nothing.
+    private func write(_ text: Data) throws {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         guard descriptor >= 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
         let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
         let end = try file.seekToEnd()
         do {
-            try file.write(contentsOf: line)
-            bytes = Int(end) + line.count
+            try file.write(contentsOf: text)
+            bytes = Int(end) + text.count
         } catch {
             try? file.truncate(atOffset: end)
             throw error

@@ -16,10 +16,24 @@ extension Offence: Field {}
 extension Merit: Field {}
 extension TopicMessageID: Field, RLPCodable {}
 
+extension PooledTransaction: Field {
+    func write(to out: FieldWriter) { out.bytes(encoded) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try required(try? Self(encoded: fields.bytes()[...]))
+    }
+}
+
+extension SubmissionBatch: Field {
+    func write(to out: FieldWriter) { out.put(transactions) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try Self(fields.take(), ReplyTo { _ in })
+    }
+}
+
 extension EthCommand: Field {
     func write(to out: FieldWriter) {
         switch self {
-        case .submit(let transaction, _): out.byte(0).bytes(transaction.encoded)
+        case .submit(let transaction, _): out.byte(0).put(transaction)
         case .request(let request, _): out.byte(1).put(request)
         case .call(let call): out.byte(2).put(call.method).put(call.arguments)
         case .follow(let hash, let blocks, _): out.byte(3).put(hash).put(blocks)
@@ -28,7 +42,7 @@ extension EthCommand: Field {
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         switch try fields.byte() {
-        case 0: try .submit(required(try? PooledTransaction(encoded: fields.bytes()[...])), ReplyTo { _ in })
+        case 0: try .submit(fields.take(), ReplyTo { _ in })
         case 1: try .request(fields.take(), ReplyTo { _ in })
         case 2: try .call(ConsensusCall(fields.take(), fields.take(), ReplyTo { _ in }))
         case 3: try .follow(fields.take(), fields.take(), ReplyTo { _ in })

@@ -10,7 +10,9 @@ extension NodeInput {
     var obstacle: String? {
         guard case .command(let name, let command) = self else { return nil }
         let kind: Any.Type = type(of: command)
-        guard kind != EthCommand.self, kind != RelayCommand<RawMessage>.self else { return nil }
+        if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self {
+            return nil
+        }
         return "a command of the type \(kind) to \(name) can't be recorded"
     }
 
@@ -33,6 +35,7 @@ extension NodeInput {
         case .trust(let id, let isTrusted): out.byte(13).put(id).put(isTrusted)
         case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
         case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
+        case .command(let name, let batch as SubmissionBatch): out.byte(20).put(name).put(batch)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -63,6 +66,7 @@ extension NodeInput {
         case 17: try .clockSet(offset: fields.take())
         case 18: .deadlineReached
         case 19: .stop
+        case 20: try .command(fields.take(), fields.take(SubmissionBatch.self))
         default: throw MalformedField()
         }
     }

@@ -18,6 +18,8 @@ extension NodeInput {
             "connection \(id): " + events.map { $0.summary(names) }.joined(separator: "; ")
         case .jobCompleted(let id): "job \(id.rawValue) completed"
         case .command(_, EthCommand.submit(let transaction, _)): "submit \(transaction.hash)"
+        case .command(_, let batch as SubmissionBatch):
+            "submit " + batch.transactions.map(\.hash.description).joined(separator: " ")
         case .command(_, EthCommand.call(let call)): "call \(call.method)"
         case .command(let name, _): "command to \(name)"
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,

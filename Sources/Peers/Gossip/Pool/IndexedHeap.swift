@@ -9,6 +9,9 @@ struct IndexedHeap<Key: Hashable & Sendable, Rank: Comparable & Sendable>: Senda
 
     var count: Int { items.count }
 
+    /// All keys, in no defined order.
+    var keys: some Sequence<Key> { indices.keys }
+
     /// The key with the lowest rank.
     var lowest: (key: Key, rank: Rank)? { items.first }
 
@@ -36,7 +39,7 @@ struct IndexedHeap<Key: Hashable & Sendable, Rank: Comparable & Sendable>: Senda
     }
 
     private mutating func remove(_ key: Key) {
-        guard let index = indices.removeValue(forKey: key) else { return }
+        guard !items.isEmpty, let index = indices.removeValue(forKey: key) else { return }
         let last = items.removeLast()
         guard index < items.count else { return }
         items[index] = last

@@ -134,6 +134,10 @@ struct SenderQueue: Sendable {
 
     /// The index of the transaction with this nonce, or the index at which to insert it.
     private func index(of nonce: UInt64) -> Int {
+        // Ready transactions have consecutive nonces.
+        if nonce >= account.nonce, nonce - account.nonce <= readyCount, readyCount > 0 {
+            return Int(nonce - account.nonce)
+        }
         var low = 0
         var high = count
         while low < high {

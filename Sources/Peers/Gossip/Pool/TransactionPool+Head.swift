@@ -23,6 +23,16 @@ extension TransactionPool {
     public mutating func newHead(
         _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolUpdate {
+        newHead(head, included: included, accounts: accounts, expectsReturns: false, now: now)
+    }
+
+    /// As the other `newHead`.
+    ///
+    /// - Parameter expectsReturns: whether transactions of abandoned blocks are about to be added again. Their senders' later ones
+    ///   are queued until then, and none is dropped for the limit on queued transactions.
+    package mutating func newHead(
+        _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], expectsReturns: Bool, now: Instant
+    ) -> PoolUpdate {
         let isLimitLower = head.gasLimit < self.head.gasLimit
         move(to: head)
         var update = PoolUpdate()
@@ -42,13 +52,13 @@ extension TransactionPool {
         }
         update.included.sort()
         // Most accounts are unchanged.
-        let changed = accounts.filter { $0.value != queue(of: $0.key)?.account }.keys
-        for sender in isLimitLower ? senders : changed.sorted() {
+        let changed = accounts.filter { sender, account in queue(of: sender).map { $0.account != account } ?? false }
+        for sender in isLimitLower ? senders : changed.keys.sorted() {
             refresh(sender, accounts[sender], gone: gone, into: &update)
         }
         expire(before: now, into: &update)
         dropBlocked(now: now, into: &update)
-        while queuedCount > limits.maxQueued, let victim = victim(of: .queued) {
+        while !expectsReturns, queuedCount > limits.maxQueued, let victim = victim(of: .queued) {
             guard let removed = removeLast(of: victim.sender) else { break }
             update.dropped.append(removed.hash)
         }
@@ -58,18 +68,19 @@ extension TransactionPool {
     private mutating func refresh(
         _ sender: Address, _ account: PoolAccount?, gone: Set<Hash32>, into update: inout PoolUpdate
     ) {
-        guard let queue = queue(of: sender) else { return }
-        let before = Set(queue.ready.map(\.hash))
+        // No copy of the queue is kept: its transactions are changed in place.
+        guard let (old, next) = queue(of: sender).map({ ($0.account, $0.nextNonce) }) else { return }
         let gasLimit = head.gasLimit
-        let removed = prune(sender) { $0.update(account: account ?? queue.account, gasLimit: gasLimit) }
+        let removed = prune(sender) { $0.update(account: account ?? old, gasLimit: gasLimit) }
         update.dropped += removed.map(\.hash).filter { !gone.contains($0) }
-        update.promoted += self.queue(of: sender)?.ready.map(\.hash).filter { !before.contains($0) } ?? []
+        let ready = queue(of: sender)?.ready ?? []
+        update.promoted += ready.filter { $0.nonce < old.nonce || $0.nonce >= next }.map(\.hash)
     }
 
     private mutating func expire(before now: Instant, into update: inout PoolUpdate) {
         guard queuedCount > 0 else { return }
         let moment = now + .nanoseconds(-limits.queuedLifetime.nanoseconds)
-        for sender in senders where queue(of: sender).map({ $0.queued.contains { $0.added < moment } }) ?? false {
+        for sender in queuedSenders where queue(of: sender).map({ $0.queued.contains { $0.added < moment } }) ?? false {
             update.dropped += prune(sender) { $0.removeQueued(addedBefore: moment) }.map(\.hash)
         }
     }

@@ -71,6 +71,12 @@ public struct TransactionPool: Sendable {
     /// All senders, sorted.
     public var senders: [Address] { queues.keys.sorted() }
 
+    /// All senders, in no defined order.
+    package var unsortedSenders: [Address] { Array(queues.keys) }
+
+    /// The senders with queued transactions, sorted.
+    var queuedSenders: [Address] { queuedRanks.keys.sorted() }
+
     /// A sender's transactions, ascending by nonce.
     public func transactions(of sender: Address) -> (ready: [PoolEntry], queued: [PoolEntry]) {
         guard let queue = queues[sender] else { return ([], []) }
@@ -96,10 +102,28 @@ public struct TransactionPool: Sendable {
     /// The hashes of the ready and the unchecked transactions in the order of arrival, to be announced to a new peer.
     ///
     /// - Complexity: O(n log n).
-    public var readyHashes: [Hash32] {
-        let ready = queues.values.flatMap { $0.ready.map { ($0.sequence, $0.hash) } }
-        let all = ready + unchecked.transactions.map { ($0.sequence, $0.hash) }
-        return all.sorted { $0.0 < $1.0 }.map(\.1)
+    public var readyHashes: [Hash32] { newestReadyHashes(count + uncheckedCount) }
+
+    /// The last `limit` of `readyHashes`.
+    ///
+    /// - Complexity: O(n), and the sorting of a small multiple of `limit`.
+    func newestReadyHashes(_ limit: Int) -> [Hash32] {
+        var newest: [(sequence: UInt64, hash: Hash32)] = []
+        var floor: UInt64 = 0
+        func trim() {
+            newest.sort { $0.sequence < $1.sequence }
+            newest.removeFirst(max(0, newest.count - limit))
+            floor = newest.first?.sequence ?? .max
+        }
+        func offer(_ entry: PoolEntry) {
+            guard entry.sequence >= floor else { return }
+            newest.append((entry.sequence, entry.hash))
+            if newest.count / 2 > limit { trim() }
+        }
+        for queue in queues.values { queue.ready.forEach(offer) }
+        unchecked.transactions.forEach(offer)
+        trim()
+        return newest.map(\.hash)
     }
 
     /// The ready transactions by descending tip, those of one sender in the order of their nonces.

@@ -73,7 +73,7 @@ public struct TransactionGossip: Sendable {
     public mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
         var state = GossipPeer(peer, limits: limits, now: now)
-        for hash in pool.readyHashes.suffix(limits.queuePerPeer) { state.announcements.append(hash) }
+        for hash in pool.newestReadyHashes(limits.queuePerPeer) { state.announcements.append(hash) }
         peers.insert(state)
         fetcher.peerJoined(peer)
         if !pool.isEmpty { flushAnnouncements(pool, now: now) }

@@ -1,0 +1,31 @@
+import Chain
+import DequeModule
+import Primitives
+
+/// The senders of the transactions that the last blocks have taken out of the pool.
+///
+/// A block that competes with one of these has mostly the same transactions, and the others return to the pool. Neither needs a
+/// second recovery then. Most blocks have no competitor, so an index is made only when one comes.
+struct RecentSenders: Sendable {
+    private static let maxHeads = 4
+    /// They take 3.5 MB.
+    private static let maxCount = 65_536
+
+    private var heads = Deque<[(hash: Hash32, sender: Address)]>()
+
+    /// Adds the transactions that a new head has included.
+    mutating func add(_ included: [(hash: Hash32, sender: Address)]) {
+        heads.append(included)
+        while heads.count > Self.maxHeads || heads.reduce(0, { $0 + $1.count }) > Self.maxCount { heads.removeFirst() }
+    }
+
+    /// The sender of each transaction; nil where it isn't known.
+    ///
+    /// - Complexity: O(all that are kept), unless there are no transactions.
+    func senders(of transactions: [Transaction]) -> [Address?] {
+        guard !transactions.isEmpty else { return [] }
+        let known = Dictionary(heads.joined().lazy.map { ($0.hash, $0.sender) }) { first, _ in first }
+        // On a development chain, nobody may have signed it. That counts only for the one who submitted it.
+        return transactions.map { $0.unsignedSender == nil ? known[$0.hash] : nil }
+    }
+}

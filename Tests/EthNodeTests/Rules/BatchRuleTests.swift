@@ -1,0 +1,115 @@
+import Chain
+import DevP2P
+import EthCrypto
+import EthNode
+import EthWire
+import Gossip
+import NodeCore
+import Primitives
+import RLP
+import Storage
+import Synchronization
+import Testing
+
+/// What a node does about many transactions at once.
+@Suite("Rules: batches of transactions")
+struct BatchRuleTests {
+    private final class Replies: Sendable {
+        let all = Mutex<[SubmissionBatch.Results?]>([])
+        var values: [SubmissionBatch.Results?] { all.withLock { $0 } }
+
+        func batch(_ transactions: [Transaction]) -> NodeInput {
+            let receiver = ReplyTo<SubmissionBatch.Results?> { results in self.all.withLock { $0.append(results) } }
+            return .command(EthNode.builtIn[0], SubmissionBatch(transactions.map { PooledTransaction($0) }, receiver))
+        }
+    }
+
+    private static func transfer(by key: PrivateKey, value: UInt256 = 1) -> Transaction {
+        LegacyTransaction(nonce: 0, gasPrice: 10_000_000_000, gasLimit: 21_000, to: Address(), value: value)
+            .signed(by: key, chainID: 7)
+    }
+
+    /// The same transaction with the other `s` that fits its `r`, which accounts may not use (EIP-2).
+    private static func withHighS(_ transaction: Transaction) throws -> Transaction {
+        let order = try #require(UInt256("0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141"))
+        var reader = RLPReader(transaction.encoded[...])
+        var fields = try reader.readList()
+        let first = try (0..<6).map { _ in try fields.readRaw() }
+        let (v, r, s) = try (fields.read(UInt64.self), fields.read(UInt256.self), fields.read(UInt256.self))
+        var writer = RLPWriter()
+        writer.list { list in
+            for field in first { list.writeRaw(field) }
+            list.write(v % 2 == 0 ? v - 1 : v + 1)
+            list.write(r)
+            list.write(order &- s)
+        }
+        return try Transaction(encoded: writer.bytes)
+    }
+
+    @Test("a batch is one job, with the results that its transactions have one after the other")
+    func asOneByOne() throws {
+        let transfers = try (0..<12).map { try Forge.transfer($0) }
+        let odd = [
+            transfers[1], try Forge.transfer(12, chainID: 99), try Self.withHighS(transfers[5]),
+            Self.transfer(by: try Stage.key(50)), Self.transfer(by: try Forge.signer(), value: 2),
+        ]
+        let all = transfers[..<4] + odd + transfers[4...]
+        var (single, together, replies) = (try Stage(Forge.genesis()), try Stage(Forge.genesis()), Replies())
+        for (ticket, transaction) in zip(0..., all) { single.submit(transaction, ticket: UInt64(ticket)) }
+        together.handle(replies.batch(Array(all)))
+        let expected = single.answers.sorted { $0.key < $1.key }.map(\.value)
+        #expect(replies.values == [expected])
+        #expect(expected.compactMap { try? $0.get() } == transfers.map(\.hash))
+        #expect(expected[6] == .failure(.invalid(.invalidSignature)))
+        #expect(together.jobs == ["check transactions"])
+    }
+
+    @Test("batches leave room for single transactions, and get no results from a node that stops")
+    func room() throws {
+        var (stage, replies) = (try Stage(Forge.genesis()), Replies())
+        stage.holdsJobs = true
+        let batch = [Transaction](repeating: try Forge.transfer(0), count: 5_000)
+        for _ in 0..<2 { stage.handle(replies.batch(batch)) }
+        #expect(replies.values == [nil])
+        stage.submit(try Forge.transfer(1), ticket: 1)
+        #expect(stage.answers.isEmpty)
+        stage.handle(.stop)
+        #expect(replies.values == [nil, nil])
+    }
+
+    @Test("a reorganization costs the pool no transaction, however many wait for those that return")
+    func reorganization() throws {
+        let genesis = try Forge.genesis()
+        let (first, rival) = (
+            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
+        )
+        var stage = try Stage(genesis)
+        try stage.join(1, sharing: [Stage.eth68])
+        let count = PoolLimits().maxQueued + 10
+        stage.handle(Replies().batch(try (0..<UInt64(count)).map { try Forge.transfer($0) }))
+        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        #expect(stage.node.ethNode.status.pendingCount == count - 3)
+        for (block, head) in zip(rival.blocks, rival.heads) {
+            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
+        }
+        #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == count)
+    }
+
+    @Test(
+        "a pool with too many senders to read them all after a block learns of the accounts that the block has changed")
+    func manySenders() throws {
+        let keys =
+            try (0..<1_030).map { try PrivateKey(Keccak256.hash(Array("sender \($0)".utf8)).bytes) } + [Forge.signer()]
+        var genesis = try Forge.genesis()
+        let funds = GenesisAccount(balance: 1_000_000_000_000_000_000)
+        genesis.setAlloc(keys.map { GenesisAllocation(address: $0.publicKey.address, account: funds) })
+        // The block has another transaction with the signer's nonce.
+        let forge = try Forge(genesis, blocks: 1, transfers: 1)
+        var stage = try Stage(genesis)
+        try stage.join(1, sharing: [Stage.eth68])
+        stage.handle(Replies().batch(keys.map { Self.transfer(by: $0, value: 2) }))
+        #expect(stage.node.ethNode.status.pendingCount == keys.count)
+        stage.say(.newBlock(forge.blocks[0], totalDifficulty: 3), by: 1)
+        #expect(stage.head == 1 && stage.node.ethNode.status.pendingCount == keys.count - 1)
+    }
+}
