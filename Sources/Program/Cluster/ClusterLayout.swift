@@ -136,6 +136,7 @@ struct ClusterLayout {
             throw .options("--fork \(record.forkName): this program knows only \(Fork.namesOfNewChains)")
         }
         genesis.begin(with: fork)
+        if let limit = record.gasLimit { genesis.gasLimit = limit }
         do throws(ApplicationSetupError) {
             try genesis.addApplications(record.applications ?? [])
         } catch {
@@ -233,6 +234,7 @@ struct ClusterLayout {
         if node.signerKey != nil { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
         for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
         var own = [("--verbosity", "\(options.verbosity)")]
+        if let limit = record.gasLimit { own.append(("--miner.gaslimit", "\(limit)")) }
         let index = nodes.firstIndex { $0.name == node.name } ?? 0
         if let neighbours = node.neighbours {
             // The later node dials the earlier one, which is already running. Both trust each other, and there are no

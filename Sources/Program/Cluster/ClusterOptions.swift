@@ -9,6 +9,8 @@ public struct ClusterOptions: Sendable {
     public var nodes: Int?
     /// The time between blocks in seconds. The default is 2.
     public var blockTime: UInt64?
+    /// The gas limit of blocks. The default is 30 million.
+    package var gasLimit: UInt64?
     /// The number of signers, which are the first nodes. By default all nodes are signers, up to `maxSigners`.
     public var signers: Int?
     /// The weights of the signers, in the order of the nodes. By default there are none.

@@ -22,6 +22,8 @@ struct ClusterRecord: Codable, Equatable {
     var weights: [UInt64]?
     /// Nil if the chain has none.
     var applications: [String]?
+    /// Nil for the default.
+    var gasLimit: UInt64?
 
     static let name = "cluster.json"
 
@@ -36,6 +38,7 @@ struct ClusterRecord: Codable, Equatable {
         }
         self.signers = signers
         weights = options.weights
+        gasLimit = options.gasLimit
         consensus = options.consensus ?? Clique.title
         topology = (options.topology ?? .discovery).description
         seed = options.seed ?? 1
@@ -68,6 +71,7 @@ struct ClusterRecord: Codable, Equatable {
         let asked: [(option: String, has: String, wanted: String?)] = [
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),
+            ("--gas-limit", "\(gasLimit ?? 30_000_000)", options.gasLimit.map { "\($0)" }),
             ("--signers", "\(signerCount)", options.signers.map { "\($0)" }),
             ("--weights", weights.map(Self.text) ?? "none", options.weights.map(Self.text)),
             ("--consensus", consensusName, options.consensus),

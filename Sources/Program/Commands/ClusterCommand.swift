@@ -38,6 +38,11 @@ struct ClusterCommand: AsyncParsableCommand {
     var blockTime: String?
 
     @Option(
+        name: .customLong("gas-limit"),
+        help: ArgumentHelp("Gas limit of blocks; a transfer takes 21000. Default: 30000000.", valueName: "gas"))
+    var gasLimit: UInt64?
+
+    @Option(
         help: ArgumentHelp(
             "Number of nodes that seal blocks: the first ones. Default: all nodes, at most "
                 + "\(ClusterOptions.maxSigners).", valueName: "count"))
@@ -234,6 +239,10 @@ struct ClusterCommand: AsyncParsableCommand {
         var options = ClusterOptions(executable: try program)
         options.nodes = nodes
         options.blockTime = try period
+        if let gasLimit, !(21_000...1_000_000_000_000).contains(gasLimit) {
+            throw ValidationError("--gas-limit: use 21000 to 1000000000000")
+        }
+        options.gasLimit = gasLimit
         options.signers = signers
         options.weights = weights?.values
         options.consensus = consensus

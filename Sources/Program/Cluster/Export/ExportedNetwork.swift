@@ -128,7 +128,7 @@ package struct ExportedNetwork {
             "--nat": own.announced.map { "extip:" + $0 }, "--http.addr": own.serviceAddress,
             "--http.port": "\(own.rpcPort)",
             "--http.vhosts": list(own.rpcNames), "--metrics.addr": own.serviceAddress,
-            "--metrics.port": "\(own.metricsPort)",
+            "--metrics.port": "\(own.metricsPort)", "--miner.gaslimit": record.gasLimit?.description,
             "--verbosity": "\(options.verbosity)", "--maxpeers": fixed == nil ? options.maxPeers?.description : "0",
             "--bootnodes": fixed == nil ? list(bootnodes) : nil,
             // Both sides dial, because engines start nodes in any order.

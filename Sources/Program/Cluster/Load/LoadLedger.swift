@@ -83,6 +83,14 @@ struct LoadLedger {
         silent.remove(node)
     }
 
+    /// Notes a node's head if the block is known. Returns whether it is.
+    mutating func saw(known head: Hash32, at node: Int) -> Bool {
+        guard knows(head) else { return false }
+        heads[node] = head
+        silent.remove(node)
+        return true
+    }
+
     mutating func missed(_ node: Int) { silent.insert(node) }
 
     private var respondingHeads: [Hash32] { heads.filter { !silent.contains($0.key) }.map(\.value) }

@@ -72,7 +72,9 @@ private final class LoadRun: Sendable {
         let end = plan.duration / .seconds(1) + 1
         while !Task.isCancelled {
             let time = now
-            while signer.count < share.due(at: time + 1), !outbox.isFull { outbox.add(signer.next()) }
+            // A little at a time: a sender that is behind goes on sending, and leaves its thread to the others.
+            let ahead = min(share.due(at: time + 1), signer.count + 128)
+            while signer.count < ahead, !outbox.isFull { outbox.add(signer.next()) }
             let batch = outbox.batch(due: time < end ? share.due(at: time) : nil)
             guard !batch.isEmpty else {
                 if share.due(at: time) == share.count { return }
@@ -89,7 +91,7 @@ private final class LoadRun: Sendable {
                 try? await Task.sleep(for: .milliseconds(200))
             } else if outbox.batch(due: share.due(at: time)).isEmpty {
                 // Without a backlog, let a batch gather.
-                try? await Task.sleep(for: .seconds(max(0, time + 0.025 - now)))
+                try? await Task.sleep(for: .seconds(max(0, time + 0.1 - now)))
             }
         }
     }
@@ -125,6 +127,13 @@ private final class LoadRun: Sendable {
     }
 
     private func readHead(_ node: Int) async throws {
+        // A header is short, and most are those of blocks that another node has shown. Not every client has the method.
+        let header = try? await clients[node].call("eth_getHeaderByNumber", ["latest"]).json
+        if let head = header?["hash"]?.string.flatMap({ Hash32(hex: $0) }),
+            ledger.withLock({ $0.saw(known: head, at: node) })
+        {
+            return
+        }
         var branch = [try await block("eth_getBlockByNumber", "latest", node)]
         let time = now
         while let child = branch.last, child.number > chain.floor, !ledger.withLock({ $0.knows(child.parent) }) {
