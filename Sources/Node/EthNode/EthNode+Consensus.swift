@@ -40,7 +40,6 @@ extension EthNode {
     /// Carries out a command of the program that runs the node.
     mutating func handle(_ command: EthCommand) {
         switch command {
-        case .submit(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
         case .submit(let transaction, let receiver): transactions.submit(transaction, receiver, &node)
         case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
         case .request(let request, let receiver): handle(request, from: .user(receiver))

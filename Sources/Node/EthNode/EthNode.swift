@@ -147,8 +147,7 @@ public struct EthNode: CapabilityHosting {
         case .commandReceived(let command):
             switch command {
             case let command as EthCommand: handle(command)
-            case let batch as SubmissionBatch:
-                if chain.isClosed { node.reply(nil, to: batch.receiver) } else { transactions.submit(batch, &node) }
+            case let batch as SubmissionBatch: transactions.submit(batch, &node)
             case let command as DevelopmentCommand: handle(command)
             default: node.callConsensus(call)
             }

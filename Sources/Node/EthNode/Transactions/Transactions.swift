@@ -24,6 +24,7 @@ struct Transactions: Sendable {
     private(set) var readyLog = ReadyLog()
     /// The block that a consensus client has made the head. If it is the head, it is as new as the chain is.
     private var confirmedHead: Hash32?
+    private var isClosed = false
 
     /// - Parameter unixTime: the time of day in seconds.
     init(
@@ -68,6 +69,7 @@ struct Transactions: Sendable {
         _ transaction: PooledTransaction, sender: Address? = nil, _ receiver: Submissions.Receiver,
         _ node: inout ChainContext
     ) {
+        guard !isClosed else { return node.reply(nil, to: receiver) }
         let ticket = submissions.add(count: 1) { receiver.reply($0?.first) }
         enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .user(ticket: ticket)), &node)
         beginAdmission(&node)
@@ -76,7 +78,9 @@ struct Transactions: Sendable {
     /// Takes several transactions of the node's own user, who gets one reply for all.
     mutating func submit(_ batch: SubmissionBatch, _ node: inout ChainContext) {
         guard !batch.transactions.isEmpty else { return node.reply([], to: batch.receiver) }
-        guard admission.hasRoom(forBatch: batch.transactions) else { return node.reply(nil, to: batch.receiver) }
+        guard !isClosed, admission.hasRoom(forBatch: batch.transactions) else {
+            return node.reply(nil, to: batch.receiver)
+        }
         let ticket = submissions.add(count: batch.transactions.count) { [receiver = batch.receiver] in
             receiver.reply($0)
         }
@@ -104,6 +108,7 @@ struct Transactions: Sendable {
 
     /// The node stops. Users who wait for a result get none.
     mutating func close(_ node: inout ChainContext) {
+        isClosed = true
         for reply in submissions.cancelAll() { node.ask(.reply(reply)) }
     }
 

@@ -91,7 +91,7 @@ private final class LoadRun: Sendable {
                 try? await Task.sleep(for: .milliseconds(200))
             } else if outbox.batch(due: share.due(at: time)).isEmpty {
                 // Without a backlog, let a batch gather.
-                try? await Task.sleep(for: .seconds(max(0, time + 0.1 - now)))
+                try? await Task.sleep(for: .seconds(max(0, min(time + 0.1, plan.duration / .seconds(1)) - now)))
             }
         }
     }
