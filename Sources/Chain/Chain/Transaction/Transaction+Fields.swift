@@ -101,7 +101,10 @@ extension Transaction {
     /// Where the item after the one at `start` begins.
     private func end(of start: UInt32) -> UInt32 { UInt32(content(at: start).upperBound) }
 
-    private func number(at start: UInt32) -> UInt256 { UInt256(bigEndian: encoded[content(at: start)]) ?? .zero }
+    private func number(at start: UInt32) -> UInt256 {
+        let range = content(at: start)
+        return encoded.withUnsafeBufferPointer { UInt256(bigEndian: $0[range]) } ?? .zero
+    }
 
     private func uint64(at start: UInt32) -> UInt64 {
         encoded[content(at: start)].reduce(0) { $0 << 8 | UInt64($1) }
