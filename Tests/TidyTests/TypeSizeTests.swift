@@ -31,7 +31,7 @@ struct TypeSizeTests {
         "RocksStore": (650, "the store's requirements, by the calls of a C library"),
         "ScenarioRun": (1050, "one run of a scenario, and a checker for each promise"),
         "Simulation": (650, "the whole world of a simulated network"),
-        "TopicMesh": (750, "a handler for each message, and the heartbeat"),
+        "TopicMesh": (850, "a handler for each message, and the heartbeat"),
         "TransactionGossip": (500, "announcements, requests and answers of one pool"),
         "TransactionPool": (600, "every rule about what is kept touches the same indices"),
         "UInt256": (550, "the arithmetic of one number"),

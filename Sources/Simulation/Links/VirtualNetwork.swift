@@ -128,6 +128,11 @@ package struct VirtualNetwork: Sendable {
         }
     }
 
+    /// The time that bytes take from one node to another on idle lines, without jitter and faults.
+    package func leastDelay(of bytes: Int, from: Int, to: Int) -> Duration {
+        AccessLink.time(bytes, at: places[from].link.upload) + distance(from, to)
+    }
+
     /// A one-way delay with jitter.
     package mutating func delay(_ from: Int, _ to: Int) -> Duration {
         distance(from, to) + jitter() + fault(from, to).drawDelay(using: &random)

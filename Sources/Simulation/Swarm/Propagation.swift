@@ -49,6 +49,11 @@ public struct Propagation: Sendable {
     /// The seconds from the production of a block to its arrival, for each block and each node that got it, except the
     /// producer.
     public let delays: Distribution
+    /// The least that `delays` could be on this graph: the shortest paths, with the latency of each link and one copy
+    /// of the block in this form on the sender's line. Validation, jitter and queues don't count.
+    package let limit: Distribution
+    /// The same with the time of validation at each node that passes a block on.
+    package let validatedLimit: Distribution
     /// The share of pairs of a block and a node that were delivered.
     public let reached: Double
     /// The average bytes sent per node and block. It is counted from the first block on, and so includes the upkeep of
@@ -97,6 +102,8 @@ public struct Propagation: Sendable {
         nodes = record.nodes
         blocks = record.blocks
         self.delays = Distribution(delays)
+        limit = swarm.limit(form)
+        validatedLimit = swarm.limit(form, relaying: swarm.scenario.validation)
         let pairs = Double(record.nodes * record.blocks)
         reached = Double(delays.count) / Double(max(1, (record.nodes - 1) * record.blocks))
         bytesPerNode = Double(record.bytesSent.reduce(0, +)) / pairs

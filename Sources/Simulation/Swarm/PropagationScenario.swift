@@ -61,8 +61,17 @@ public struct PropagationScenario: Sendable {
     /// The limits of `BlockGossip`.
     public var blockLimits = BlockGossipLimits()
     var gossipSub = GossipSubParameters()
+    /// The share of the nodes of `blocks/1` that pull. The others relay by the mesh alone, as earlier releases do.
+    package var pullShare = 1.0
+    /// Whether the producer of `blocks/1` sends its block to all peers.
+    var publishesToAll = true
+    /// Whether compact blocks have repair symbols.
+    var sendsRepair = true
 
     public init() {}
+
+    /// Whether a node of `blocks/1` pulls.
+    func pulls(_ node: Int) -> Bool { Double(mix(seed ^ mix(~UInt64(node))) >> 32) < pullShare * 0x1p32 }
 
     /// When a block is produced.
     func moment(of block: Int) -> Instant {

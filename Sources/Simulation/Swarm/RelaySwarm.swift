@@ -67,6 +67,21 @@ struct RelaySwarm<Node: Relay> {
         now = end
     }
 
+    /// The `PhysicalLimit` on this graph, in seconds, for each block and each node with a path, except the producer.
+    ///
+    /// - Parameter relaying: the time that a node needs before it passes a block on.
+    func limit(_ form: BlockForm, relaying: Duration = .zero) -> Distribution {
+        let (peers, bytes) = (graph.peers.map { $0.map { Int($0.target) } }, load.leastBytes(form))
+        return Distribution(
+            publishers.flatMap { publisher in
+                var delays = PhysicalLimit.delays(from: publisher, peers: peers, relaying: relaying) {
+                    network.leastDelay(of: bytes, from: $0, to: $1)
+                }
+                delays[publisher] = nil
+                return delays.compactMap { $0?.inSeconds }
+            })
+    }
+
     private mutating func handle(_ event: Event) {
         context.now = now
         switch event {

@@ -226,7 +226,7 @@ struct BlockGossipTests {
     func joining() {
         var rounds = BlockRounds()
         rounds.join(peers[0])
-        #expect(rounds.words(all: true) == ["1: blocks wanted", "1: graft"])
+        #expect(rounds.words(all: true) == ["1: blocks wanted", "1: probe", "1: graft"])
         rounds.receive(.graft, from: peers[0])
         #expect(rounds.words(all: true).isEmpty, "both have grafted")
         rounds.receive(.prune(MeshPrune(seconds: 60)), from: peers[0])

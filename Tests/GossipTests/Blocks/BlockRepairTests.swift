@@ -33,6 +33,22 @@ struct BlockRepairTests {
         return demand
     }
 
+    @Test("the sums are those of the specification", arguments: [1, 7, 64, 75, 513, 1_100])
+    func specification(count: Int) {
+        var random = NodeRandom(seed: 4)
+        let symbols = (0..<200).map { _ in UInt32.random(in: 0 ... .max, using: &random) }
+        let code = RepairCode(seed: 5, sums: count, symbols: symbols.count)
+        var (sums, expected) = ([UInt32](repeating: 0, count: count), [UInt32](repeating: 0, count: count))
+        code.add(symbols, to: &sums)
+        for (source, symbol) in symbols.enumerated() {
+            for (row, sum) in code.bands.range(source % code.bands.count).enumerated()
+            where code.members(source, row / 64) >> (row % 64) & 1 == 1 {
+                expected[sum] ^= symbol
+            }
+        }
+        #expect(sums == expected)
+    }
+
     @Test func sumsGiveBackAsManyAsTheyAreButForAFew() {
         var random = NodeRandom(seed: 1)
         var solved = 0
@@ -40,11 +56,9 @@ struct BlockRepairTests {
             let code = RepairCode(seed: UInt64(seed), sums: 75, symbols: 300)
             let symbols = (0..<300).map { _ in UInt32.random(in: 0 ... .max, using: &random) }
             var sums = [UInt32](repeating: .zero, count: 75)
-            for (index, symbol) in symbols.enumerated() { code.add(symbol, index, to: &sums) }
+            code.add(symbols, to: &sums)
             let lacking = Set((0..<70).map { _ in Int.random(in: 0..<300, using: &random) }).sorted()
-            for (index, symbol) in symbols.enumerated() where !lacking.contains(index) {
-                code.add(symbol, index, to: &sums)
-            }
+            code.add(symbols.indices.map { lacking.contains($0) ? 0 : symbols[$0] }, to: &sums)
             guard let found = code.solve(sums, for: lacking) else { continue }
             solved += 1
             #expect(found == lacking.map { symbols[$0] })
@@ -136,16 +150,17 @@ struct BlockRepairTests {
         #expect(most == RepairSize(transactions: 6, parts: 10), "the caps can't cover the demand: the fewest")
     }
 
-    @Test("blocks of 600 kB and nodes that lack a fifth are no cliff: demand is covered up to two fifths of a block")
+    @Test("blocks of 2 MB and nodes that lack a fifth are no cliff: demand is covered up to two fifths of a block")
     func noCliff() throws {
-        for (count, share) in [(1_000, 0.02), (1_000, 0.2), (1_000, 0.35), (4_000, 0.02), (4_000, 0.03), (4_000, 0.2)] {
+        let cases = [(1_000, 0.02), (1_000, 0.2), (1_000, 0.35), (4_000, 0.03), (4_000, 0.2), (13_400, 0.02)]
+        for (count, share) in cases {
             let lacked = Int(Double(count) * share)
             var demand = RepairDemand(limits: BlockGossipLimits())
             demand.note(RepairSize(transactions: lacked, parts: 3 * lacked))
             let size = try #require(demand.size(transactions: count, parts: 3 * count))
             #expect(size.transactions > lacked && size.parts > 3 * lacked, "\(share) of \(count)")
             let bands = RepairBands(sums: size.parts, symbols: 3 * count)
-            #expect(bands.work <= BlockRepair.maxWork)
+            #expect(bands.isAffordable)
         }
         var demand = RepairDemand(limits: BlockGossipLimits())
         demand.note(RepairSize(transactions: 500, parts: 1_500))
@@ -161,14 +176,12 @@ struct BlockRepairTests {
             #expect((0..<code.bands.count).map { code.bands.range($0).count }.reduce(0, +) == sums)
             let source = (0..<symbols).map { _ in UInt32.random(in: 0 ... .max, using: &random) }
             var left = [UInt32](repeating: .zero, count: sums)
-            for (index, symbol) in source.enumerated() { code.add(symbol, index, to: &left) }
+            code.add(source, to: &left)
             // Whole transactions of three parts.
             let indices = Array(0..<symbols / 3).shuffled(using: &random).prefix(lacking / 3).sorted()
                 .flatMap { 3 * $0..<3 * $0 + 3 }
             let missing = Set(indices)
-            for (index, symbol) in source.enumerated() where !missing.contains(index) {
-                code.add(symbol, index, to: &left)
-            }
+            code.add(source.indices.map { missing.contains($0) ? 0 : source[$0] }, to: &left)
             #expect(code.solve(left, for: indices) == indices.map { source[$0] })
         }
         // As all blocks were before there were bands.

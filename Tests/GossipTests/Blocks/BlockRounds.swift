@@ -105,7 +105,7 @@ struct BlockRounds {
 
     /// The effects as words, for instance `3: compact 7`.
     ///
-    /// - Parameter all: whether grafts and peers that want blocks are among them.
+    /// - Parameter all: whether grafts, probes and peers that want blocks are among them.
     mutating func words(all: Bool = false) -> [String] {
         take().map { effect in
             switch effect {
@@ -118,7 +118,7 @@ struct BlockRounds {
             case .heldBack: "held back"
             default: "?"
             }
-        }.filter { all || !$0.hasSuffix(": graft") && !$0.hasSuffix(": blocks wanted") }
+        }.filter { word in all || ![": graft", ": probe", ": blocks wanted"].contains { word.hasSuffix($0) } }
     }
 
     private static func describe(_ event: BlockGossip.Event) -> String {
@@ -144,6 +144,7 @@ struct BlockRounds {
             "compact \(block.header.number) of \(block.transactionCount), \(block.prefilled.count) given"
         case .getBlockTransactions(let id, _, let indices): "get #\(id) indices \(indices.indices)"
         case .blockTransactions(let id, let list): "transactions #\(id) \(list.count)"
+        case .getBlocks(_, []): "probe"
         case .getBlocks(let id, let hashes): "get #\(id) whole \(hashes.count)"
         case .blocks(let id, let list): "blocks #\(id) \((try? list.decoded().map(\.block.number)) ?? [])"
         }

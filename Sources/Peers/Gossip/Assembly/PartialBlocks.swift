@@ -18,7 +18,7 @@ struct PartialBlocks<Form: AssemblyForm>: Sendable {
     func count(of peer: Peer) -> Int { blocks.count { $0.form(of: peer) != nil } }
 
     /// When to ask another sender about one of them.
-    var deadline: Instant? { blocks.compactMap(\.deadline).min() }
+    var deadline: Instant? { blocks.isEmpty ? nil : blocks.compactMap { $0.deadline }.min() }
 
     /// Adds a block, then removes forms until all fit: each time the largest form of the peer that holds most. A peer
     /// below its share of the total loses nothing, whatever others send.

@@ -177,6 +177,9 @@ extension BlockGossip {
     mutating func receivedBlocks(
         _ id: UInt64, _ list: EncodedList<GossipBlock>, from peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
+        if let roundTrip = states[peer.connection]?.probe.end(id, now: node.now) {
+            return mesh.measured(peer.connection, roundTrip: roundTrip)
+        }
         let bytes = list.payload.count
         let request = assembly.takeResponse(id, bytes: bytes, from: peer, now: node.now)
         carryOutAssembly(&node)
@@ -204,6 +207,7 @@ extension BlockGossip {
         guard states[peer.connection]?.announcements.take(Double(blocks.count), now: node.now) == true else {
             return node.report(.spam, by: peer)
         }
+        probe(peer, &node)
         var near: [TopicMessageID] = []
         for block in blocks {
             let isFirst = log[block.hash] == nil

@@ -42,7 +42,7 @@ extension BlockGossip {
     }
 
     /// Relays a block that was emitted as an event, after its header, seal and body roots were checked and its parent
-    /// is known. The mesh gets it before it is executed, which saves one execution time per hop.
+    /// is known. Peers get it before it is executed, which saves one execution time per hop.
     public mutating func verified(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held[hash], !block.isPushed else { return }
         held.setPushed(hash)
@@ -59,7 +59,7 @@ extension BlockGossip {
 
     /// Announces a block after its import: peers outside the mesh may then request it.
     public mutating func accepted(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
-        guard let block = held[hash], !block.isAccepted else { return }
+        guard let block = held[hash], !block.isAccepted, !block.isRejected else { return }
         verified(hash, &node)
         held.setAccepted(hash)
         log.update(hash, number: block.block.block.number) { $0.accepted = node.now }
@@ -74,7 +74,7 @@ extension BlockGossip {
     public mutating func bodyMismatched(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held[hash], !block.isPushed else { return }
         held.remove(hash)
-        mesh.disowned(TopicMessageID(prefixOf: hash))
+        mesh.lost(TopicMessageID(prefixOf: hash), now: node.now)
         if block.origin?.form == nil, let liar = block.senders.first, states[liar.connection] != nil {
             // The block arrived in a response: its sender has chosen every byte.
             node.report(.invalidResponse, by: liar)
@@ -98,7 +98,9 @@ extension BlockGossip {
     public mutating func blockRejected(
         _ hash: Hash32, offence: Offence?, from peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
-        let senders = held.remove(hash)?.senders ?? []
+        let senders = held[hash]?.senders ?? []
+        // Peers that this node has announced it to may still request it, and would blame this node for no response.
+        if offence == nil, held[hash]?.isPushed == true { held.setRejected(hash) } else { held.remove(hash) }
         seen.insert(hash, now: node.now)
         mesh.validated(TopicMessageID(prefixOf: hash), offence == nil ? .ignore : .reject, isReported: false)
         carryOut(&node)
@@ -126,7 +128,7 @@ extension BlockGossip {
         guard let block = held[hash], !block.isPushed else { return }
         held.remove(hash)
         let id = TopicMessageID(prefixOf: hash)
-        if isForGood { mesh.validated(id, .ignore) } else { mesh.disowned(id) }
+        if isForGood { mesh.validated(id, .ignore) } else { mesh.lost(id, now: node.now) }
         carryOut(&node)
     }
 

@@ -3,6 +3,7 @@ import DevP2P
 import EthWire
 import Primitives
 import SansIO
+import Topics
 
 // Peers' requests for whole blocks and for their transactions.
 extension BlockGossip {
@@ -24,11 +25,13 @@ extension BlockGossip {
         node.send(.blockTransactions(requestID: id, EncodedList(transactions)), to: peer)
     }
 
-    /// Responds with the requested blocks that are held and checked. Older blocks can be fetched by `eth`.
+    /// Responds with the requested blocks that are held and checked. Older blocks can be fetched by `eth`. A request
+    /// for none is a `RoundTripProbe`.
     mutating func respond(_ id: UInt64, _ hashes: [Hash32], to peer: Peer, _ node: inout CapabilityContext<Self>) {
         guard states[peer.connection]?.requests.take(now: node.now) == true else {
             return node.report(.spam, by: peer)
         }
+        if hashes.isEmpty { mesh.peerPulls(peer.connection) }
         var blocks: [GossipBlock] = []
         var bytes = 0
         for hash in hashes where bytes < min(limits.softResponseBytes, uploadRoom) {

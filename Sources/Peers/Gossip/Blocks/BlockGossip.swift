@@ -9,8 +9,8 @@ public import Topics
 ///
 /// `TopicMesh` decides which peers get a block; this type encodes its decisions as messages, and assembles compact
 /// blocks. It doesn't validate. It emits `assemble`, so that the owner lends its pool, then `block`, once for each
-/// block. The owner calls `verified` once header and body are right (the block is relayed to the mesh) and `accepted`
-/// once the block is imported (it is announced); or else `bodyMismatched`, `blockRejected` or `forget`. `publish` sends
+/// block. The owner calls `verified` once header and body are right (the block is relayed) and `accepted` once the
+/// block is imported (it is announced to the peers that are left); or else `bodyMismatched`, `blockRejected` or `forget`. `publish` sends
 /// blocks that have another origin.
 public struct BlockGossip: Capability {
     /// The messages of `blocks/1`.
@@ -69,11 +69,12 @@ public struct BlockGossip: Capability {
     /// Transactions that have just entered the pool.
     var fresh: RecentSet<Hash32>
 
-    /// The ingress rates of one peer.
+    /// The ingress rates of one peer, and the measurement of its distance.
     struct PeerState: Sendable {
         var blocks: TokenBucket
         var announcements: TokenBucket
         var requests: TokenBucket
+        var probe = RoundTripProbe()
     }
 
     public init(limits: BlockGossipLimits = BlockGossipLimits(), mesh: TopicLimits = TopicLimits()) {
@@ -105,8 +106,17 @@ public struct BlockGossip: Capability {
         if members.join(peer, &mesh, &node) {
             mesh.peerSubscribed(peer.connection, to: Self.topic, now: node.now)
             node.emit(.blocksWanted(by: peer))
+            probe(peer, &node)
         }
         carryOut(&node)
+    }
+
+    /// Measures the round trip to a peer, if that is due.
+    mutating func probe(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+        guard mesh.knows(peer.connection),
+            let id = states[peer.connection]?.probe.begin(now: node.now, random: &node.random)
+        else { return }
+        node.send(.getBlocks(requestID: id, []), to: peer)
     }
 
     public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {

@@ -28,6 +28,8 @@ struct HeldBlocks: Sendable {
         var origin: Origin?
         var isPushed = false
         var isAccepted = false
+        /// Whether it has failed in execution after it was relayed.
+        var isRejected = false
     }
 
     /// The maximum number of senders that are remembered, and so reported.
@@ -68,8 +70,10 @@ struct HeldBlocks: Sendable {
         hashes[TopicMessageID(prefixOf: hash)] = hash
         order.append(hash)
         bytes += size
-        // The newest block stays, whatever its size.
-        while order.count > 1, order.count > maxCount || bytes > maxBytes { remove(order[0]) }
+        // The newest block stays, whatever its size. Rejected blocks go first, so that they can't displace others.
+        while order.count > 1, order.count > maxCount || bytes > maxBytes {
+            remove(order.first { blocks[$0]?.isRejected == true } ?? order[0])
+        }
     }
 
     mutating func addSender(_ peer: Peer, of hash: Hash32) {
@@ -106,6 +110,8 @@ struct HeldBlocks: Sendable {
     }
 
     mutating func setAccepted(_ hash: Hash32) { blocks[hash]?.isAccepted = true }
+
+    mutating func setRejected(_ hash: Hash32) { blocks[hash]?.isRejected = true }
 
     @discardableResult
     mutating func remove(_ hash: Hash32) -> Held? {

@@ -18,8 +18,6 @@ struct BlockRepair: Sendable {
     static let lengthBytes = MemoryLayout<Length>.size
     /// The maximum number of repair symbols of each kind: 256 KB of parts.
     static let maxSums = 4_096
-    /// The maximum `RepairBands.work` of a block: some 5 ms, for blocks of up to a megabyte.
-    static let maxWork = 1 << 22
 
     let lengths: ArraySlice<UInt8>
     let parts: ArraySlice<UInt8>
@@ -29,15 +27,10 @@ struct BlockRepair: Sendable {
     init(_ transactions: [Transaction], size: RepairSize, seed: UInt64) {
         var lengths = [Length](repeating: .zero, count: size.transactions)
         var parts = [Part](repeating: .zero, count: size.parts)
-        let count = transactions.reduce(0) { $0 + Self.partCount($1.size) }
-        let lengthCode = RepairCode(seed: seed, sums: size.transactions, symbols: transactions.count)
-        let partCode = RepairCode(seed: seed, sums: size.parts, symbols: count)
-        var first = 0
-        for (index, transaction) in transactions.enumerated() {
-            lengthCode.add(Self.length(transaction.size), index, to: &lengths)
-            Self.add(transaction, from: first, to: &parts, partCode)
-            first += Self.partCount(transaction.size)
-        }
+        let sources = Self.parts(of: transactions, counts: transactions.map { Self.partCount($0.size) })
+        RepairCode(seed: seed, sums: size.transactions, symbols: transactions.count)
+            .add(transactions.map { Self.length($0.size) }, to: &lengths)
+        RepairCode(seed: seed, sums: size.parts, symbols: sources.count).add(sources, to: &parts)
         self.lengths = Self.bytes(of: lengths)[...]
         self.parts = Self.bytes(of: parts)[...]
     }
@@ -61,13 +54,10 @@ struct BlockRepair: Sendable {
         var lacking: [Int] = []
         let counts = transactions.map { Self.partCount($0?.size ?? next.popFirst() ?? 0) }
         let code = RepairCode(seed: seed, sums: parts.count, symbols: counts.reduce(0, +))
-        guard code.bands.work <= Self.maxWork else { return nil }
+        guard code.bands.isAffordable else { return nil }
+        code.add(Self.parts(of: transactions, counts: counts), to: &parts)
         for (transaction, count) in zip(transactions, counts) {
-            if let transaction {
-                Self.add(transaction, from: first, to: &parts, code)
-            } else {
-                lacking += first..<first + count
-            }
+            if transaction == nil { lacking += first..<first + count }
             first += count
         }
         guard let solved = code.solve(parts, for: lacking) else { return nil }
@@ -85,10 +75,8 @@ struct BlockRepair: Sendable {
     private func sizes(at indices: [Int], of transactions: [Transaction?], seed: UInt64) -> [Int]? {
         var sums: [Length] = Self.symbols(of: lengths)
         let code = RepairCode(seed: seed, sums: sums.count, symbols: transactions.count)
-        guard !indices.isEmpty, indices.count <= sums.count, code.bands.work <= Self.maxWork else { return nil }
-        for (index, transaction) in transactions.enumerated() {
-            if let transaction { code.add(Self.length(transaction.size), index, to: &sums) }
-        }
+        guard !indices.isEmpty, indices.count <= sums.count, code.bands.isAffordable else { return nil }
+        code.add(transactions.map { Self.length($0?.size ?? 0) }, to: &sums)
         guard let solved = code.solve(sums, for: indices) else { return nil }
         var left = parts.count / Self.partBytes
         var sizes: [Int] = []
@@ -103,11 +91,20 @@ struct BlockRepair: Sendable {
 
     private static func length(_ size: Int) -> Length { UInt32(truncatingIfNeeded: size).bigEndian }
 
-    private static func add(_ transaction: Transaction, from first: Int, to sums: inout [Part], _ code: RepairCode) {
-        let bytes = transaction.encoded
-        for (index, start) in stride(from: 0, to: bytes.count, by: partBytes).enumerated() {
-            code.add(symbol(of: bytes[start..<min(bytes.count, start + partBytes)]), first + index, to: &sums)
+    /// The parts of transactions, which have `counts` of them; zeros for a missing one.
+    private static func parts(of transactions: [Transaction?], counts: [Int]) -> [Part] {
+        var parts = [Part](repeating: .zero, count: counts.reduce(0, +))
+        parts.withUnsafeMutableBytes { bytes in
+            var start = 0
+            for (transaction, count) in zip(transactions, counts) {
+                let end = start + count * partBytes
+                transaction?.encoded.withUnsafeBytes {
+                    UnsafeMutableRawBufferPointer(rebasing: bytes[start..<end]).copyMemory(from: $0)
+                }
+                start = end
+            }
         }
+        return parts
     }
 
     private static func symbol<Symbol: RepairSymbol>(of bytes: ArraySlice<UInt8>) -> Symbol {

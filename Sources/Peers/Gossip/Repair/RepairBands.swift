@@ -12,6 +12,10 @@ struct RepairBands: Hashable, Sendable {
     /// The maximum number of repair symbols of a single band, and its maximum work.
     private static let singleSums = 512
     private static let singleWork = 1 << 21
+    /// The maximum work, which covers any demand for blocks of up to 3 MB.
+    private static let maxWork = 1 << 24
+    /// The maximum number of source symbols: 16 MiB of parts, more than any message has.
+    private static let maxSymbols = 1 << 18
 
     let sums: Int
     let symbols: Int
@@ -29,8 +33,9 @@ struct RepairBands: Hashable, Sendable {
     /// The repair symbols of a band.
     func range(_ band: Int) -> Range<Int> { band * sums / count..<(band + 1) * sums / count }
 
-    /// Twice the number of exclusive ors for all source symbols.
-    var work: Int { (sums + count - 1) / count * symbols }
+    /// Whether encoding and decoding are within the limits. Their work is the repair symbols of a band times all source
+    /// symbols, and takes an eighth as many exclusive ors.
+    var isAffordable: Bool { symbols <= Self.maxSymbols && (sums + count - 1) / count * symbols <= Self.maxWork }
 }
 
 extension RepairSize {

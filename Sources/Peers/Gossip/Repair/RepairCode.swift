@@ -26,20 +26,47 @@ struct RepairCode: Sendable {
         return value ^ value >> 31
     }
 
-    /// Adds a source symbol to the repair symbols that include it.
-    func add<Symbol: RepairSymbol>(_ symbol: Symbol, _ source: Int, to sums: inout [Symbol]) {
-        let range = bands.range(bands.band(of: source))
-        var first = range.lowerBound
-        while first < range.upperBound {
-            var bits = members(source, (first - range.lowerBound) >> 6)
-            let count = min(64, range.upperBound - first)
-            if count < 64 { bits &= (1 << UInt64(count)) - 1 }
-            while bits != 0 {
-                sums[first + bits.trailingZeroBitCount].add(symbol)
-                bits &= bits - 1
+    /// Adds all source symbols to the repair symbols that include them.
+    ///
+    /// For each eight repair symbols, the source symbols are first summed by their eight bits of membership. That takes
+    /// one exclusive or in place of four on average, and no branch (the "method of four Russians").
+    func add<Symbol: RepairSymbol>(_ sources: [Symbol], to sums: inout [Symbol]) {
+        var table = [Symbol](repeating: .zero, count: 8 * 256)
+        table.withUnsafeMutableBufferPointer { table in
+            for band in 0..<bands.count {
+                let range = bands.range(band)
+                for (group, first) in stride(from: range.lowerBound, to: range.upperBound, by: 64).enumerated() {
+                    let count = min(64, range.upperBound - first)
+                    let octets = (count + 7) / 8
+                    for source in stride(from: band, to: sources.count, by: bands.count) {
+                        let (bits, symbol) = (members(source, group), sources[source])
+                        for octet in 0..<octets {
+                            table[octet &<< 8 | Int(UInt8(truncatingIfNeeded: bits &>> UInt64(octet &<< 3)))].add(
+                                symbol)
+                        }
+                    }
+                    for row in (0..<8 * octets).reversed() {
+                        let sum = Self.takeHighest(bit: row & 7, of: table, from: row / 8 * 256)
+                        if row < count { sums[first + row].add(sum) }
+                    }
+                }
             }
-            first += 64
         }
+    }
+
+    /// Returns the sum of the entries whose index has `bit`, the highest one left, and moves them to the indices without
+    /// it. Entry 0 belongs to no repair symbol, and is never read.
+    private static func takeHighest<Symbol: RepairSymbol>(
+        bit: Int, of table: UnsafeMutableBufferPointer<Symbol>, from start: Int
+    ) -> Symbol {
+        var sum = Symbol.zero
+        for low in start..<start + 1 << bit {
+            let high = low + 1 << bit
+            sum.add(table[high])
+            table[low].add(table[high])
+            table[high] = .zero
+        }
+        return sum
     }
 
     /// Recovers the source symbols at some indices. All other source symbols must have been added to `sums` a second

@@ -49,8 +49,8 @@ public struct RepairDemand: Sendable {
             transactions: lacked.map(\.transactions).max() ?? 0, parts: lacked.map(\.parts).max() ?? 0)
         return [size(for: wanted), size(for: RepairSize(transactions: 0, parts: 0))].first { size in
             size.transactions <= BlockRepair.maxSums && size.parts <= BlockRepair.maxSums && 2 * size.parts <= parts
-                && RepairBands(sums: size.transactions, symbols: transactions).work <= BlockRepair.maxWork
-                && RepairBands(sums: size.parts, symbols: parts).work <= BlockRepair.maxWork
+                && RepairBands(sums: size.transactions, symbols: transactions).isAffordable
+                && RepairBands(sums: size.parts, symbols: parts).isAffordable
         }
     }
 }

@@ -118,7 +118,7 @@ struct AttacksCommand: ParsableCommand {
     }
 
     /// The average over all seeds, which run on all cores.
-    private static func meanShare(_ policy: RelayPolicy, _ scenario: AttackScenario, seeds: Int) -> Double {
+    static func meanShare(_ policy: RelayPolicy, _ scenario: AttackScenario, seeds: Int) -> Double {
         let shares = Mutex([Double](repeating: 0, count: seeds))
         DispatchQueue.concurrentPerform(iterations: seeds) { index in
             var scenario = scenario

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import Links
 import Swarm
 
@@ -27,6 +26,18 @@ struct PropagationCommand: ParsableCommand {
             A node has a block once the block is complete there. Times don't include the producer. Bytes and messages \
             are counted from the first block on, per block and node, and include the upkeep of meshes. Duplicates are \
             further copies of a block, whole or compact.
+
+            Beside each time is its physical limit: the same percentile of the shortest paths from the producer to each \
+            node, over all connections of the same graph. A hop costs its latency and one copy of the block on the \
+            sender's line: all bytes of a whole block, or the header and the short ids of a compact one. Validation, \
+            missing transactions, jitter and queues cost nothing, so no node can have a block earlier. With \
+            --validation 0 the policies are free of validation too. The JSON also has validatedLimit, the same limit \
+            with the validation at each hop.
+
+            --ablate runs these variants instead of the policies, all with compact blocks. Its last columns are the \
+            share of blocks that reach 100 honest nodes among 300 attackers within 4 s (see 'compare attacks').
+
+            \(Ablation.allCases.map { "\($0.rawValue): \($0.summary)" }.joined(separator: "\n"))
             """)
 
     @Option(help: ArgumentHelp("Number of nodes.", valueName: "count"))
@@ -97,6 +108,21 @@ struct PropagationCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Comma-separated policies to run.", valueName: "name,…"))
     var policies = "flooding,eth,gossipsub,mesh"
 
+    @Option(
+        name: .customLong("pull-share"),
+        help: ArgumentHelp(
+            "Share of the nodes of mesh that pull. The others relay by the mesh alone, as earlier releases do.",
+            valueName: "share"))
+    var pullShare = 1.0
+
+    @Flag(help: "Show what each part of blocks/1 brings, beside gossipsub.")
+    var ablate = false
+
+    @Option(
+        name: .customLong("attack-seeds"),
+        help: ArgumentHelp("Number of networks for each attack of --ablate; 0 for no attacks.", valueName: "count"))
+    var attackSeeds = 5
+
     @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())
     var json: String?
 
@@ -117,7 +143,8 @@ struct PropagationCommand: ParsableCommand {
         guard blockBytes / transactionBytes <= 65_535 else {
             throw ValidationError("--block-bytes / --transaction-bytes must be at most 65535")
         }
-        for (name, share) in [("pool", poolShare), ("fresh", freshShare)] where !(0...1).contains(share) {
+        for (name, share) in [("pool", poolShare), ("fresh", freshShare), ("pull", pullShare)]
+        where !(0...1).contains(share) {
             throw ValidationError("--\(name)-share must be 0 to 1")
         }
         guard (1...25).contains(dials) else { throw ValidationError("--dials must be 1 to 25") }
@@ -130,6 +157,8 @@ struct PropagationCommand: ParsableCommand {
         guard lazyShare.map({ (0...1).contains($0) }) ?? true else {
             throw ValidationError("--lazy-share must be 0 to 1")
         }
+        guard (0...10_000).contains(attackSeeds) else { throw ValidationError("--attack-seeds must be 0 to 10000") }
+        guard !ablate || form == nil else { throw ValidationError("--ablate always uses compact blocks; omit --form") }
         _ = try (chosen, chosenForm)
     }
 
@@ -157,80 +186,45 @@ struct PropagationCommand: ParsableCommand {
         scenario.form = try chosenForm
         scenario.lazyShare = lazyShare
         scenario.slowStart = slowStart
+        scenario.pullShare = pullShare
         return scenario
     }
 
     func run() throws {
-        let clock = ContinuousClock()
-        var results: [(row: PropagationRow, delays: Distribution)] = []
-        let policies = try chosen
+        let scenario = try scenario()
+        let variants = ablate ? Ablation.allCases.map { ($0.policy, Optional($0)) } : try chosen.map { ($0, nil) }
+        var results: [(row: PropagationRow, result: Propagation)] = []
         let bar = ProgressBar(isShown: true)
-        for policy in policies {
-            bar.update(Double(results.count) / Double(policies.count), "\(policy.rawValue), \(nodes) nodes")
-            let start = clock.now
-            let result = Propagation.run(policy, try scenario())
-            results.append((PropagationRow(result, took: clock.now - start), result.delays))
+        for (policy, ablation) in variants {
+            let name = ablation?.rawValue ?? policy.rawValue
+            bar.update(Double(results.count) / Double(variants.count), "\(name), \(nodes) nodes")
+            let start = ContinuousClock.now
+            let result = Propagation.run(policy, ablation?.applied(to: scenario) ?? scenario)
+            var row = PropagationRow(result, variant: ablation?.rawValue, took: .now - start)
+            if let ablation, attackSeeds > 0 { row.inTime = inTime(ablation, scenario) }
+            results.append((row, result))
         }
         bar.clear()
         let rows = results.map(\.row)
-        var table = TextTable(PropagationRow.titles)
-        for row in rows { table.append(row.cells(against: rows)) }
+        var table = TextTable(PropagationRow.titles(of: rows))
+        for row in rows { table.append(row.cells(against: rows).map(\.text)) }
         print(table.text)
-        print("peak memory \(CompareOutput.peakMemory) MiB")
+        print("In parentheses: the physical limit. Peak memory \(CompareOutput.peakMemory) MiB")
         try CompareOutput.write(rows, to: json)
         try CompareOutput.write(PropagationPage(results).text, to: html)
     }
-}
 
-/// The results of one policy.
-struct PropagationRow: Codable {
-    let policy: String
-    let form: String
-    let nodes: Int
-    let blocks: Int
-    let p50: Double
-    let p95: Double
-    let p99: Double
-    let most: Double
-    let reached: Double
-    let bytesPerNode: Double
-    let duplicatesPerNode: Double
-    let messagesPerNode: Double
-    let events: Int
-    /// Real seconds per simulated second.
-    let pace: Double
-
-    init(_ result: Propagation, took: Duration) {
-        policy = result.policy.rawValue
-        form = result.form.rawValue
-        nodes = result.nodes
-        blocks = result.blocks
-        func milliseconds(_ share: Double) -> Double { (result.delays.quantile(share) ?? 0) * 1_000 }
-        p50 = milliseconds(0.5)
-        p95 = milliseconds(0.95)
-        p99 = milliseconds(0.99)
-        most = milliseconds(1)
-        reached = result.reached
-        bytesPerNode = result.bytesPerNode
-        duplicatesPerNode = result.duplicatesPerNode
-        messagesPerNode = result.messagesPerNode
-        events = result.events
-        pace = took / .seconds(1) / result.simulatedSeconds
-    }
-
-    static let titles = [
-        "policy", "form", "p50 ms", "p95 ms", "p99 ms", "max ms", "p95 / flooding", "reached %", "kB/node/block",
-        "kB / gossipsub", "duplicates", "messages", "real s/s",
-    ]
-
-    func cells(against rows: [PropagationRow]) -> [String] {
-        func ratio(to name: RelayPolicy, _ value: (PropagationRow) -> Double) -> String {
-            rows.first { $0.policy == name.rawValue }.map { (value(self) / value($0)).text(2) } ?? "-"
+    /// The share of blocks that reach honest nodes in time under each attack.
+    private func inTime(_ ablation: Ablation, _ scenario: PropagationScenario) -> [String: Double] {
+        var attack = AttackScenario()
+        (attack.honest, attack.sybils) = (100, 300)
+        attack.network.pullShare = scenario.pullShare
+        attack.network = ablation.applied(to: attack.network)
+        var shares: [String: Double] = [:]
+        for kind in AttackScenario.Kind.allCases {
+            attack.kind = kind
+            shares[kind.rawValue] = AttacksCommand.meanShare(ablation.policy, attack, seeds: attackSeeds)
         }
-        return [
-            policy, form, p50.text(0), p95.text(0), p99.text(0), most.text(0), ratio(to: .flooding) { $0.p95 },
-            (100 * reached).text(2), (bytesPerNode / 1_000).text(1), ratio(to: .gossipsub) { $0.bytesPerNode },
-            duplicatesPerNode.text(2), messagesPerNode.text(1), pace.text(4),
-        ]
+        return shares
     }
 }

@@ -2,19 +2,19 @@ import Links
 import Scenarios
 import Swarm
 
-/// The results as a self-contained web page: a table, and for each policy the share of nodes over time.
+/// The results as a self-contained web page: a table, and for each policy and limit the share of nodes over time.
 struct PropagationPage {
     let rows: [PropagationRow]
-    /// The times within which each further 0.5 % of the nodes had a block, in milliseconds.
-    let curves: [[Double]]
+    private let curves: [(name: String, delays: Distribution, reached: Double)]
 
     private static let colours = 5
 
-    init(_ results: [(row: PropagationRow, delays: Distribution)]) {
+    init(_ results: [(row: PropagationRow, result: Propagation)]) {
         rows = results.map(\.row)
-        curves = results.map { result in
-            (0...200).map { (result.delays.quantile(Double($0) / 200) ?? 0) * 1_000 }
-        }
+        let limits = BlockForm.allCases.compactMap { form in results.first { $0.result.form == form }?.result }
+        curves =
+            results.map { ($0.row.name, $0.result.delays, $0.row.reached) }
+            + limits.map { ("limit, \($0.form.rawValue)", $0.limit, 1) }
     }
 
     var text: String {
@@ -25,9 +25,9 @@ struct PropagationPage {
         .scroll{overflow-x:auto}td,th{padding:2px 10px;text-align:right}</style></head><body>
         <h1>Propagation of blocks</h1>
         \(plot.html)
-        <div class="scroll"><table><tr>\(PropagationRow.titles.map { "<th>\($0)</th>" }.joined())</tr>
+        <div class="scroll"><table><tr>\(PropagationRow.titles(of: rows).map { "<th>\($0)</th>" }.joined())</tr>
         \(rows.map(line).joined(separator: "\n"))
-        </table></div></body></html>
+        </table></div><p>In parentheses: the physical limit.</p></body></html>
 
         """
     }
@@ -35,15 +35,16 @@ struct PropagationPage {
     private var plot: Plot {
         Plot(
             title: "Share of the nodes that have a block", xLabel: "milliseconds since its production", yLabel: "%",
-            lines: zip(rows, curves).enumerated().map { index, policy in
-                let (row, delays) = policy
-                let last = Double(max(1, delays.count - 1))
-                let points = delays.enumerated().map { (x: $1, y: 100 * row.reached * Double($0) / last) }
-                return Plot.Line(name: row.policy, colour: index % Self.colours + 1, points: points)
+            lines: curves.enumerated().map { index, curve in
+                let points = (0...200).map { step in
+                    let share = Double(step) / 200
+                    return (x: curve.delays.milliseconds(share), y: 100 * curve.reached * share)
+                }
+                return Plot.Line(name: curve.name, colour: index % Self.colours + 1, points: points)
             }, yEnd: 100)
     }
 
     private func line(_ row: PropagationRow) -> String {
-        "<tr>\(row.cells(against: rows).map { "<td>\($0)</td>" }.joined())</tr>"
+        "<tr>\(row.cells(against: rows).map { "<td>\($0.text)</td>" }.joined())</tr>"
     }
 }

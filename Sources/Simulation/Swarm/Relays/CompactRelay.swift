@@ -206,8 +206,7 @@ struct CompactRelay<Spread: Relay>: Relay where Spread.Message: SpreadMessage {
         let prefilled = Array(
             state.brought.prefix(limits.maxPrefilledBytes / max(1, seat.load.transactionBytes)))
         let named = seat.load.transactionCount - prefilled.count
-        return .block(
-            message, prefilled: prefilled,
-            repair: demand.size(transactions: named, parts: named * seat.load.partsPerTransaction))
+        let repair = demand.size(transactions: named, parts: named * seat.load.partsPerTransaction)
+        return .block(message, prefilled: prefilled, repair: seat.scenario.sendsRepair ? repair : nil)
     }
 }

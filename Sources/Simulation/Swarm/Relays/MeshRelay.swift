@@ -17,6 +17,9 @@ struct MeshRelay: Relay {
         case want([Int])
         case dontWant(Int)
         case block(Int)
+        /// GetBlocks for no block, and its response: a `RoundTripProbe`.
+        case probe(UInt64)
+        case probed(UInt64)
 
         func byteCount(carrying blockBytes: Int) -> Int {
             switch self {
@@ -27,6 +30,7 @@ struct MeshRelay: Relay {
             case .want(let blocks): WireSizes.rlpx(2 + blocks.count * WireSizes.topicMessageID)
             case .dontWant: WireSizes.rlpx(1 + WireSizes.topicMessageID)
             case .block: WireSizes.newBlock(blockBytes)
+            case .probe, .probed: WireSizes.rlpx(2 + WireSizes.requestID)
             }
         }
 
@@ -35,7 +39,7 @@ struct MeshRelay: Relay {
             case .block(let block): .block(block)
             case .have: .announcement
             case .want: .request
-            case .hello, .graft, .prune, .dontWant: .control
+            case .hello, .graft, .prune, .dontWant, .probe, .probed: .control
             }
         }
 
@@ -49,10 +53,13 @@ struct MeshRelay: Relay {
     /// The peer from which each arriving block was requested, if it was.
     private var pulled: [Int: Int] = [:]
     private var hasStarted = false
+    /// One for each peer; none if this node doesn't pull.
+    private var probes: [RoundTripProbe]
 
     init(_ seat: RelaySeat, random: inout NodeRandom) {
         self.seat = seat
         mesh = TopicMesh(limits: seat.scenario.topicLimits)
+        probes = seat.scenario.pulls(seat.index) ? seat.peers.map { _ in RoundTripProbe() } : []
         mesh.join(Self.topic)
         for (place, edge) in seat.peers.enumerated() {
             mesh.peerJoined(
@@ -68,24 +75,36 @@ struct MeshRelay: Relay {
         Int(id.withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(fromByteOffset: 8, as: UInt64.self)) })
     }
 
-    /// The size that the mesh counts for a block; for a compact one that of its short ids (`HeldBlocks.compactBytes`).
-    private var blockBytes: Int {
-        seat.form == .whole ? seat.load.blockBytes : BlockLoad.headerBytes + 6 * seat.load.transactionCount
-    }
+    /// The size that the mesh counts for a block (`HeldBlocks.compactBytes`).
+    private var blockBytes: Int { seat.load.leastBytes(seat.form) }
 
     mutating func publish(_ block: Int, _ context: inout RelayContext<Message>) {
-        mesh.publish(Self.id(block), bytes: blockBytes, topic: Self.topic, now: context.now)
+        if seat.scenario.publishesToAll {
+            mesh.publish(Self.id(block), bytes: blockBytes, topic: Self.topic, now: context.now)
+        } else {
+            mesh.relay(Self.id(block), bytes: blockBytes, topic: Self.topic, isAnnounced: true, now: context.now)
+        }
         carryOut(&context)
     }
 
     mutating func received(_ message: Message, from peer: Int, _ context: inout RelayContext<Message>) {
         let connection = Self.connection(peer)
         switch message {
-        case .hello: mesh.peerSubscribed(connection, to: Self.topic, now: context.now)
+        case .hello:
+            mesh.peerSubscribed(connection, to: Self.topic, now: context.now)
+            probe(peer, &context)
+        case .probe(let id):
+            if !probes.isEmpty { mesh.peerPulls(connection) }
+            context.send(.probed(id), to: peer)
+        case .probed(let id):
+            if let roundTrip = probes[peer].end(id, now: context.now) {
+                mesh.measured(connection, roundTrip: roundTrip)
+            }
         case .graft: mesh.receivedGraft(Self.topic, from: connection, now: context.now, random: &context.random)
         case .prune(let backoff, _):
             _ = mesh.receivedPrune(Self.topic, backoff: backoff, from: connection, now: context.now)
         case .have(let blocks):
+            probe(peer, &context)
             mesh.receivedHave(blocks.map(Self.id), topic: Self.topic, from: connection, now: context.now)
         case .want(let blocks): mesh.receivedWant(blocks.map(Self.id), from: connection)
         case .dontWant(let block): mesh.receivedDontWant([Self.id(block)], from: connection)
@@ -99,6 +118,11 @@ struct MeshRelay: Relay {
             }
         }
         carryOut(&context)
+    }
+
+    private mutating func probe(_ peer: Int, _ context: inout RelayContext<Message>) {
+        guard !probes.isEmpty, let id = probes[peer].begin(now: context.now, random: &context.random) else { return }
+        context.send(.probe(id), to: peer)
     }
 
     mutating func arriving(_ block: Int, from peer: Int, _ context: inout RelayContext<Message>) {

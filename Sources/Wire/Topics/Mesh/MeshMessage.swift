@@ -14,14 +14,28 @@ struct MeshMessage: Sendable {
     /// Whether it was requested, so that the mesh didn't deliver it.
     var isPulled = false
     var isAccepted = false
+    /// Whether the owner has dropped its content, so that it is requested again.
+    var isLost = false
     /// The heartbeat from which on it is announced; nil until then.
     var announcedFrom: UInt32?
     /// Peers that have the message: they have sent, announced or refused it.
     var holders = PeerSet()
     /// Peers that this node has sent it to.
     var receivers = PeerSet()
-    /// Peers that this node has announced it to.
+    /// Peers that need no announcement: this node has announced it to them, or they have sent it.
     var told = PeerSet()
+    /// Peers that have announced it, and haven't sent it.
+    var announcers = PeerSet()
+
+    /// Records a copy from a peer, and the announcers for whom it was waited.
+    mutating func arrived(from slot: Int, _ promise: WantedMessage?) {
+        if let promise { announcers = promise.announcers }
+        holders = holders.union(announcers)
+        holders.insert(slot)
+        told.insert(slot)
+        announcers.remove(slot)
+        isLost = false
+    }
 }
 
 /// The newest messages by id. Bounded in number, bytes and age.
@@ -70,6 +84,7 @@ struct MeshCache: Sendable {
             messages[id]?.holders.remove(slot)
             messages[id]?.receivers.remove(slot)
             messages[id]?.told.remove(slot)
+            messages[id]?.announcers.remove(slot)
             if messages[id]?.source == slot { messages[id]?.source = nil }
         }
     }

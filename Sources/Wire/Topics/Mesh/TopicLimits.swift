@@ -26,6 +26,22 @@ public struct TopicLimits: Hashable, Sendable {
     /// don't relay, 97 % of the others have a block within 4 s with 0.6, and 73 % with v1.1's 0.25 (`starling compare attacks`).
     public var lazyShare = 0.6
 
+    // MARK: Peers that pull
+
+    /// A node pushes a message to the peers that pull if at most this many of its peers have it: the sender and one
+    /// more. Each further one costs more than half as many bytes again, and saves a few milliseconds.
+    package var earlyHolders = 2
+    /// Up to this round trip, a peer is in the same part of the world.
+    package var nearRoundTrip = Duration.milliseconds(20)
+    /// Far peers whose round trips differ by less than this share are taken to be near each other.
+    package var sameDistance = 0.15
+    /// The messages between two heartbeats whose arrival is told to the peers that pull. Anybody can cause an arrival,
+    /// so this must be far below the peers' `maxDontWantIDs`.
+    package var maxNotices = 16
+    /// The messages between two heartbeats that are announced to them at once; it must be far below their `maxHaves`.
+    /// Further messages go to the mesh.
+    package var maxSpread = 16
+
     // MARK: Time
 
     /// The interval at which meshes are repaired (v1.0). One heartbeat replaces lost neighbours.
@@ -54,6 +70,8 @@ public struct TopicLimits: Hashable, Sendable {
     public var firstAsked = 2
     /// The maximum number of announcers asked at a time.
     public var maxAsked = 32
+    /// Whether a message that had to be requested is announced at once, and not at the next heartbeat.
+    package var hurriesPulled = true
 
     // MARK: Messages
 

@@ -13,6 +13,7 @@ extension TopicMesh {
         beat &+= 1
         seen.expire(now)
         judgeMesh()
+        pulling.beginBeat()
         for slot in peers.indices where peers[slot].connection != nil { peers[slot].beginBeat(limits) }
         for topic in topics.indices where topics[topic] != nil {
             for slot in topics[topic]?.standings.indices ?? 0..<0 { topics[topic]?.standings[slot].beginBeat(limits) }

@@ -9,11 +9,25 @@ struct WantedMessage: Sendable {
     var asked = PeerSet()
     /// Peers asked in the round before, which may still respond.
     var late = PeerSet()
+    /// Peers that pull, asked as soon as they announced it. They count as asked in the next round.
+    var rushed = PeerSet()
+    /// When the last of these should deliver; nil if none was asked.
+    var expected: Instant?
     /// The number of rounds so far.
     var rounds = 0
 
+    /// Peers with a pending request of a round: the message hasn't come in the usual time.
+    var overdue: PeerSet { asked.union(late) }
     /// Peers with a pending request.
-    var awaited: PeerSet { asked.union(late) }
+    var awaited: PeerSet { overdue.union(rushed) }
+
+    /// Removes a peer that has responded or disconnected.
+    mutating func remove(_ slot: Int) {
+        announcers.remove(slot)
+        asked.remove(slot)
+        late.remove(slot)
+        rushed.remove(slot)
+    }
 }
 
 // Announcements, requests and refusals.
@@ -29,14 +43,24 @@ extension TopicMesh {
         }
         guard isJoined(topic), score(slot) >= limits.gossipScore else { return }
         for id in ids {
-            if seen.contains(id) {
+            if seen.contains(id), cache[id]?.isLost != true {
                 cache[id]?.holders.insert(slot)
-            } else if wanted[id] != nil {
-                wanted[id]?.announcers.insert(slot)
-            } else if wanted.count < limits.maxWanted {
-                wanted[id] = WantedMessage(announcers: PeerSet([slot]))
-                wantedDeadlines.set(id, to: now + limits.wantDelay)
+                cache[id]?.announcers.insert(slot)
+            } else {
+                noteAnnouncer(slot, of: id, now: now)
+                rush(id, from: slot, now: now)
             }
+        }
+    }
+
+    mutating func noteAnnouncer(_ slot: Int, of id: TopicMessageID, now: Instant) {
+        // A peer that pulls may send nothing but this announcement, so it has a share that others can't take.
+        let hasShare = pulling.members.contains(slot) && peers[slot].haveIDs <= limits.maxSpread
+        if wanted[id] != nil {
+            wanted[id]?.announcers.insert(slot)
+        } else if wanted.count < limits.maxWanted || hasShare {
+            wanted[id] = WantedMessage(announcers: PeerSet([slot]))
+            wantedDeadlines.set(id, to: now + limits.wantDelay)
         }
     }
 
@@ -88,17 +112,15 @@ extension TopicMesh {
 
     /// A peer has sent what it announced, but in a form that isn't complete yet.
     ///
-    /// - Returns: whether it was asked for the message.
+    /// - Returns: whether it was asked for the message in a round.
     mutating func keepPromise(_ id: TopicMessageID, _ slot: Int, now: Instant) -> Bool {
-        let wasAsked = wanted[id]?.awaited.contains(slot) == true
-        wanted[id]?.announcers.remove(slot)
-        wanted[id]?.asked.remove(slot)
-        wanted[id]?.late.remove(slot)
-        guard wasAsked else { return false }
+        let before = wanted[id]
+        wanted[id]?.remove(slot)
+        guard let before, before.awaited.contains(slot) else { return false }
         peers[slot].wanted -= 1
         // Wait as long as for a message that may arrive without a request.
         if wanted[id]?.awaited.isEmpty == true { wantedDeadlines.set(id, to: now + limits.wantDelay) }
-        return true
+        return before.overdue.contains(slot)
     }
 
     /// Requests announced messages that haven't arrived, and asks further announcers if a promise was broken. Each
@@ -114,12 +136,13 @@ extension TopicMesh {
             }
             promise.announcers = promise.announcers.subtracting(promise.awaited)
             promise.late = promise.asked
-            promise.asked = PeerSet(announcers(promise, random: &random))
+            let chosen = PeerSet(announcers(promise, random: &random))
+            (promise.asked, promise.rushed) = (chosen.union(promise.rushed), PeerSet())
             promise.rounds += 1
             wanted[id] = promise.awaited.isEmpty ? nil : promise
             guard !promise.awaited.isEmpty else { continue }
             wantedDeadlines.set(id, to: now + limits.wantInterval)
-            for slot in promise.asked {
+            for slot in chosen {
                 peers[slot].wanted += 1
                 if requests[slot] == nil { order.append(slot) }
                 requests[slot, default: []].append(id)
@@ -146,11 +169,9 @@ extension TopicMesh {
     /// Ends the pending requests to a peer that has disconnected, so that others are asked at once.
     mutating func dropPromises(of slot: Int, now: Instant) {
         for id in wanted.keys.sorted() {
-            wanted[id]?.announcers.remove(slot)
-            guard wanted[id]?.awaited.contains(slot) == true else { continue }
-            wanted[id]?.asked.remove(slot)
-            wanted[id]?.late.remove(slot)
-            if wanted[id]?.awaited.isEmpty == true { wantedDeadlines.set(id, to: now) }
+            let wasAsked = wanted[id]?.awaited.contains(slot) == true
+            wanted[id]?.remove(slot)
+            if wasAsked, wanted[id]?.awaited.isEmpty == true { wantedDeadlines.set(id, to: now) }
         }
     }
 }

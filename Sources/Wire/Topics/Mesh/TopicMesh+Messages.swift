@@ -32,18 +32,18 @@ extension TopicMesh {
         guard let slot = slots[peer], isJoined(topic), score(slot) >= limits.graylistScore else { return .ignored }
         let promise = takePromise(id)
         guard seen.insert(id, now: now) else {
-            cache[id]?.holders.insert(slot)
+            cache[id]?.arrived(from: slot, promise)
             return .duplicate
         }
         var message = MeshMessage(topic: topic, bytes: bytes, beat: beat, arrived: now, source: slot)
-        message.isPulled = isPulled || promise?.awaited.contains(slot) == true
-        message.holders = (promise?.announcers ?? PeerSet()).union(refusals[id])
-        message.holders.insert(slot)
+        message.isPulled = isPulled || promise?.overdue.contains(slot) == true
+        message.holders = refusals[id]
+        message.arrived(from: slot, promise)
         keep(message, id)
-        if refuses, bytes >= limits.dontWantBytes, let mesh = topics[topic]?.mesh {
-            let others = mesh.subtracting(message.holders)
-            if !others.isEmpty { actions.append(.dontWant(id, connections(others))) }
-        }
+        var others = takeNoticed(topic)
+        if refuses, bytes >= limits.dontWantBytes, let mesh = topics[topic]?.mesh { others = others.union(mesh) }
+        others = others.subtracting(message.holders)
+        if !others.isEmpty { actions.append(.dontWant(id, connections(others))) }
         return .new
     }
 
@@ -99,7 +99,7 @@ extension TopicMesh {
 
     /// Announces a requested message at once: the mesh failed to deliver it, so others are probably waiting for it too.
     private mutating func hurry(_ id: TopicMessageID) {
-        if cache[id]?.isPulled == true, urgent.count < limits.maxWanted { urgent.append(id) }
+        if limits.hurriesPulled, cache[id]?.isPulled == true, urgent.count < limits.maxWanted { urgent.append(id) }
     }
 
     /// Handles a message that has arrived in an incomplete form; `received` follows once it is complete. Until then
@@ -135,8 +135,10 @@ extension TopicMesh {
     }
 
     private mutating func enter(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
-        guard isJoined(topic), cache[id] == nil else { return }
+        guard isJoined(topic) else { return }
         _ = takePromise(id)
+        cache[id]?.isLost = false
+        guard cache[id] == nil else { return }
         seen.insert(id, now: now)
         var message = MeshMessage(topic: topic, bytes: bytes, beat: beat, arrived: now)
         message.holders = refusals[id]
@@ -146,7 +148,7 @@ extension TopicMesh {
 
     private mutating func forward(_ id: TopicMessageID, isAnnounced: Bool) {
         guard let message = cache[id], let mesh = topics[message.topic]?.mesh else { return }
-        forward(id, to: mesh.subtracting(message.holders), isAnnounced: isAnnounced)
+        forward(id, to: spread(id, message, mesh: mesh), isAnnounced: isAnnounced)
     }
 
     private mutating func forward(_ id: TopicMessageID, to receivers: PeerSet, isAnnounced: Bool) {
@@ -154,6 +156,6 @@ extension TopicMesh {
         cache[id]?.announcedFrom = isAnnounced ? beat : nil
         cache[id]?.receivers = receivers
         if isAnnounced { hurry(id) }
-        if !receivers.isEmpty { actions.append(.send(id, connections(receivers))) }
+        if !receivers.isEmpty { actions.append(.send(id, connections(pulling.nearestFirst(receivers)))) }
     }
 }

@@ -32,6 +32,7 @@ public struct TopicMesh: Sendable {
     var wanted: [TopicMessageID: WantedMessage] = [:]
     var wantedDeadlines = DeadlineHeap<TopicMessageID>()
     var refusals = Refusals()
+    var pulling = PullingPeers()
     var retained: RetainedPeers
     /// Messages to be announced before the next heartbeat; see `hurry`.
     var urgent: [TopicMessageID] = []
@@ -142,6 +143,7 @@ public struct TopicMesh: Sendable {
         }
         cache.removePeer(slot)
         refusals.remove(slot)
+        pulling.remove(slot)
         dropPromises(of: slot, now: now)
     }
 
@@ -172,5 +174,5 @@ public struct TopicMesh: Sendable {
         if let connection = peers[slot].connection { actions.append(.offence(offence, connection)) }
     }
 
-    func connections(_ set: PeerSet) -> [ConnectionID] { set.compactMap { peers[$0].connection } }
+    func connections(_ slots: some Sequence<Int>) -> [ConnectionID] { slots.compactMap { peers[$0].connection } }
 }

@@ -1,0 +1,72 @@
+package import DevP2P
+package import SansIO
+
+// Peers that pull: they get a message unasked only while it is new to most nodes, otherwise an announcement at once.
+extension TopicMesh {
+    /// Records that a peer pulls: it announces messages when it relays them, requests announced ones at once, and sends
+    /// `dontWant` as soon as it has a message, before it has validated it.
+    package mutating func peerPulls(_ peer: ConnectionID) {
+        if let slot = slots[peer] { pulling.members.insert(slot) }
+    }
+
+    /// Records a round trip to a peer.
+    package mutating func measured(_ peer: ConnectionID, roundTrip: Duration) {
+        if let slot = slots[peer] { pulling.measured(slot, roundTrip) }
+    }
+
+    /// Requests a message again whose content was wrong or was dropped. Peers that pull won't send it unasked.
+    package mutating func lost(_ id: TopicMessageID, now: Instant) {
+        disowned(id)
+        guard let message = cache[id], !message.isAccepted else { return }
+        cache[id]?.isLost = true
+        for slot in message.announcers { noteAnnouncer(slot, of: id, now: now) }
+    }
+
+    /// The peers that pull and are told that a message has arrived. They judge by this how far it has spread.
+    mutating func takeNoticed(_ topic: Int) -> PeerSet {
+        guard pulling.noticeCount < limits.maxNotices else { return PeerSet() }
+        pulling.noticeCount += 1
+        return pullers(in: topic)
+    }
+
+    /// Announces a message to the peers that pull, except those that get it unasked.
+    ///
+    /// - Returns: all peers that get it unasked.
+    mutating func spread(_ id: TopicMessageID, _ message: MeshMessage, mesh: PeerSet) -> PeerSet {
+        let neighbours = mesh.subtracting(message.holders)
+        guard !pulling.members.isEmpty, pulling.spreadCount < limits.maxSpread else { return neighbours }
+        pulling.spreadCount += 1
+        let pullers = pullers(in: message.topic)
+        // Where announcements have been false, the claims to have a message may be false too: the mesh gets it anyway.
+        let isWary = message.source == nil || message.isPulled || peers.contains { $0.penalty > 0 }
+        var receivers = isWary ? neighbours : neighbours.subtracting(pullers)
+        // Of a message that came in another way, the mesh doesn't know how old it is.
+        if message.source != nil {
+            receivers = receivers.union(pulling.worthPushing(pullers, holders: message.holders, limits))
+        }
+        // A peer's `dontWant` may be about wrong content, so it gets the announcement too.
+        let others = pullers.subtracting(receivers).subtracting(message.told).subtracting(message.announcers)
+        cache[id]?.told = message.told.union(others)
+        for connection in connections(others) { actions.append(.have(message.topic, [id], connection)) }
+        return receivers
+    }
+
+    /// Requests an announced message at once from a peer that pulls, if none is awaited, or if this peer needs less than
+    /// half of the time that the awaited one still needs.
+    mutating func rush(_ id: TopicMessageID, from slot: Int, now: Instant) {
+        guard pulling.members.contains(slot), let roundTrip = pulling.roundTrip(slot), let promise = wanted[id],
+            let connection = peers[slot].connection, peers[slot].penalty == 0,
+            peers[slot].wanted < limits.maxWantedPerPeer, !promise.awaited.contains(slot),
+            promise.expected.map({ now + roundTrip * 2 < $0 }) ?? true
+        else { return }
+        wanted[id]?.rushed.insert(slot)
+        wanted[id]?.expected = now + roundTrip
+        peers[slot].wanted += 1
+        actions.append(.want([id], connection))
+    }
+
+    private func pullers(in topic: Int) -> PeerSet {
+        let subscribed = pulling.members.intersection(topics[topic]?.subscribers ?? PeerSet())
+        return PeerSet(subscribed.filter { score($0) >= limits.gossipScore })
+    }
+}
