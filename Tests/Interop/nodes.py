@@ -37,6 +37,11 @@ def free_port():
             return tcp.getsockname()[1]
 
 
+def cpu_seconds(pid):
+    """The CPU clock of a process, as clock_getcpuclockid(3) names it; /proc has only hundredths of a second."""
+    return time.clock_gettime((~pid << 3) | 2)
+
+
 class Node:
     """A process that answers JSON-RPC."""
 
@@ -122,9 +127,7 @@ class Node:
 
     def cpu(self):
         """The seconds of CPU time that the process has taken."""
-        with open(f"/proc/{self.process.pid}/stat") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_seconds(self.process.pid)
 
     def memory(self):
         """The peak of its memory in MiB."""

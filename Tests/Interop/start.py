@@ -16,14 +16,15 @@ import tempfile
 import time
 from pathlib import Path
 
+from nodes import cpu_seconds
+
 Figures = dict[str, float]
 
 
 def usage(pid: int) -> Figures:
     """CPU seconds and threads of a process, from proc(5)."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    # The process's CPU clock, as clock_getcpuclockid(3) names it; the file has only hundredths of a second.
-    return {"cpu": time.clock_gettime((~pid << 3) | 2), "threads": int(fields[17])}
+    return {"cpu": cpu_seconds(pid), "threads": int(fields[17])}
 
 
 def memory(pid: int) -> Figures:

@@ -1,0 +1,69 @@
+"""The cost of calls by JSON-RPC: transactions that are sent, and searches for logs."""
+
+import json
+import socket
+import time
+
+from coding import keccak
+from figures import Turn
+from nodes import Node
+
+
+def post(node: Node, bodies: list[object]) -> tuple[list[object], float, float]:
+    """Sends one after the other over one connection. Returns the responses, the time by the clock and the node's CPU time.
+
+    It speaks HTTP itself: Python's client takes as long for a call as a node does.
+    """
+    head = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+    requests = [head % len(text) + text for text in (json.dumps(body).encode() for body in bodies)]
+    texts = []
+    with socket.create_connection((node.address, node.http), timeout=120) as connection, connection.makefile("rb") as file:
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        began, before = time.monotonic(), node.cpu()
+        for request in requests:
+            connection.sendall(request)
+            status, size = file.readline(), None
+            assert b" 200 " in status, f"{node.name}: {status}"
+            while line := file.readline().strip().lower():
+                size = int(line[15:]) if line.startswith(b"content-length:") else size
+            text = file.read(size or 0)
+            while size is None:
+                chunk = file.read(int(file.readline(), 16) + 2)[:-2]
+                text, size = text + chunk, None if chunk else 0
+            texts.append(text)
+        seconds, cpu = time.monotonic() - began, node.cpu() - before
+    return [json.loads(text) for text in texts], seconds, cpu
+
+
+def call(method: str, parameter: object, number: int = 0) -> dict[str, object]:
+    return {"jsonrpc": "2.0", "id": number, "method": method, "params": [parameter]}
+
+
+def submit(node: Node, transactions: list[bytes], batch: int) -> tuple[float, float]:
+    """Sends them in batches, or singly if `batch` is 1. Returns the time by the clock and the CPU time for each."""
+    calls = [call("eth_sendRawTransaction", "0x" + raw.hex(), number) for number, raw in enumerate(transactions)]
+    responses, seconds, cpu = post(node, calls if batch == 1 else [calls[at : at + batch] for at in range(0, len(calls), batch)])
+    responses = responses if batch == 1 else [one for response in responses for one in response]
+    assert len(responses) == len(calls), f"{node.name}: {responses[-1]}"
+    for response in responses:
+        assert response.get("result") == "0x" + keccak(transactions[response["id"]]).hex(), f"{node.name}: {response}"
+    return seconds / len(calls), cpu / len(calls)
+
+
+def pending(node: Node) -> int:
+    return int(node.call("txpool_status")["pending"], 16)
+
+
+def search(node: Node, filters: list[dict[str, object]], blocks: int) -> Turn:
+    """The CPU time of eth_getLogs over the newest blocks. It leaves out the filters that are left after half a second."""
+    height, total, answers = node.height, 0.0, []
+    span = {"fromBlock": hex(height - blocks + 1), "toBlock": hex(height)}
+    for wanted in filters:
+        (response,), _, cpu = post(node, [call("eth_getLogs", span | wanted)])
+        assert "result" in response, f"{node.name}: {response}"
+        answers.append(json.dumps(response["result"], sort_keys=True).encode())
+        total += cpu
+        if total > 0.5:
+            break
+    assert any(answer != b"[]" for answer in answers), f"{node.name} finds no logs"
+    return Turn(total / len(answers), answers)

@@ -1,0 +1,183 @@
+"""Chains for measurements, as files that `starling db import` and `geth import` read. The same sizes give the same chain.
+
+They have the rules of Shanghai and no seals. Their transactions are so simple that roots and gas are known without an EVM; each
+program checks them when it imports the file.
+"""
+
+import itertools
+import json
+import random
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+import coincurve
+
+from coding import Item, encode, joined, keccak
+from merkle import Trie, list_root
+
+CHAIN_ID = 20_262
+GAS_LIMIT = 30_000_000
+# Too low to fall further, and no block is full enough to raise it.
+BASE_FEE = 7
+TIP = 10**9
+FUNDS = 10**24
+START = 1_700_000_000
+SENDERS = 250
+COINBASE = b"\xfe" * 20
+NO_CODE, NO_OMMERS, EMPTY_ROOT = keccak(b""), keccak(b"\xc0"), Trie().root()
+
+TRANSFERS = 40
+# Each tenth block has a log. It is of one of these contracts, and has one of these topics.
+LOG_INTERVAL = 10
+LOGGERS = [keccak(b"logger %d" % index)[12:] for index in range(100)]
+TOPICS = [keccak(b"topic %d" % index) for index in range(97)]
+# PUSH0 CALLDATALOAD PUSH0 PUSH0 LOG1
+LOGGER_CODE, LOGGER_GAS = bytes.fromhex("5f355f5fa1"), 2 + 3 + 2 + 2 + 750
+
+Transaction = tuple[bytes, int, list[Item]]  # its bytes, the gas that it uses, its logs
+
+
+@cache
+def sender(index: int) -> tuple[coincurve.PrivateKey, bytes]:
+    """The key and the address of a funded account."""
+    key = coincurve.PrivateKey(keccak(b"sender %d" % index))
+    return key, keccak(key.public_key.format(False)[1:])[12:]
+
+
+def signed(index: int, nonce: int, recipient: bytes, value: int, gas: int = 21_000, data: bytes = b"") -> bytes:
+    fields = [encode(field) for field in (CHAIN_ID, nonce, TIP, 2 * TIP, gas, recipient, value, data, [])]
+    signature = sender(index)[0].sign_recoverable(keccak(b"\2" + joined(fields)), hasher=None)
+    parts = (signature[64:], signature[:32], signature[32:64])
+    return b"\2" + joined(fields + [encode(part.lstrip(b"\0")) for part in parts])
+
+
+def transfers() -> Iterator[bytes]:
+    """Transfers for a pool, by all senders in turn, on a chain without transactions."""
+    for number in itertools.count():
+        yield signed(number % SENDERS, number // SENDERS, keccak(encode(number))[12:], 1)
+
+
+def bloom(logs: list[Item]) -> bytes:
+    bits = 0
+    for address, topics, _ in logs:
+        for digest in map(keccak, [address, *topics]):
+            for at in (0, 2, 4):
+                bits |= 1 << (int.from_bytes(digest[at : at + 2], "big") & 2047)
+    return bits.to_bytes(256, "big")
+
+
+class Builder:
+    """Makes one block after the other, and keeps their state."""
+
+    def __init__(self) -> None:
+        self.random = random.Random(1)
+        self.nonces: Counter[bytes] = Counter()
+        self.balances: Counter[bytes] = Counter()
+        self.state = Trie()
+        for index in range(SENDERS):
+            self.pay(sender(index)[1], FUNDS)
+        for address in LOGGERS:
+            self.state.put(keccak(address).hex(), encode([0, 0, EMPTY_ROOT, keccak(LOGGER_CODE)]))
+        self.number, self.withdrawn, self.root = -1, 0, self.state.root()
+        self.head = bytes(32)
+        self.block()
+
+    def pay(self, address: bytes, amount: int) -> None:
+        self.balances[address] += amount
+        self.state.put(keccak(address).hex(), encode([self.nonces[address], self.balances[address], EMPTY_ROOT, NO_CODE]))
+
+    def send(self, recipient: bytes, value: int, gas: int, data: bytes = b"") -> bytes:
+        index = self.random.randrange(SENDERS)
+        address = sender(index)[1]
+        self.nonces[address] += 1
+        self.pay(address, -value - gas * (BASE_FEE + TIP))
+        self.pay(COINBASE, gas * TIP)
+        return signed(index, self.nonces[address] - 1, recipient, value, gas, data)
+
+    def transfer(self) -> Transaction:
+        recipient, value = keccak(encode(self.random.randrange(1000)))[12:], self.random.randrange(1, 10**15)
+        self.pay(recipient, value)
+        return self.send(recipient, value, 21_000), 21_000, []
+
+    def log(self) -> Transaction:
+        address, topic = self.random.choice(LOGGERS), self.random.choice(TOPICS)
+        gas = 21_000 + LOGGER_GAS + sum(16 if byte else 4 for byte in topic)
+        return self.send(address, 0, gas, topic), gas, [[address, [topic], b""]]
+
+    def withdrawal(self) -> bytes:
+        """One that makes an account."""
+        address, gwei = self.random.randbytes(20), self.random.randrange(1, 10**9)
+        self.state.put(keccak(address).hex(), encode([0, gwei * 10**9, EMPTY_ROOT, NO_CODE]))
+        self.withdrawn += 1
+        return encode([self.withdrawn - 1, 1, address, gwei])
+
+    def block(self, transactions: tuple[Transaction, ...] = (), withdrawals: tuple[bytes, ...] = ()) -> bytes:
+        self.number += 1
+        gas, receipts, roots = 0, [], [EMPTY_ROOT] * 3
+        for _, used, logs in transactions:
+            gas += used
+            receipts.append(b"\2" + encode([1, gas, bloom(logs), logs]))
+        if transactions or withdrawals:
+            roots = [list_root(values) for values in ([one[0] for one in transactions], receipts, list(withdrawals))]
+            self.root = self.state.root()
+        randao = keccak(self.head) if self.number else bytes(32)
+        header = encode([
+            self.head, NO_OMMERS, COINBASE, self.root, *roots[:2], bloom([log for one in transactions for log in one[2]]), 0,
+            self.number, GAS_LIMIT, gas, START + 12 * self.number, b"", randao, bytes(8), BASE_FEE, roots[2],
+        ])  # fmt: skip
+        self.head = keccak(header)
+        return joined([header, encode([one[0] for one in transactions]), b"\xc0", joined(list(withdrawals))])
+
+
+def genesis() -> str:
+    forks = ["homestead", "eip150", "eip155", "eip158", "byzantium", "constantinople", "petersburg", "istanbul", "berlin", "london"]
+    config = {"chainId": CHAIN_ID, "terminalTotalDifficulty": 0, "shanghaiTime": 0} | {f"{fork}Block": 0 for fork in forks}
+    alloc = {sender(index)[1].hex(): {"balance": hex(FUNDS)} for index in range(SENDERS)}
+    alloc |= {address.hex(): {"balance": "0x0", "code": "0x" + LOGGER_CODE.hex()} for address in LOGGERS}
+    header = {"timestamp": hex(START), "gasLimit": hex(GAS_LIMIT), "difficulty": "0x0", "baseFeePerGas": hex(BASE_FEE)}
+    return json.dumps({"config": config, "coinbase": "0x" + COINBASE.hex(), "extraData": "0x", "alloc": alloc} | header)
+
+
+@dataclass(frozen=True)
+class History:
+    """A long chain with logs. Its last `full` blocks have transfers in place of them."""
+
+    blocks: int
+    full: int = 0
+
+    @property
+    def name(self) -> str:
+        return f"history-{self.blocks}-{self.full}"
+
+    def write(self, path: Path) -> None:
+        builder = Builder()
+        with open(path, "wb") as file:
+            for number in range(1, self.blocks + 1):
+                if number > self.blocks - self.full:
+                    file.write(builder.block(tuple(builder.transfer() for _ in range(TRANSFERS))))
+                else:
+                    file.write(builder.block(() if number % LOG_INTERVAL else (builder.log(),)))
+
+
+@dataclass(frozen=True)
+class Accounts:
+    """A chain whose withdrawals make accounts. Empty blocks follow: a node fetches the state of a block before the head."""
+
+    count: int
+
+    @property
+    def name(self) -> str:
+        return f"accounts-{self.count}"
+
+    def write(self, path: Path) -> None:
+        builder = Builder()
+        with open(path, "wb") as file:
+            for made in range(0, self.count, 1000):
+                file.write(builder.block(withdrawals=tuple(builder.withdrawal() for _ in range(min(1000, self.count - made)))))
+            file.writelines(builder.block() for _ in range(140))
+
+
+Chain = History | Accounts

@@ -1,0 +1,120 @@
+"""The programs that are measured, and their nodes on generated chains."""
+
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from beacon import ZERO, Engine
+from chains import CHAIN_ID, Chain, genesis
+from nodes import Network, Node, wait_for
+
+# Both have these options. With them, neither drops a transaction that a measurement sends.
+POOL = ["--txpool.globalslots", "1000000", "--txpool.accountslots", "4096"]
+# The cache that go-ethereum has on the main network.
+GETH_CACHE = ["--cache", "4096"]
+
+
+def progress(text: str) -> None:
+    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
+
+
+def cached(path: Path, make: Callable[[Path], None]) -> Path:
+    """Makes the file or folder unless it is there. An interrupted run leaves no part of it."""
+    if not path.exists():
+        progress(f"making {path.name}")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=path.parent) as folder:
+            make(Path(folder, path.name))
+            if not path.exists():
+                Path(folder, path.name).rename(path)
+    return path
+
+
+def settle(node: Node) -> None:
+    """Waits until the node has no work of its own left, such as an index or a compaction."""
+
+    def is_idle() -> bool:
+        before = node.cpu()
+        time.sleep(0.5)
+        return node.cpu() - before < 0.01
+
+    wait_for(is_idle, f"{node.name} is idle", 1800, 0)
+
+
+class Contender(Network):
+    """One column of a table: a program, with the nodes that it runs."""
+
+    def __init__(self, title: str, program: str, folder: str, cache: Path, is_geth: bool = False) -> None:
+        program = shutil.which(program) or sys.exit(f"interop: {program} is no program")
+        super().__init__(tempfile.mkdtemp(dir=folder), program, program)
+        self.title, self.program, self.cache, self.is_geth = title, program, cache, is_geth
+        self.genesis = self.write("genesis.json", genesis())
+
+    def blocks(self, chain: Chain) -> Path:
+        """The file of a chain. Its name changes with the code that writes it."""
+        version = hashlib.sha256(Path(__file__).with_name("chains.py").read_bytes()).hexdigest()[:8]
+        return cached(self.cache / f"{chain.name}-{version}.rlp", chain.write)
+
+    def load(self, blocks: Path, folder: Path) -> float:
+        """Imports blocks, and returns the CPU time for that."""
+        commands = [["db", "import", "--genesis", self.genesis, "--datadir", folder, blocks]]
+        if self.is_geth:
+            commands = [["--datadir", folder, "init", self.genesis], ["--datadir", folder, *GETH_CACHE, "import", blocks]]
+        before = os.times()
+        for command in commands:
+            done = subprocess.run([self.program, *command], capture_output=True, text=True, check=False)
+            assert done.returncode == 0, f"{self.title} doesn't import {blocks}:\n{done.stderr[-2000:]}"
+        after = os.times()
+        return after.children_user + after.children_system - before.children_user - before.children_system
+
+    def database(self, chain: Chain) -> Path:
+        """The folder that this very build has made of the chain."""
+        blocks, build = self.blocks(chain), hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]
+        name = f"{blocks.stem}-{'geth' if self.is_geth else 'starling'}-{build}"
+        return cached(self.cache / name, lambda folder: self.load(blocks, folder))
+
+    @contextmanager
+    def node(self, database: Path | None = None, *options: str) -> Iterator[Node]:
+        """A node on a copy of the database, or at the genesis block."""
+        name = f"{self.title} {len(self.nodes) + 1}".replace(" ", "-")
+        if database:
+            shutil.copytree(database, Path(self.folder, name))
+        if self.is_geth:
+            node = self.start_geth(name, self.genesis, *GETH_CACHE, *POOL, *options, network_id=CHAIN_ID)
+        else:
+            node = self.start_starling(name, self.genesis, "--nodiscover", *POOL, *options, engine=True)
+        try:
+            yield node
+        finally:
+            node.stop()
+            shutil.rmtree(node.folder)
+
+    @contextmanager
+    def fetched(self, server: Node) -> Iterator[Node]:
+        """A new node that has fetched the server's blocks and state, as a consensus client has told it to."""
+        head = server.block()
+
+        def has_state() -> bool:
+            try:
+                return node.block()["hash"] == head["hash"] and node.call("eth_getBalance", head["miner"], head["number"])
+            except RuntimeError:
+                return False
+
+        with self.node(None, *(["--syncmode", "snap"] if self.is_geth else ["--staticnodes", server.enode])) as node:
+            if self.is_geth:
+                node.call("admin_addPeer", server.enode)
+            # go-ethereum asks its peers for the head at once, or never.
+            wait_for(node.peers, f"{node.name} has a peer", 30, 0.05)
+            time.sleep(0.2)
+            choice = {"headBlockHash": head["hash"], "safeBlockHash": ZERO, "finalizedBlockHash": ZERO}
+            Engine(node.engine, node.secret).call("engine_forkchoiceUpdatedV2", choice, None)
+            wait_for(has_state, f"{node.name} has the state", 1800)
+            settle(node)
+            yield node

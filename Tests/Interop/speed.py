@@ -1,0 +1,241 @@
+"""What answers, transactions and state cost: beside go-ethereum and an older starling, in turns on the same chains.
+
+    ./Tools/interop speed [--geth PATH] [--old PATH] [--rows headers,logs] [--quick]
+
+Times are CPU time of the node's process; rates are by the clock. Each is the median of five turns. A ratio above 1 means that
+this starling is ahead. The run ends with an error if two programs give different answers.
+"""
+
+import argparse
+import itertools
+import json
+import operator
+import random
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import serving
+from calling import pending, search, submit
+from chains import LOGGERS, TOPICS, Accounts, History, transfers
+from coding import content
+from contenders import Contender, progress, settle
+from devp2p import GET_BODIES, GET_RECEIPTS, Peer
+from figures import Figure, Turn, in_turns, table
+from nodes import Node, cpu_seconds, wait_for
+
+ROOT = Path(__file__).resolve().parents[2]
+RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
+OURS, GETH, OLD = "starling", "go-ethereum", "old"
+ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "rpc", "cluster"]
+
+
+@dataclass(frozen=True)
+class Sizes:
+    history: History
+    accounts: Accounts
+    # A turn has this part of its usual number of items.
+    share: float
+    turns: int
+
+
+FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5)
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3)
+
+
+def same_accounts(ours: bytes, theirs: bytes) -> bool:
+    """Programs count the bytes of a range differently, so one may have more accounts."""
+    shorter, longer = sorted((content(ours), content(theirs)), key=len)
+    return longer.startswith(shorter)
+
+
+class Comparison:
+    """The rows. Each method yields its figures."""
+
+    def __init__(self, contenders: list[Contender], sizes: Sizes, rows: list[str]) -> None:
+        self.contenders = {contender.title: contender for contender in contenders}
+        self.titles, self.sizes, self.rows = list(self.contenders), sizes, rows
+        self.rounds = range(sizes.turns + 1)
+
+    def count(self, usual: int) -> int:
+        return round(usual * self.sizes.share)
+
+    def run(self) -> Iterator[Figure]:
+        for names, rows in ((ROWS[:4], self.history), (ROWS[4:6], self.state), (["rpc"], self.rpc), (["cluster"], self.cluster)):
+            if set(names) & set(self.rows):
+                yield from rows()
+
+    def served(self, nodes: dict[str, Node], name: str, question: serving.Question, count: int, goal, flights=(1, 8), agree=operator.eq):
+        for in_flight in flights:
+            figure = Figure("serving", name if in_flight == 1 else f"{name}, {in_flight} requests at a time", least_ratio=goal)
+
+            def turn(title: str, number: int, in_flight: int = in_flight) -> Turn:
+                with Peer(nodes[title].enode) as peer:
+                    return serving.serve(nodes[title], [peer], question, self.count(count), in_flight, f"{name} {in_flight} {number}")
+
+            yield in_turns(figure, self.titles, self.rounds, turn, agree)
+
+    def history(self) -> Iterator[Figure]:
+        chain = self.sizes.history
+        with ExitStack() as stack:
+            nodes = {title: stack.enter_context(one.node(one.database(chain))) for title, one in self.contenders.items()}
+            for node in nodes.values():
+                settle(node)
+            ours = nodes[OURS]
+            if "headers" in self.rows:
+                yield from self.served(nodes, "1 header", serving.recent_header(ours), 1000, 1.5)
+                yield from self.served(nodes, "1 old header", serving.headers(ours, 1), 1000, None)
+                yield from self.served(nodes, "192 headers", serving.headers(ours, 192), 200, 2)
+            if "bodies" in self.rows:
+                yield from self.served(nodes, "64 bodies of 40 transfers", serving.blocks(ours, GET_BODIES, chain.full), 100, 1.3)
+            if "receipts" in self.rows:
+                yield from self.served(nodes, "64 receipts", serving.blocks(ours, GET_RECEIPTS, chain.full), 40, None)
+            if "logs" in self.rows:
+                yield self.logs(nodes, "address", [{"address": "0x" + address.hex()} for address in LOGGERS])
+                yield self.logs(nodes, "topic", [{"topics": ["0x" + topic.hex()]} for topic in TOPICS])
+
+    def logs(self, nodes: dict[str, Node], kind: str, filters: list[dict[str, object]]) -> Figure:
+        blocks = self.sizes.history.blocks
+        figure = Figure("logs", f"eth_getLogs by {kind} over {blocks:,} blocks", most_seconds=0.05)
+
+        def turn(title: str, number: int) -> Turn:
+            return search(nodes[title], random.Random(number).sample(filters, 10), blocks)
+
+        return in_turns(figure, self.titles, self.rounds, turn, operator.eq)
+
+    def state(self) -> Iterator[Figure]:
+        """Each program fetches the state from this starling, and serves what it has fetched."""
+        chain, ours = self.sizes.accounts, self.contenders[OURS]
+        with ours.node(ours.database(chain)) as server:
+            if "accounts" in self.rows:
+                with ExitStack() as stack:
+                    progress("fetching the state")
+                    nodes = {title: stack.enter_context(one.fetched(server)) for title, one in self.contenders.items()}
+                    question = serving.account_range(server, chain.count)
+                    yield from self.served(nodes, "512 KiB of accounts", question, 25, 2, (1, 2), same_accounts)
+
+            def turn(title: str, _: int) -> Turn:
+                with self.contenders[title].fetched(server) as node:
+                    return Turn(node.cpu() / chain.count)
+
+            if "state" in self.rows:
+                yield in_turns(Figure("state", "an account fetched and stored"), self.titles, self.rounds[1:], turn)
+
+    def rpc(self) -> Iterator[Figure]:
+        stream, total = transfers(), 0
+        with ExitStack() as stack:
+            nodes = {title: stack.enter_context(one.node()) for title, one in self.contenders.items()}
+            for name, batch, count, goal in (("in batches of 100", 100, 2000, 3), ("one by one", 1, 1000, None)):
+                parts = [list(itertools.islice(stream, self.count(count))) for _ in self.rounds]
+                cost = Figure("transactions", f"a transaction by JSON-RPC, {name}")
+
+                def turn(title: str, number: int, parts=parts, batch: int = batch, cost: Figure = cost) -> Turn:
+                    seconds, cpu = submit(nodes[title], parts[number], batch)
+                    if number > 0:
+                        cost.add(title, cpu)
+                    return Turn(seconds)
+
+                rate = Figure("transactions", f"transactions by JSON-RPC, {name}", least_ratio=goal, is_rate=True)
+                yield from (in_turns(rate, self.titles, self.rounds, turn), cost)
+                total += sum(map(len, parts))
+            for node in nodes.values():
+                wait_for(lambda node=node: pending(node) == total, f"{node.name} has all {total} in its pool", 10)
+
+    def cluster(self) -> Iterator[Figure]:
+        """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
+        titles = [title for title in self.titles if title != GETH]
+        with ExitStack() as stack:
+            clusters = {title: stack.enter_context(cluster(self.contenders[title])) for title in titles}
+
+            def turn(title: str, _: int) -> Turn:
+                nodes = clusters[title]
+                # Just below half of a block's gas, so the base fee stays.
+                command = [self.contenders[OURS].program, "load", "--tps", "700", "--for", f"{self.count(4)}s", "--json"]
+                command += ["--rpc", ",".join(node["rpc"] for node in nodes)]
+                before = sum(cpu_seconds(node["pid"]) for node in nodes)
+                done = subprocess.run(command, capture_output=True, text=True, check=False)
+                seconds = sum(cpu_seconds(node["pid"]) for node in nodes) - before
+                # With status 2, a busy machine has sent fewer.
+                assert done.returncode in (0, 2), f"the load on {title} has failed:\n{done.stdout}{done.stderr}"
+                return Turn(seconds / len(nodes) / json.loads(done.stdout)["included"])
+
+            figure = Figure("transactions", "a transaction at a node of a cluster of 4", most_seconds=100e-6)
+            yield in_turns(figure, titles, self.rounds[1:], turn)
+
+
+@contextmanager
+def cluster(contender: Contender) -> Iterator[list[dict]]:
+    """The nodes of a running cluster, as its manifest has them."""
+    manifest, log = Path(contender.folder, "cluster.json"), Path(contender.folder, "cluster.log")
+    command = [contender.program, "cluster", "--nodes", "4", "--block-time", "1", "--topology", "full", "--http.port", "0"]
+    with open(log, "wb") as file, subprocess.Popen([*command, "--json", manifest], stdout=file, stderr=file) as process:
+        try:
+            wait_for(lambda: process.poll() is not None or manifest.exists(), "the cluster is up")
+            assert process.poll() is None, f"the cluster of {contender.title} has ended:\n{log.read_text()}"
+            yield json.loads(manifest.read_text())["nodes"]
+        finally:
+            process.terminate()
+
+
+def results(figures: list[Figure]) -> dict[str, object]:
+    records = []
+    for figure in figures:
+        record = figure.record(OURS, GETH)
+        records.append(record | ({"old": figure.value(OLD, record["unit"])} if OLD in figure.turns else {}))
+    processor = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    return {"date": time.strftime("%Y-%m-%d"), "figures": records} | ({"processor": processor[1]} if processor else {})
+
+
+def write(path: Path, figures: list[Figure], keep: bool = False) -> None:
+    """With `keep`, figures of the file that this run hasn't measured stay."""
+    content = results(figures)
+    if keep:
+        kept = {record["name"]: record for record in json.loads(path.read_text())["figures"]}
+        content["figures"] = list((kept | {record["name"]: record for record in content["figures"]}).values())
+    path.write_text(json.dumps(content, indent=2, sort_keys=True) + "\n")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="interop", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("what", choices=["speed"])
+    parser.add_argument("--starling", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--geth", metavar="PATH", help="go-ethereum, of 2026 or newer")
+    parser.add_argument("--old", metavar="PATH", help="an earlier starling, for a further column")
+    parser.add_argument("--rows", default=",".join(ROWS), metavar="NAME,…", help="(%(default)s)")
+    parser.add_argument("--quick", action="store_true", help="small chains, and three short turns")
+    parser.add_argument("--cache", type=Path, default=ROOT / ".build/chains", metavar="FOLDER", help="of chains and databases (.build/chains)")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures there too")
+    parser.add_argument("--save", action="store_true", help="write them to Tools/Benchmarks/Results; needs --geth")
+    options = parser.parse_args()
+    rows = options.rows.split(",")
+    if not set(rows) <= set(ROWS):
+        parser.error(f"--rows takes these: {', '.join(ROWS)}")
+    if options.save and (options.quick or not options.geth):
+        parser.error("--save needs --geth, and doesn't go with --quick")
+    if options.json and not options.json.parent.is_dir():
+        parser.error(f"--json: there is no folder {options.json.parent}")
+    programs = {OURS: options.starling, GETH: options.geth, OLD: options.old}
+    with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
+        contenders = [
+            stack.enter_context(Contender(title, path, folder, options.cache, title == GETH)) for title, path in programs.items() if path
+        ]
+        figures = list(Comparison(contenders, QUICK if options.quick else FULL, rows).run())
+    print(table(figures, [contender.title for contender in contenders], GETH))
+    if options.json:
+        write(options.json, figures)
+    if options.save:
+        write(RESULTS, figures, keep=True)
+        subprocess.run([sys.executable, ROOT / "Tools/Benchmarks/page.py"], check=True)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)
