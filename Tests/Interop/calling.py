@@ -1,12 +1,19 @@
 """The cost of calls by JSON-RPC: transactions that are sent, and searches for logs."""
 
 import json
+import random
 import socket
 import time
 
+from chains import LOGGERS, TOPICS
 from coding import keccak
 from figures import Turn
 from nodes import Node
+
+FILTERS = {
+    "address": [{"address": "0x" + address.hex()} for address in LOGGERS],
+    "topic": [{"topics": ["0x" + topic.hex()]} for topic in TOPICS],
+}
 
 
 def post(node: Node, bodies: list[object]) -> tuple[list[object], float, float]:
@@ -54,11 +61,11 @@ def pending(node: Node) -> int:
     return int(node.call("txpool_status")["pending"], 16)
 
 
-def search(node: Node, filters: list[dict[str, object]], blocks: int) -> Turn:
-    """The CPU time of eth_getLogs over the newest blocks. It leaves out the filters that are left after half a second."""
+def search(node: Node, kind: str, blocks: int, seed: int) -> Turn:
+    """The CPU time of eth_getLogs over the newest blocks. It tries ten filters, or as many as take half a second."""
     height, total, answers = node.height, 0.0, []
     span = {"fromBlock": hex(height - blocks + 1), "toBlock": hex(height)}
-    for wanted in filters:
+    for wanted in random.Random(seed).sample(FILTERS[kind], 10):
         (response,), _, cpu = post(node, [call("eth_getLogs", span | wanted)])
         assert "result" in response, f"{node.name}: {response}"
         answers.append(json.dumps(response["result"], sort_keys=True).encode())

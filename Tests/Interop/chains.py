@@ -133,8 +133,9 @@ class Builder:
 
 
 def genesis() -> str:
-    forks = ["homestead", "eip150", "eip155", "eip158", "byzantium", "constantinople", "petersburg", "istanbul", "berlin", "london"]
-    config = {"chainId": CHAIN_ID, "terminalTotalDifficulty": 0, "shanghaiTime": 0} | {f"{fork}Block": 0 for fork in forks}
+    forks = "homestead eip150 eip155 eip158 byzantium constantinople petersburg istanbul berlin london"
+    config = {"chainId": CHAIN_ID, "terminalTotalDifficulty": 0, "shanghaiTime": 0}
+    config |= {f"{fork}Block": 0 for fork in forks.split()}
     alloc = {sender(index)[1].hex(): {"balance": hex(FUNDS)} for index in range(SENDERS)}
     alloc |= {address.hex(): {"balance": "0x0", "code": "0x" + LOGGER_CODE.hex()} for address in LOGGERS}
     header = {"timestamp": hex(START), "gasLimit": hex(GAS_LIMIT), "difficulty": "0x0", "baseFeePerGas": hex(BASE_FEE)}
@@ -175,9 +176,9 @@ class Accounts:
     def write(self, path: Path) -> None:
         builder = Builder()
         with open(path, "wb") as file:
-            for made in range(0, self.count, 1000):
-                file.write(builder.block(withdrawals=tuple(builder.withdrawal() for _ in range(min(1000, self.count - made)))))
-            file.writelines(builder.block() for _ in range(140))
+            for count in [min(1000, self.count - made) for made in range(0, self.count, 1000)] + [0] * 140:
+                withdrawals = tuple(builder.withdrawal() for _ in range(count))
+                file.write(builder.block(withdrawals=withdrawals))
 
 
 Chain = History | Accounts

@@ -7,6 +7,7 @@ import hashlib
 import hmac
 import os
 import socket
+from typing import Self
 from urllib.parse import urlsplit
 
 import coincurve
@@ -66,7 +67,7 @@ class Peer:
         self.is_compressed = True
         self.send(STATUS, self.expect(STATUS))
 
-    def __enter__(self) -> "Peer":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

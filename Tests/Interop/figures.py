@@ -1,12 +1,19 @@
-"""Measurements in turns, and the table of their medians."""
+"""Measurements in turns, and their medians as a table or a file."""
 
+import argparse
+import json
+import re
 import statistics
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from contenders import progress
 
+ROOT = Path(__file__).resolve().parents[2]
 RATE = "a second"
+FACTORS = {"us": 1e6, "ms": 1e3}
 
 
 @dataclass
@@ -44,7 +51,7 @@ class Figure:
 
     def value(self, title: str, unit: str) -> float:
         seconds = self.median(title)
-        return rounded({RATE: 1 / seconds, "us": seconds * 1e6, "ms": seconds * 1e3}[unit])
+        return rounded(1 / seconds if unit == RATE else seconds * FACTORS[unit])
 
     def text(self, title: str) -> str:
         return f"{self.value(title, self.unit(title)):,g} {self.unit(title)}" if title in self.turns else ""
@@ -53,7 +60,7 @@ class Figure:
         """The goal and whether it is reached, if there is one and this run can tell."""
         if self.most_seconds:
             unit = self.unit(ours)
-            return f"value <= {self.most_seconds * (1e6 if unit == 'us' else 1e3):g} {unit}", self.median(ours) <= self.most_seconds
+            return f"value <= {self.most_seconds * FACTORS[unit]:g} {unit}", self.median(ours) <= self.most_seconds
         ratio = self.ratio(ours, reference)
         return (f"ratio >= {self.least_ratio:g}", ratio >= self.least_ratio) if ratio and self.least_ratio else None
 
@@ -61,6 +68,7 @@ class Figure:
         """The form of Tools/Benchmarks/Results."""
         unit = self.unit(ours)
         record = {"group": self.group, "name": self.name, "unit": unit, "value": self.value(ours, unit)}
+        record |= {title: self.value(title, unit) for title in self.turns if title not in (ours, reference)}
         if ratio := self.ratio(ours, reference):
             record |= {"besides": reference, "reference": self.value(reference, unit), "ratio": rounded(ratio)}
         if goal := self.goal(ours, reference):
@@ -78,7 +86,13 @@ def order(titles: list[str], number: int) -> list[str]:
     return titles[start:] + titles[:start]
 
 
-def in_turns(figure: Figure, titles: list[str], rounds: range, turn: Callable[[str, int], Turn], agree=None) -> Figure:
+def in_turns(
+    figure: Figure,
+    titles: list[str],
+    rounds: range,
+    turn: Callable[[str, int], Turn],
+    agree: Callable[[bytes, bytes], bool] | None = None,
+) -> Figure:
     """Lets each column take a turn in each round. Round 0 warms up, and doesn't count. `agree` compares two answers."""
     for number in rounds:
         turns = {title: turn(title, number) for title in order(titles, number)}
@@ -106,3 +120,36 @@ def table(figures: list[Figure], titles: list[str], reference: str) -> str:
     return "\n".join(
         "  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:-1], widths[1:]), row[-1]]).rstrip() for row in rows
     )
+
+
+def write(path: Path, figures: list[Figure], ours: str, reference: str, keep: bool = False) -> None:
+    """With `keep`, figures of the file that this run hasn't measured stay."""
+    records = {record["name"]: record for record in json.loads(path.read_text())["figures"]} if keep else {}
+    records |= {figure.name: figure.record(ours, reference) for figure in figures}
+    content = {"date": time.strftime("%Y-%m-%d"), "figures": list(records.values())}
+    if processor := re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text()):
+        content["processor"] = processor[1]
+    path.write_text(json.dumps(content, indent=2, sort_keys=True) + "\n")
+
+
+def command_line(what: str, description: str, known: list[str]) -> argparse.ArgumentParser:
+    """The options that all measurements have."""
+
+    def rows(text: str) -> list[str]:
+        if not set(text.split(",")) <= set(known):
+            raise argparse.ArgumentTypeError(f"there are these: {', '.join(known)}")
+        return text.split(",")
+
+    def file(text: str) -> Path:
+        if Path(text).is_dir() or not Path(text).parent.is_dir():
+            raise argparse.ArgumentTypeError(f"{text} can't be written")
+        return Path(text)
+
+    parser = argparse.ArgumentParser("interop", description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("what", choices=[what])
+    parser.add_argument("--starling", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--rows", type=rows, default=known, metavar="NAME,…", help=f"some of: {', '.join(known)}")
+    parser.add_argument("--json", type=file, metavar="FILE", help="write the figures to this file too")
+    about = "where chains and databases stay for the next run (.build/chains)"
+    parser.add_argument("--cache", type=Path, default=ROOT / ".build/chains", metavar="FOLDER", help=about)
+    return parser

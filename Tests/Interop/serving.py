@@ -1,11 +1,12 @@
 """The CPU time of a node's process for its responses to peers."""
 
+import operator
 import random
 from collections.abc import Callable
 from dataclasses import dataclass
 
 from chains import TRANSFERS
-from coding import Item, encode, split
+from coding import Item, content, encode, split
 from devp2p import GET_ACCOUNTS, GET_HEADERS, GET_RECEIPTS, Peer
 from figures import Turn
 from nodes import Node
@@ -22,6 +23,10 @@ class Question:
     fields: Callable[[random.Random], list[Item]]
     # Whether the items of a response are all that was asked for.
     is_whole: Callable[[list[bytes]], bool]
+    # Whether two programs have given the same response.
+    agree: Callable[[bytes, bytes], bool] = operator.eq
+    # The numbers of requests at a time that peers have.
+    flights: tuple[int, ...] = (1, 8)
 
 
 def hashes(node: Node, count: int) -> list[bytes]:
@@ -57,6 +62,12 @@ def blocks(node: Node, code: int, full: int) -> Question:
     return Question(code, fields, is_whole)
 
 
+def same_accounts(ours: bytes, theirs: bytes) -> bool:
+    """Programs count the bytes of a range differently, so one may have more accounts."""
+    shorter, longer = sorted((content(ours), content(theirs)), key=len)
+    return longer.startswith(shorter)
+
+
 def account_range(node: Node, accounts: int) -> Question:
     """From a random hash that leaves enough accounts to fill the response."""
     root = bytes.fromhex(node.block()["stateRoot"][2:])
@@ -65,6 +76,8 @@ def account_range(node: Node, accounts: int) -> Question:
         GET_ACCOUNTS,
         lambda dice: [root, dice.randrange(origins).to_bytes(32, "big"), b"\xff" * 32, RANGE_BYTES],
         lambda items: sum(map(len, items)) > 0.95 * RANGE_BYTES,
+        same_accounts,
+        (1, 2),
     )
 
 

@@ -6,31 +6,25 @@ Times are CPU time of the node's process; rates are by the clock. Each is the me
 this starling is ahead. The run ends with an error if two programs give different answers.
 """
 
-import argparse
 import itertools
 import json
 import operator
-import random
-import re
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 import serving
-from calling import pending, search, submit
-from chains import LOGGERS, TOPICS, Accounts, History, transfers
-from coding import content
+from calling import FILTERS, pending, search, submit
+from chains import Accounts, History, transfers
 from contenders import Contender, progress, settle
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
-from figures import Figure, Turn, in_turns, table
+from figures import ROOT, Figure, Turn, command_line, in_turns, table, write
 from nodes import Node, cpu_seconds, wait_for
 
-ROOT = Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "rpc", "cluster"]
@@ -49,12 +43,6 @@ FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5)
 QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3)
 
 
-def same_accounts(ours: bytes, theirs: bytes) -> bool:
-    """Programs count the bytes of a range differently, so one may have more accounts."""
-    shorter, longer = sorted((content(ours), content(theirs)), key=len)
-    return longer.startswith(shorter)
-
-
 class Comparison:
     """The rows. Each method yields its figures."""
 
@@ -71,15 +59,18 @@ class Comparison:
             if set(names) & set(self.rows):
                 yield from rows()
 
-    def served(self, nodes: dict[str, Node], name: str, question: serving.Question, count: int, goal, flights=(1, 8), agree=operator.eq):
-        for in_flight in flights:
+    def served(
+        self, nodes: dict[str, Node], name: str, question: serving.Question, count: int, goal: float | None
+    ) -> Iterator[Figure]:
+        for in_flight in question.flights:
             figure = Figure("serving", name if in_flight == 1 else f"{name}, {in_flight} requests at a time", least_ratio=goal)
 
             def turn(title: str, number: int, in_flight: int = in_flight) -> Turn:
-                with Peer(nodes[title].enode) as peer:
-                    return serving.serve(nodes[title], [peer], question, self.count(count), in_flight, f"{name} {in_flight} {number}")
+                node, seed = nodes[title], f"{name} {in_flight} {number}"
+                with Peer(node.enode) as peer:
+                    return serving.serve(node, [peer], question, self.count(count), in_flight, seed)
 
-            yield in_turns(figure, self.titles, self.rounds, turn, agree)
+            yield in_turns(figure, self.titles, self.rounds, turn, question.agree)
 
     def history(self) -> Iterator[Figure]:
         chain = self.sizes.history
@@ -97,15 +88,14 @@ class Comparison:
             if "receipts" in self.rows:
                 yield from self.served(nodes, "64 receipts", serving.blocks(ours, GET_RECEIPTS, chain.full), 40, None)
             if "logs" in self.rows:
-                yield self.logs(nodes, "address", [{"address": "0x" + address.hex()} for address in LOGGERS])
-                yield self.logs(nodes, "topic", [{"topics": ["0x" + topic.hex()]} for topic in TOPICS])
+                yield from (self.logs(nodes, kind) for kind in FILTERS)
 
-    def logs(self, nodes: dict[str, Node], kind: str, filters: list[dict[str, object]]) -> Figure:
+    def logs(self, nodes: dict[str, Node], kind: str) -> Figure:
         blocks = self.sizes.history.blocks
         figure = Figure("logs", f"eth_getLogs by {kind} over {blocks:,} blocks", most_seconds=0.05)
 
         def turn(title: str, number: int) -> Turn:
-            return search(nodes[title], random.Random(number).sample(filters, 10), blocks)
+            return search(nodes[title], kind, blocks, number)
 
         return in_turns(figure, self.titles, self.rounds, turn, operator.eq)
 
@@ -118,7 +108,7 @@ class Comparison:
                     progress("fetching the state")
                     nodes = {title: stack.enter_context(one.fetched(server)) for title, one in self.contenders.items()}
                     question = serving.account_range(server, chain.count)
-                    yield from self.served(nodes, "512 KiB of accounts", question, 25, 2, (1, 2), same_accounts)
+                    yield from self.served(nodes, "512 KiB of accounts", question, 25, 2)
 
             def turn(title: str, _: int) -> Turn:
                 with self.contenders[title].fetched(server) as node:
@@ -135,7 +125,7 @@ class Comparison:
                 parts = [list(itertools.islice(stream, self.count(count))) for _ in self.rounds]
                 cost = Figure("transactions", f"a transaction by JSON-RPC, {name}")
 
-                def turn(title: str, number: int, parts=parts, batch: int = batch, cost: Figure = cost) -> Turn:
+                def turn(title: str, number: int, parts: list = parts, batch: int = batch, cost: Figure = cost) -> Turn:
                     seconds, cpu = submit(nodes[title], parts[number], batch)
                     if number > 0:
                         cost.add(title, cpu)
@@ -183,54 +173,26 @@ def cluster(contender: Contender) -> Iterator[list[dict]]:
             process.terminate()
 
 
-def results(figures: list[Figure]) -> dict[str, object]:
-    records = []
-    for figure in figures:
-        record = figure.record(OURS, GETH)
-        records.append(record | ({"old": figure.value(OLD, record["unit"])} if OLD in figure.turns else {}))
-    processor = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return {"date": time.strftime("%Y-%m-%d"), "figures": records} | ({"processor": processor[1]} if processor else {})
-
-
-def write(path: Path, figures: list[Figure], keep: bool = False) -> None:
-    """With `keep`, figures of the file that this run hasn't measured stay."""
-    content = results(figures)
-    if keep:
-        kept = {record["name"]: record for record in json.loads(path.read_text())["figures"]}
-        content["figures"] = list((kept | {record["name"]: record for record in content["figures"]}).values())
-    path.write_text(json.dumps(content, indent=2, sort_keys=True) + "\n")
-
-
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="interop", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["speed"])
-    parser.add_argument("--starling", required=True, help=argparse.SUPPRESS)
+    parser = command_line("speed", __doc__, ROWS)
     parser.add_argument("--geth", metavar="PATH", help="go-ethereum, of 2026 or newer")
     parser.add_argument("--old", metavar="PATH", help="an earlier starling, for a further column")
-    parser.add_argument("--rows", default=",".join(ROWS), metavar="NAME,…", help="(%(default)s)")
     parser.add_argument("--quick", action="store_true", help="small chains, and three short turns")
-    parser.add_argument("--cache", type=Path, default=ROOT / ".build/chains", metavar="FOLDER", help="of chains and databases (.build/chains)")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures there too")
     parser.add_argument("--save", action="store_true", help="write them to Tools/Benchmarks/Results; needs --geth")
     options = parser.parse_args()
-    rows = options.rows.split(",")
-    if not set(rows) <= set(ROWS):
-        parser.error(f"--rows takes these: {', '.join(ROWS)}")
     if options.save and (options.quick or not options.geth):
         parser.error("--save needs --geth, and doesn't go with --quick")
-    if options.json and not options.json.parent.is_dir():
-        parser.error(f"--json: there is no folder {options.json.parent}")
     programs = {OURS: options.starling, GETH: options.geth, OLD: options.old}
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
-        contenders = [
-            stack.enter_context(Contender(title, path, folder, options.cache, title == GETH)) for title, path in programs.items() if path
-        ]
-        figures = list(Comparison(contenders, QUICK if options.quick else FULL, rows).run())
+        contenders = [Contender(title, path, folder, options.cache, title == GETH) for title, path in programs.items() if path]
+        for contender in contenders:
+            stack.enter_context(contender)
+        figures = list(Comparison(contenders, QUICK if options.quick else FULL, options.rows).run())
     print(table(figures, [contender.title for contender in contenders], GETH))
     if options.json:
-        write(options.json, figures)
+        write(options.json, figures, OURS, GETH)
     if options.save:
-        write(RESULTS, figures, keep=True)
+        write(RESULTS, figures, OURS, GETH, keep=True)
         subprocess.run([sys.executable, ROOT / "Tools/Benchmarks/page.py"], check=True)
 
 
