@@ -66,6 +66,9 @@ class Peer:
         self.expect(HELLO)
         self.is_compressed = True
         self.send(STATUS, self.expect(STATUS))
+        # So that the node's work for the handshake is no part of a measurement.
+        self.send(PING, b"\xc0")
+        self.expect(PONG)
 
     def __enter__(self) -> Self:
         return self

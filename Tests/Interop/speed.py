@@ -86,7 +86,7 @@ class Comparison:
             if "bodies" in self.rows:
                 yield from self.served(nodes, "64 bodies of 40 transfers", serving.blocks(ours, GET_BODIES, chain.full), 100, 1.3)
             if "receipts" in self.rows:
-                yield from self.served(nodes, "64 receipts", serving.blocks(ours, GET_RECEIPTS, chain.full), 40, None)
+                yield from self.served(nodes, "64 receipts", serving.blocks(ours, GET_RECEIPTS, chain.full), 100, None)
             if "logs" in self.rows:
                 yield from (self.logs(nodes, kind) for kind in FILTERS)
 
@@ -164,7 +164,9 @@ def cluster(contender: Contender) -> Iterator[list[dict]]:
     """The nodes of a running cluster, as its manifest has them."""
     manifest, log = Path(contender.folder, "cluster.json"), Path(contender.folder, "cluster.log")
     command = [contender.program, "cluster", "--nodes", "4", "--block-time", "1", "--topology", "full", "--http.port", "0"]
-    with open(log, "wb") as file, subprocess.Popen([*command, "--json", manifest], stdout=file, stderr=file) as process:
+    command += ["--datadir", Path(contender.folder, "cluster"), "--json", manifest]
+    # Ctrl-C doesn't reach it: after a second signal it wouldn't wait for its nodes.
+    with open(log, "wb") as file, subprocess.Popen(command, stdout=file, stderr=file, start_new_session=True) as process:
         try:
             wait_for(lambda: process.poll() is not None or manifest.exists(), "the cluster is up")
             assert process.poll() is None, f"the cluster of {contender.title} has ended:\n{log.read_text()}"
