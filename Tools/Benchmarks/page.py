@@ -5,7 +5,8 @@
 
 In page.md, {FILE > NAME > FIELD} stands for a figure in Results/FILE.json. Without a FIELD it is the value with its unit. In the
 results of `starling compare --json`, which have no names, NAME is a list such as method=kademlia, dead=0. A FIELD can end in a unit:
-{propagation > policy=mesh > bytesPerNode kB}. {processors} says what each result was measured on.
+{propagation > policy=mesh > bytesPerNode kB}. The FIELD lastRelease is the last release's value with its unit, or nothing if the
+run had none. {processors} says what each result was measured on.
 """
 
 import json
@@ -18,6 +19,7 @@ HERE = Path(__file__).resolve().parent
 RESULTS = HERE / "Results"
 PAGE = HERE.parent.parent / "docs" / "FIGURES.md"
 FACTORS = {"kB": 1e-3, "MB": 1e-6, "%": 100.0}
+PLACEHOLDER = re.compile(r"\{([^{}]+ > [^{}]+)\}")
 
 
 def short(value: float) -> str:
@@ -34,21 +36,39 @@ def matches(entry: dict[str, Any], name: str) -> bool:
     return all(len(member) == 2 and str(entry.get(member[0])) == member[1] for member in members)
 
 
-def figure(words: str) -> str:
+def saved(words: str) -> list[dict[str, Any]]:
+    """The entries in the file that a placeholder names."""
+    content = json.loads((RESULTS / f"{words.split(' > ')[0]}.json").read_text(encoding="utf-8"))
+    return list(content["figures"] if isinstance(content, dict) else content)
+
+
+def figure(words: str, entries: list[dict[str, Any]]) -> str:
     """The text for a placeholder."""
-    file, name, *rest = words.split(" > ")
-    content = json.loads((RESULTS / f"{file}.json").read_text(encoding="utf-8"))
-    entries = content["figures"] if isinstance(content, dict) else content
+    _, name, *rest = words.split(" > ")
     found = [entry for entry in entries if matches(entry, name)]
     if len(found) != 1:
         raise LookupError(f"{len(found)} results for {{{words}}}")
     field, _, unit = (rest[0] if rest else "value").partition(" ")
     value: Any = found[0]
+    if field == "lastRelease" and field not in value:
+        return ""
     for key in field.split("."):
         value = value[key]
-    if field == "value":
+    if field in ("value", "lastRelease"):
         unit = found[0].get("unit", "")
     return f"{short(value * FACTORS.get(unit, 1.0))} {unit}".rstrip()
+
+
+def lacking(file: str, entries: list[dict[str, Any]]) -> list[str]:
+    """The placeholders of a file that these entries can't fill."""
+    unfilled = []
+    for words in PLACEHOLDER.findall((HERE / "page.md").read_text(encoding="utf-8")):
+        try:
+            if words.startswith(f"{file} > "):
+                figure(words, entries)
+        except LookupError:
+            unfilled.append(words)
+    return unfilled
 
 
 def processors() -> str:
@@ -64,17 +84,17 @@ def processors() -> str:
 def page() -> str:
     """The whole page."""
     template = (HERE / "page.md").read_text(encoding="utf-8").replace("{processors}", processors())
-    return re.sub(r"\{([^{}]+ > [^{}]+)\}", lambda match: figure(match[1]), template)
+    return PLACEHOLDER.sub(lambda match: figure(match[1], saved(match[1])), template)
 
 
-def main() -> int:
+def main(arguments: list[str]) -> int:
     """Writes the page, or compares it with the results."""
     try:
         text = page()
     except (OSError, LookupError, ValueError) as error:
         print(f"bench: page.md: {error}", file=sys.stderr)
         return 1
-    if "--check" not in sys.argv[1:]:
+    if "--check" not in arguments:
         PAGE.write_text(text, encoding="utf-8")
     elif PAGE.read_text(encoding="utf-8") != text:
         print("docs/FIGURES.md differs from the results; write it again: ./Tools/bench --page", file=sys.stderr)
@@ -83,4 +103,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))

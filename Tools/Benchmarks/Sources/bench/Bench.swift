@@ -1,7 +1,7 @@
 import Foundation
 
-/// `bench GROUP [--json FILE] [--save FOLDER]`: measures, prints a table, writes JSON, with `--save` a file for each group.
-/// `./Tools/bench` builds and runs it.
+/// `bench GROUP [--json FILE]`: measures, prints a table, writes JSON. `bench --list` prints the groups. `./Tools/bench`
+/// builds and runs it.
 @main
 enum Bench {
     static let groups: [(name: String, run: @Sendable () async throws -> [Figure])] = [
@@ -35,17 +35,13 @@ enum Bench {
         var rest = arguments
         if rest.first == FarEnds.command { return try FarEnds.main(Array(rest.dropFirst())) }
         if rest.first == IdleDiscovery.command { return try await IdleDiscovery.main(Array(rest.dropFirst())) }
+        let names = groups.map(\.name)
+        if rest.first == "--list" { return print(names.joined(separator: "\n")) }
         var chosen = "all"
         var path: String?
-        var folder: String?
         while let argument = rest.popFirst() {
-            switch argument {
-            case "--json": path = rest.popFirst()
-            case "--save": folder = rest.popFirst()
-            default: chosen = argument
-            }
+            if argument == "--json" { path = rest.popFirst() } else { chosen = argument }
         }
-        let names = groups.map(\.name)
         guard chosen == "all" || (groups + parts).contains(where: { $0.name == chosen }) else {
             progress("no group '\(chosen)': \(names.joined(separator: ", ")), all")
             exit(2)
@@ -53,9 +49,7 @@ enum Bench {
         var figures: [Figure] = []
         for group in groups + parts where chosen == group.name || chosen == "all" && names.contains(group.name) {
             progress(group.name)
-            let found = try await group.run()
-            if let folder { try Report(found).write(to: "\(folder)/\(group.name).json") }
-            figures += found
+            figures += try await group.run()
         }
         let report = Report(figures)
         report.print()
