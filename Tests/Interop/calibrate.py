@@ -224,9 +224,8 @@ def transaction_figures(watch: Watch, sent: dict[str, float], gateways: dict[str
 
 def describe(carried: Carried, cores: float, nodes: int, seconds: float) -> None:
     print(f"The real nodes used {cores:.2f} cores of {len(os.sched_getaffinity(0))}.", end=" ")
-    print(
-        f"The wires carried {carried.packets / seconds:,.0f} packets a second, {1000 * carried.seconds_late / carried.packets:.2f} ms late."
-    )
+    late = carried.seconds_late / carried.packets
+    print(f"The wires carried {carried.packets / seconds:,.0f} packets a second, {1000 * late:.2f} ms late.")
     tcp, udp, whole = (count / nodes / seconds for count in (carried.tcp_payload, carried.udp_payload, carried.bytes))
     print(f"A node sent {tcp:,.0f} bytes a second by TCP and {udp:,.0f} by UDP; with their headers and IP's, {whole:,.0f}.")
 
@@ -259,10 +258,9 @@ def compare(real: Figures, simulated: list[Figures]) -> list[str]:
     wrong = []
     for name, value in real.items():
         values = [each[name] for each in simulated]
-        difference = statistics.mean(values) / value - 1
-        print(
-            f"{name:26}{value:9,.0f}{statistics.mean(values):11,.0f}{100 * difference:+10.1f} %   {min(values):,.0f} to {max(values):,.0f}"
-        )
+        mean = statistics.mean(values)
+        difference = mean / value - 1
+        print(f"{name:26}{value:9,.0f}{mean:11,.0f}{100 * difference:+10.1f} %   {min(values):,.0f} to {max(values):,.0f}")
         if abs(difference) > TOLERANCE:
             wrong.append(name)
     return wrong
@@ -288,6 +286,8 @@ def main() -> None:
     given = parser.parse_args()
     if not given.is_inside:
         os.execvp("unshare", ["unshare", "--map-root-user", "--net", "--mount", sys.executable, *sys.argv, "--is-inside"])
+    if not 0 <= given.delay[0] <= given.delay[1] or given.tps * given.seconds < 20:
+        parser.error("--delay needs the least delay first, and the load at least 20 transactions")
     scenario = make_scenario(given)
     print(f"{given.nodes} nodes for {scenario['seconds']} s; the machine's load is {os.getloadavg()[0]:.1f}", flush=True)
     with tempfile.TemporaryDirectory() as folder:
