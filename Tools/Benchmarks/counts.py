@@ -69,8 +69,10 @@ CONTRACT = (
 # RDRAND and RDSEED are what OpenSSL could still see of the real processor.
 ENVIRONMENT = {"SWIFT_DETERMINISTIC_HASHING": "1", "LD_BIND_NOW": "1", "OPENSSL_ia32cap": "~0x4000000000000000:~0x40000"}
 
-# The runtime searches all of a program's conformances when one is first needed. That grows with unrelated code, and is left out.
-OPTIONS = ["--toggle-collect=swift_conformsToProtocolMaybeInstantiateSuperclasses(*, bool)", "--collect-atstart=yes", "--vgdb=no"]
+# Two searches of Swift's runtime aren't counted, because unrelated code changes them: that among all conformances of the program
+# when one is first needed, and the probes in its tables of types, which are hashed by address.
+UNCOUNTED = ["swift_conformsToProtocolMaybeInstantiateSuperclasses(*, bool)", "*HashMapElementWrapper<*::find<*"]
+OPTIONS = [*(f"--toggle-collect={function}" for function in UNCOUNTED), "--collect-atstart=yes", "--vgdb=no"]
 
 # Instructions by caller and callee.
 Calls = Counter[tuple[str, str]]
