@@ -12,7 +12,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The number of bytes that may be relayed now within the node's upload limits.
     public var uploadRoom: Int
     /// The connections whose peers read more slowly than this node sends.
-    package var congested: Set<ConnectionID> = []
+    @usableFromInline package var congested: Set<ConnectionID> = []
     /// The node's store, to be used in jobs.
     public let store: any KeyValueStore
     /// The effects, in order. A host appends to those that are there already.
