@@ -78,7 +78,20 @@ class Contender(Network):
         """The folder that this very build has made of the chain."""
         blocks, build = self.blocks(chain), hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]
         name = f"{blocks.stem}-{'geth' if self.is_geth else 'starling'}-{build}"
-        return cached(self.cache / name, lambda folder: self.load(blocks, folder))
+
+        def make(folder: Path) -> None:
+            self.load(blocks, folder)
+            self.complete(folder)
+
+        return cached(self.cache / name, make)
+
+    def complete(self, folder: Path) -> None:
+        """Lets a node do what an import leaves to it: go-ethereum takes minutes for its index of logs."""
+        with self.node(folder) as node:
+            settle(node)
+            node.stop()
+            shutil.rmtree(folder)
+            shutil.copytree(node.folder, folder)
 
     @contextmanager
     def node(self, database: Path | None = None, *options: str) -> Iterator[Node]:
