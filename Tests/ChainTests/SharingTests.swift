@@ -38,7 +38,7 @@ struct SharingTests {
     @Test func oldResultsAreForgotten() {
         let shared = SharedResults(capacity: 2)
         var computed: [UInt8] = []
-        for input: UInt8 in [1, 1, 2, 3, 1, 4, 5, 1] { _ = shared.result(for: [input]) { computed.append(input) } }
+        for input: UInt8 in [1, 1, 2, 3, 1, 4, 5, 1] { shared.result(for: [input]) { computed.append(input) } }
         #expect(computed == [1, 2, 3, 4, 5, 1])
     }
 }

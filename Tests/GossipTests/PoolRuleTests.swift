@@ -1,8 +1,9 @@
 import Chain
-import Gossip
 import Primitives
 import SansIO
 import Testing
+
+@testable import Gossip
 
 /// What the pool takes, and what it says where it doesn't.
 @Suite struct PoolRuleTests {

@@ -15,9 +15,13 @@ struct BlockPullTests {
 
     /// A node whose peers have these round trips in milliseconds, ascending. The first eight are in its mesh.
     ///
-    /// - Parameter earlier: the numbers of peers that respond to a probe, but send none.
-    func rounds(_ roundTrips: [Int], earlier: Set<UInt64> = []) -> BlockRounds {
-        var rounds = BlockRounds()
+    /// - Parameters:
+    ///   - earlier: the numbers of peers that respond to a probe, but send none.
+    ///   - large: the size from which on blocks are pulled.
+    func rounds(_ roundTrips: [Int], earlier: Set<UInt64> = [], large: Int = 0) -> BlockRounds {
+        var limits = TopicLimits()
+        limits.dontWantBytes = large
+        var rounds = BlockRounds(mesh: limits)
         for (peer, roundTrip) in zip(peers, roundTrips) {
             rounds.join(peer)
             let id = probe(&rounds)
@@ -63,6 +67,16 @@ struct BlockPullTests {
         let sent = relay(&rounds, holders: [2])
         #expect(sent.pushed == Array((3...12).reversed()))
         #expect(sent.told == [2], "what it has may be false")
+    }
+
+    @Test func aSmallBlockGoesToTheMesh() {
+        var rounds = rounds(Array(1...12), large: TopicLimits().dontWantBytes)
+        rounds.receive(compact(block), from: peers[0])
+        rounds.call { $0.verified(block.hash, &$1) }
+        let words = rounds.words()
+        #expect(
+            receivers(of: "compact", in: words) == Array(2...8)
+                && words.allSatisfy { !$0.contains(": ") || $0.contains(": compact") })
     }
 
     @Test func aBlockThatManyHaveIsOnlyAnnouncedExceptToEarlierReleases() {

@@ -38,8 +38,8 @@ struct BlockRounds {
         set { node.now = newValue }
     }
 
-    init(limits: BlockGossipLimits = BlockGossipLimits(), seed: UInt64 = 1) {
-        host = CapabilityHost(BlockGossip(limits: limits), index: 0)
+    init(limits: BlockGossipLimits = BlockGossipLimits(), mesh: TopicLimits = TopicLimits(), seed: UInt64 = 1) {
+        host = CapabilityHost(BlockGossip(limits: limits, mesh: mesh), index: 0)
         node = HostContext(now: .start, random: NodeRandom(seed: seed))
         host.take(.started, &node)
     }

@@ -40,8 +40,9 @@ extension TopicMesh {
         message.holders = refusals[id]
         message.arrived(from: slot, promise)
         keep(message, id)
+        guard bytes >= limits.dontWantBytes else { return .new }
         var others = takeNoticed(topic)
-        if refuses, bytes >= limits.dontWantBytes, let mesh = topics[topic]?.mesh { others = others.union(mesh) }
+        if refuses, let mesh = topics[topic]?.mesh { others = others.union(mesh) }
         others = others.subtracting(message.holders)
         if !others.isEmpty { actions.append(.dontWant(id, connections(others))) }
         return .new

@@ -29,12 +29,14 @@ extension TopicMesh {
         return pullers(in: topic)
     }
 
-    /// Announces a message to the peers that pull, except those that get it unasked.
+    /// Announces a message to the peers that pull, except those that get it unasked. A small one goes to the mesh: its
+    /// copies cost no more than announcements, and save round trips.
     ///
     /// - Returns: all peers that get it unasked.
     mutating func spread(_ id: TopicMessageID, _ message: MeshMessage, mesh: PeerSet) -> PeerSet {
         let neighbours = mesh.subtracting(message.holders)
-        guard !pulling.members.isEmpty, pulling.spreadCount < limits.maxSpread else { return neighbours }
+        guard !pulling.members.isEmpty, message.bytes >= limits.dontWantBytes, pulling.spreadCount < limits.maxSpread
+        else { return neighbours }
         pulling.spreadCount += 1
         let pullers = pullers(in: message.topic)
         // Where announcements have been false, the claims to have a message may be false too: the mesh gets it anyway.
