@@ -235,7 +235,7 @@ let simulation = shelf(
         room(
             "Scenarios",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
+            Primitives SansIO KeyValue EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
             Consensus PeerBook Gossip Faults NodeCore EthNode Files Links Simulator Trials
             """),
     ])

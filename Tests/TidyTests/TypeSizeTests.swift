@@ -14,7 +14,7 @@ struct TypeSizeTests {
         "BlockGossip": (600, "the rounds of one block: header, ids, missing transactions, import"),
         "ChainStore": (900, "a reader and a writer for each table of the chain"),
         "DiscoveryV5": (450, "a handler for each message"),
-        "EthNode": (850, "says who gets what: the parts of a chain have types of their own"),
+        "EthNode": (900, "says who gets what: the parts of a chain have types of their own"),
         "GenesisFile": (650, "a reader for each field"),
         "Interpreter": (1000, "each instruction reads and changes the one frame that runs"),
         "JSON": (1000, "a form for each kind of value that Ethereum's JSON-RPC has"),

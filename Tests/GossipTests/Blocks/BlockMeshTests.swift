@@ -133,9 +133,9 @@ import Testing
         #expect(average < 9, "\(average) copies of each block at each node")
         #expect(slowest < .milliseconds(300), "\(slowest)")
         #expect(missing == 0 ? mesh.requests == 0 : mesh.requests > 0)
-        // Whole blocks of 4.4 KB, in as many copies.
-        let whole = blocks.reduce(0) { $0 + $1.transactions.reduce(500) { $0 + $1.size } } * 24 * Int(average)
-        if missing == 0 { #expect(mesh.bytes * 4 < whole, "\(mesh.bytes) of \(whole) bytes") }
+        // Whole blocks of 4.4 KB, one copy for each node.
+        let whole = blocks.reduce(0) { $0 + $1.transactions.reduce(500) { $0 + $1.size } } * 24
+        if missing == 0 { #expect(mesh.bytes * 3 < whole, "\(mesh.bytes) of \(whole) bytes") }
     }
 
     @Test func silentNodesDoNotStopABlock() {
