@@ -120,9 +120,12 @@ extension RPCMethod {
         - A call takes 10 seconds at most if it reads little, otherwise 30, waiting included; then it ends with error -32002. If the
           waiting calls hold more than 64 MB, the largest of the client with the most is refused with error -32005.
         - When a client closes its connection, its calls end, and the rest of its batch isn't begun.
+        - The calls of a batch are made in order. Up to 512 calls of eth_sendRawTransaction in a row are checked and written to the journal
+          together, each with the response that it would have alone. So batches are the fastest way to send transactions.
         - A call that executes may use 50 million gas (`--rpc.gascap`) and 5 seconds of the EVM (`--rpc.evmtimeout`), a trace 5 seconds
           for each transaction. Two such calls run at once, one of each client, and only with the time that the node itself leaves.
-        - eth_getLogs gives up to 20,000 logs; its results, traces and simulations have 25 MB at most.
+        - eth_getLogs gives up to 20,000 logs; its results, traces and simulations have 25 MB at most. It finds blocks by an index of their
+          bloom filters, which the first call over a range of blocks makes and stores; that call reads each header once.
         - `Host` must be an address or a name of `--http.vhosts` (`localhost` by default), with or without a port; any other is answered
           with 403, none or two of them with 400. Methods of HTTP other than `POST`, `GET`, `HEAD` and `OPTIONS` are answered with 405.
         - At most 1,024 connections are open, or a quarter of the process's file descriptors (`ulimit -Hn`). For each further one, the
