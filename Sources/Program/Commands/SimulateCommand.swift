@@ -75,7 +75,7 @@ struct SimulateCommand: ParsableCommand {
             """, valueName: "count"))
     var threads: Int?
 
-    /// A tenth of the work is that of one thread, so more bring little.
+    /// One thread carries all that nodes send, so more bring little.
     private static let mostThreads = 8
 
     @Option(help: ArgumentHelp("Duration in virtual time. Default: that of the scenario.", valueName: "seconds"))
