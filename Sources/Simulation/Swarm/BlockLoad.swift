@@ -18,7 +18,9 @@ struct BlockLoad: Sendable {
     var transactionCount: Int { max(1, (blockBytes - Self.headerBytes) / max(1, transactionBytes)) }
 
     /// The bytes that every copy of a block has: all of a whole one, header and short ids of a compact one.
-    func leastBytes(_ form: BlockForm) -> Int { form == .whole ? blockBytes : Self.headerBytes + 6 * transactionCount }
+    func leastBytes(_ form: BlockForm) -> Int {
+        form == .whole ? blockBytes : Self.headerBytes + WireSizes.shortID * transactionCount
+    }
 
     /// The number of parts of 64 bytes of a transaction in a `BlockRepair`.
     var partsPerTransaction: Int { (transactionBytes + 63) / 64 }

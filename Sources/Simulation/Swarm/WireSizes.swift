@@ -8,6 +8,9 @@ enum WireSizes {
     /// MAC of 16.
     static func rlpx(_ content: Int) -> Int { 32 + (1 + content + 15) / 16 * 16 + 16 }
 
+    /// The short id of a transaction in a compact block.
+    static let shortID = 6
+
     // MARK: eth (devp2p/caps/eth.md)
 
     /// The maximum size of the header of an RLP list below 16 MiB.
@@ -52,7 +55,7 @@ enum WireSizes {
     /// and the total difficulty, which the message adds to whole blocks too: six bytes for each transaction that isn't
     /// prefilled, repair symbols of 4 and of 64 bytes.
     static func compactBlock(_ load: BlockLoad, prefilled: Int, repair: RepairSize?) -> Int {
-        let ids = 6 * (load.transactionCount - prefilled)
+        let ids = shortID * (load.transactionCount - prefilled)
         let given = prefilled * (2 + 3 + load.transactionBytes)
         let sums = repair.map { 3 * listHead + 4 * $0.transactions + 64 * $0.parts } ?? 0
         return BlockLoad.headerBytes + 9 + listHead + ids + listHead + given + 4 + sums
