@@ -1,6 +1,6 @@
 """How many transfers a cluster seals: the rate, the CPU time for each transaction, and the memory over time.
 
-    ./Tools/interop load [--rate 5000] [--minutes 10] [--nodes 4]
+    ./Tools/interop load [--rate 5000] [--minutes 10] [--nodes 4] [--keep FOLDER]
 
 `starling load` signs and sends the transfers meanwhile, on the same machine. Blocks come each second, and have room for four
 times the rate; pools have room for ten seconds. The run holds if every transfer is in the chain of every node at most ten
@@ -95,12 +95,15 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=5000)
     parser.add_argument("--minutes", type=float, default=10)
     parser.add_argument("--nodes", type=int, default=4, choices=range(2, 65), metavar="NODES")
+    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep the cluster's data and logs in this new folder")
     parser.epilog = "Other options, such as --consensus qbft, go to the cluster."
     given, options = parser.parse_known_args()
     seconds = round(60 * given.minutes)
     print(f"{given.nodes} nodes; {len(os.sched_getaffinity(0))} cores, load {os.getloadavg()[0]:.1f} before")
     with tempfile.TemporaryDirectory() as folder:
-        report, samples, sender = run(given, options, Path(folder))
+        if given.keep:
+            given.keep.mkdir(parents=True)
+        report, samples, sender = run(given, options, given.keep or Path(folder))
     sealed, grown = report["included"], growth(samples)
     each = [1e6 * (last - first) / max(1, sealed) for first, last in zip(samples[0].cpu, samples[-1].cpu, strict=True)]
     times = report.get("inclusion", {})
