@@ -201,4 +201,16 @@ import Testing
         let offences = rounds.actions().offences
         #expect(Set(offences[1] ?? []) == (isSpam ? [.spam] : []))
     }
+
+    /// On a busy node a block overtakes the transactions that wait for their check.
+    @Test func whatABlockHasTakenMeanwhileIsNoSpam() {
+        var rounds = rounds { $0.judgedTransactions = 80 }
+        var random = NodeRandom(seed: 1)
+        let hashes = (0..<100_000).map { _ in Hash32(random.bytes(32)) ?? .zero }
+        rounds.gossip.included(hashes, now: rounds.now)
+        for hash in hashes.prefix(300) {
+            rounds.gossip.validated(hash, error: .nonceTooLow(next: 2, found: 1), from: peers[0], now: rounds.now)
+        }
+        #expect(rounds.actions().offences.isEmpty)
+    }
 }

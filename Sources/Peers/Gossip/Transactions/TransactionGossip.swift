@@ -50,7 +50,8 @@ public struct TransactionGossip: Sendable {
         fetcher = TransactionFetcher(limits: limits, random: random)
         cells = CellFetcher(limits: limits)
         refused = RecentSet(capacity: limits.maxRemembered, lifetime: limits.refusalLifetime)
-        included = RecentSet(capacity: limits.maxRemembered)
+        // Half a minute of a busy chain: a peer that lags so far still sends them.
+        included = RecentSet(capacity: 4 * limits.maxRemembered)
     }
 
     /// Removes and returns the actions since the last call.
@@ -148,6 +149,8 @@ public struct TransactionGossip: Sendable {
         guard let peer, let index = peers.index(of: peer) else { return }
         peers.states[index].validating = max(0, peers.states[index].validating - 1)
         if error?.isInvalid ?? false { actions.append(.offence(.invalidTransaction, by: peer)) }
+        // On a busy node a block may overtake thousands of transactions that wait for their check.
+        if error != nil, included.contains(hash) { return }
         if peers.states[index].worth.note(error, window: limits.judgedTransactions) {
             actions.append(.offence(.spam, by: peer))
         }

@@ -50,7 +50,7 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     public var validatingPerPeer = EthLimits.maxTransactions
     /// The number of a peer's transactions after which it is judged: if fewer than one in eight were useful, that is spam.
     public var judgedTransactions = 1_024
-    /// The number of remembered hashes of refused and of included transactions, which aren't requested again.
+    /// The number of remembered hashes of refused transactions, which aren't requested again. Of included ones it is four times as many.
     public var maxRemembered = 32_768
     /// How long a refused transaction isn't requested again.
     public var refusalLifetime = Duration.seconds(300)
