@@ -25,6 +25,32 @@ struct HandshakeTests {
         #expect(recipient.remoteKey == pair.initiatorKey.publicKey)
     }
 
+    @Test(
+        "two dials that cross become one session, but only between the keys that were dialed",
+        arguments: 1...8 as ClosedRange<UInt64>)
+    func crossing(_ seed: UInt64) throws {
+        var random = NodeRandom(seed: seed)
+        let keys = (0..<3).map { _ in PrivateKey.generate(using: &random) }
+        func dial(_ from: Int, _ to: Int) throws -> Handshake {
+            try Handshake(initiatorTo: keys[to].publicKey, identity: keys[from], random: random.fork())
+        }
+        var ends = try [dial(0, 1), dial(1, 0)]
+        var unread = [ends[1].takeOutput(), ends[0].takeOutput()]
+        var completed: [Handshake.Completed?] = [nil, nil]
+        // If the first end is the recipient, the second one gets auth and ack in one piece.
+        for end in [0, 1, 0] where completed[end] == nil {
+            completed[end] = try ends[end].receive(unread[end][...])
+            unread[end] = []
+            unread[1 - end] += ends[end].takeOutput()
+        }
+        let (first, second) = (try #require(completed[0]), try #require(completed[1]))
+        #expect(first.remoteKey == keys[1].publicKey && second.remoteKey == keys[0].publicKey)
+        #expect(
+            first.secrets.aes == second.secrets.aes && first.secrets.egress.digest() == second.secrets.ingress.digest())
+        var (end, stranger) = (try dial(0, 1), try dial(2, 0))
+        #expect(throws: RLPxError.self) { try end.receive(stranger.takeOutput()[...]) }
+    }
+
     @Test("the same randomness gives the same bytes, another gives others")
     func deterministic() throws {
         #expect(try HandshakePair(seed: 7).auth == HandshakePair(seed: 7).auth)

@@ -10,6 +10,9 @@ public import SansIO
 ///     initiator: init(initiatorTo:) -> output auth;   receive ack  -> Completed
 ///     recipient: init(recipient:);                    receive auth -> output ack, Completed
 ///
+/// If two dials cross (TCP's simultaneous open), both ends get auth in place of ack. The end with the lower key ignores it, and the
+/// other one goes on as the recipient.
+///
 /// After an error the connection must be closed; nothing is sent to the peer.
 public struct Handshake: Sendable {
     /// The maximum size of a received message without its size prefix, in bytes (go-ethereum).
@@ -33,6 +36,8 @@ public struct Handshake: Sendable {
     private let role: Role
     /// Whether there is no encryption: only in a simulation.
     private var isPlain = false
+    /// Whether the auth of a crossing dial was ignored.
+    private var hasCrossed = false
     private let identity: PrivateKey
     private let ephemeral: PrivateKey
     private let nonce: Hash32
@@ -116,7 +121,17 @@ public struct Handshake: Sendable {
         switch role {
         case _ where isPlain: return try receivePlain(envelope, rest: rest)
         case .initiator(let remoteKey, let auth):
-            return try receive(ack: envelope, from: remoteKey, auth: auth, rest: rest)
+            do {
+                return try receive(ack: envelope, from: remoteKey, auth: auth, rest: rest)
+            } catch {
+                guard case .malformedHandshake = error, !hasCrossed,
+                    (try? HandshakeEnvelope.open(envelope, as: AuthMessage.self, with: identity))?.initiatorKey
+                        == remoteKey
+                else { throw error }
+                hasCrossed = true
+                return identity.publicKey.bytes.lexicographicallyPrecedes(remoteKey.bytes)
+                    ? try receive(rest[...]) : try receive(auth: envelope, rest: rest)
+            }
         case .recipient:
             return try receive(auth: envelope, rest: rest)
         }
