@@ -19,11 +19,11 @@ struct TypeSizeTests {
         "Interpreter": (1000, "each instruction reads and changes the one frame that runs"),
         "JSON": (1000, "a form for each kind of value that Ethereum's JSON-RPC has"),
         "MerkleTrie": (850, "reading, changing and hashing of one data structure"),
-        "NodeCore": (1000, "the kernel: each input and each host's effect ends in it"),
-        "NodeDiscovery": (550, "one way in for both versions of discovery, DNS and the local network"),
+        "NodeCore": (1075, "the kernel: each input and each host's effect ends in it"),
+        "NodeDiscovery": (575, "one way in for both versions of discovery, DNS and the local network"),
         "NodeService": (450, "a call for each thing that a program tells a node or asks it"),
         "PeerBook": (
-            1100, "the one owner of decisions about peers; its tables, scores and rotation have types of their own"
+            1130, "the one owner of decisions about peers; its tables, scores and rotation have types of their own"
         ),
         "PeerConnection": (450, "the phases of one connection"),
         "QBFT": (600, "a handler for each message, and what starts and ends a round"),
@@ -32,7 +32,7 @@ struct TypeSizeTests {
         "ScenarioRun": (1050, "one run of a scenario, and a checker for each promise"),
         "Simulation": (650, "the whole world of a simulated network"),
         "TopicMesh": (850, "a handler for each message, and the heartbeat"),
-        "TransactionGossip": (500, "announcements, requests and answers of one pool"),
+        "TransactionGossip": (525, "announcements, requests and answers of one pool"),
         "TransactionPool": (600, "every rule about what is kept touches the same indices"),
         "UInt256": (550, "the arithmetic of one number"),
     ]

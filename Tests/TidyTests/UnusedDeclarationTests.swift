@@ -8,7 +8,6 @@ struct UnusedDeclarationTests {
     /// What tests look at from outside, and why the product doesn't. This list gets shorter only.
     static let exceptions = [
         "EthNode.servedRange": "what peers are told, which the node itself needs in its parts only",
-        "NodeDiscovery.requestNodes": "a lookup at once, in place of a wait for the next one",
         "PeerBook.candidateCount": "the operator sees candidates by source",
         "PeerBook.pendingSessionCount": "the operator sees no connections that aren't peers",
         "PeerGraph.meanDegree": "checks how graphs are drawn",

@@ -45,6 +45,10 @@ extension PeerBook {
             return refuse(connection, id, .tooManyPendingSessions, now: now)
         }
         connections.greet(connection, now: now)
+        // Only now is it known that the key exchange wasn't a replay.
+        for old in connections.links(of: id) where hasMoved(from: old, to: link, now: now) {
+            close(old.connection, .alreadyConnected, now: now)
+        }
         return nil
     }
 
@@ -89,8 +93,10 @@ extension PeerBook {
         if let expected = link.node, expected != id { return .unexpectedIdentity }
         if let refusal = reputationRefusal(of: id, link, now: now) { return refusal }
         let others = connections.links(of: id).filter { $0.connection != link.connection }
-        return others.allSatisfy { isWinner(link, over: $0, node: id, now: now) || $0.phase == .opening }
-            ? nil : .alreadyConnected
+        return others.allSatisfy {
+            isWinner(link, over: $0, node: id, now: now) || $0.phase == .opening
+                || hasMoved(from: $0, to: link, now: now)
+        } ? nil : .alreadyConnected
     }
 
     /// Why a node is refused for its offences, for those of its subnet, or for its id. None of them counts for the
@@ -112,9 +118,11 @@ extension PeerBook {
     private func slotRefusal(of id: NodeID, _ link: ConnectionTable.Link) -> PeerRefusal? {
         guard !trusted.contains(id) else { return nil }
         // A duplicate that this connection replaces frees its slot.
-        let freed = connections.links(of: id).count { $0.connection != link.connection && $0.phase == .ready }
-        if connections.peerCount - freed >= limits.maxPeers { return .tooManyPeers }
-        if link.isInbound, !isStatic(id), connections.inboundCount >= limits.maxInbound {
+        let freed = connections.links(of: id).filter { $0.connection != link.connection && $0.phase == .ready }
+        if connections.peerCount - freed.count >= limits.maxPeers { return .tooManyPeers }
+        if link.isInbound, !isStatic(id),
+            connections.inboundCount - freed.count(where: \.isInbound) >= limits.maxInbound
+        {
             return .inboundSlotsFull
         }
         return nil
@@ -126,6 +134,13 @@ extension PeerBook {
         for old in connections.links(of: id) where old.isReady(for: limits.duplicateGrace, now: now) {
             demandAnswer(of: old.connection)
         }
+    }
+
+    /// Whether a node that connects again must have lost its old session: it has dialed twice, or it has another address.
+    private func hasMoved(from old: ConnectionTable.Link, to link: ConnectionTable.Link, now: Instant) -> Bool {
+        limits.followsMovedPeers && link.isInbound && !link.endpoint.ip.isLAN && !link.isRelayed
+            && old.isReady(for: limits.duplicateGrace, now: now)
+            && (old.isInbound || old.endpoint.ip != link.endpoint.ip)
     }
 
     /// Whether a connection that was just identified replaces another one to the same node.

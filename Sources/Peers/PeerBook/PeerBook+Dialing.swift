@@ -109,7 +109,7 @@ extension PeerBook {
     /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail
     /// (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
-        let free = limits.maxDialed - connections.dialedCount
+        let free = dialedSlots - connections.dialedCount
         guard free > 0, connections.peerCount < limits.maxPeers else { return false }
         return connections.dialingCount < min(2 * free, limits.maxActiveDials)
     }

@@ -21,11 +21,13 @@ extension PeerBook {
 
     /// A connection is closed. Ignored if the book has closed it itself.
     package mutating func disconnected(_ connection: ConnectionID, _ cause: CloseCause, now: Instant) {
-        if let link = connections[connection], let offence = cause.offence {
+        if let link = connections[connection], let offence = cause.offence, !link.isRelayed,
+            !isOfFormerNetwork(link, now: now)
+        {
             // A key exchange proves no identity, since it can be replayed. A frame does.
             if link.phase != .opening, cause != .timeout(.hello), let id = link.node {
                 _ = judge(offence, by: id, at: link.endpoint.ip, now: now)
-            } else if link.isInbound {
+            } else if link.isInbound, !link.isPunched {
                 chargeSubnet(of: link.endpoint.ip, table[offence].points, now: now)
             }
         }
@@ -55,7 +57,14 @@ extension PeerBook {
         updateContact(of: link, now: now)
         let setback = cause.map { Setback($0, wasReady: link.phase == .ready) } ?? .unreachable
         guard !link.isInbound || candidates[id] != nil || setback.isLasting else { return }
-        postponeDial(to: id, after: setback, link, now: now)
+        if setback.mayBeOfNetwork, isOfFormerNetwork(link, now: now) {
+            candidates.release(id, at: nil)
+        } else if setback == .unreachable, isNetworkNew(now: now) {
+            // Routes come a moment after the address.
+            candidates.release(id, at: now + .seconds(2))
+        } else {
+            postponeDial(to: id, after: setback, link, now: now)
+        }
     }
 
     private mutating func postponeDial(

@@ -6,9 +6,10 @@ package import SansIO
 extension PeerBook {
     /// Admits an accepted connection, or refuses it before anything is read from it.
     ///
+    /// - Parameter isPunched: whether this node is punching a hole for that endpoint.
     /// - Returns: why it is refused; nil if it is admitted. From then on it counts.
     package mutating func admitInbound(
-        _ connection: ConnectionID, from endpoint: Endpoint, now: Instant
+        _ connection: ConnectionID, from endpoint: Endpoint, isPunched: Bool = false, now: Instant
     ) -> InboundRefusal? {
         connections.expireRecentHosts(now: now)
         rotation.expireIdledSubnets(now: now)
@@ -18,7 +19,9 @@ extension PeerBook {
             emit(.inboundRefused(endpoint, refusal))
             return refusal
         }
-        connections.open(.init(connection: connection, endpoint: endpoint, isInbound: true, since: now))
+        var link = ConnectionTable.Link(connection: connection, endpoint: endpoint, isInbound: true, since: now)
+        link.isPunched = isPunched
+        connections.open(link)
         return nil
     }
 

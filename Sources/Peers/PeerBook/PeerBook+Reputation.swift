@@ -33,6 +33,7 @@ extension PeerBook {
     package mutating func report(_ offence: Offence, by connection: ConnectionID, now: Instant) -> Verdict {
         guard let link = connections[connection], let id = link.node else { return .keep }
         if offence.isLateness {
+            guard !link.isRelayed, !isOfFormerNetwork(link, now: now) else { return .keep }
             var isExplained = false
             connections.updateUsefulness(of: connection) { isExplained = $0.explainsLateness(now: now) }
             if isExplained { return .keep }

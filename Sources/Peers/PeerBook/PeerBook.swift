@@ -23,7 +23,12 @@ package struct PeerBook: Sendable {
     /// dialed.
     package var candidateFilter: (any CandidateFilter)?
 
+    /// Whether others can't dial this node, which then dials more peers itself.
+    package var isUnreachable = false
+
     var random: NodeRandom
+    /// When this machine's network has changed last.
+    var networkChange: Instant?
     var candidates: CandidatePool
     var backoff: DialBackoff
     var contacts: KnownContacts
@@ -70,8 +75,9 @@ package struct PeerBook: Sendable {
     package var candidateCount: Int { candidates.count }
     /// Whether there are free slots for dialed peers.
     package var lacksDialedPeers: Bool {
-        connections.dialedCount < limits.maxDialed && connections.peerCount < limits.maxPeers
+        connections.dialedCount < dialedSlots && connections.peerCount < limits.maxPeers
     }
+    var dialedSlots: Int { isUnreachable ? limits.maxDialedIfUnreachable : limits.maxDialed }
 
     /// Whether the node may connect even if all slots are taken, and is never disconnected for an offence.
     package func isTrusted(_ id: NodeID) -> Bool { trusted.contains(id) }

@@ -46,6 +46,10 @@ package struct PeerLimits: Hashable, Sendable {
     /// stays. Later, the newer one is refused.
     package var duplicateGrace = Duration.seconds(5)
 
+    /// Whether a node that connects again takes the place of its old session, outside of local networks. Otherwise it is refused
+    /// until that one is found to be dead, and can't try again for `inboundThrottle`.
+    package var followsMovedPeers = false
+
     /// Minimum proof of work of a node's id (`NodeID.work`), in leading zero bits of its hash. All nodes of a private
     /// network must use the same value; 0 on public ones.
     package var minNodeIDWork = 0
@@ -137,6 +141,9 @@ extension PeerLimits {
     package var maxDialed: Int {
         dialRatio > 0 && maxPeers > 0 ? max(1, maxPeers / dialRatio, min(minDialed, maxPeers / 2)) : 0
     }
+
+    /// Number of dialed slots of a node that others can't dial. The rest is for nodes that peers introduce.
+    package var maxDialedIfUnreachable: Int { maxDialed > 0 ? max(maxDialed, maxPeers - maxPeers / 4) : 0 }
 
     /// Number of inbound slots.
     package var maxInbound: Int { maxPeers - maxDialed }

@@ -4,12 +4,12 @@
 /// the bound needs no list of insertion order, and nothing is ever iterated.
 ///
 /// - Complexity: O(1) amortised.
-struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+package struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     let capacity: Int
     private var young: [Key: Value] = [:]
     private var old: [Key: Value] = [:]
 
-    init(capacity: Int) {
+    package init(capacity: Int) {
         precondition(capacity > 0)
         self.capacity = capacity
     }
@@ -20,7 +20,7 @@ struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     /// Drops the old generation: what hasn't been written since the call before this one.
     mutating func age() { (old, young) = (young, [:]) }
 
-    subscript(_ key: Key) -> Value? {
+    package subscript(_ key: Key) -> Value? {
         get { young[key] ?? old[key] }
         set {
             guard let newValue else {

@@ -55,6 +55,9 @@ struct CandidatePool: Sendable {
     /// Nodes that the candidate filter doesn't apply to.
     var unfiltered: Set<NodeID> = []
 
+    /// The nodes that the operator wants.
+    private(set) var statics: Set<NodeID> = []
+
     private var readyStatic = IndexedSet<NodeID>()
     private var readyUseful = IndexedSet<NodeID>()
     private var ready = PrefixSet()
@@ -116,6 +119,7 @@ struct CandidatePool: Sendable {
         failures: (NodeID) -> Int
     ) -> Admission {
         let id = contact.id
+        if source == .operator { statics.insert(id) }
         guard candidates[id] == nil else {
             update(with: contact, from: source, readyAt: readyAt)
             return .updated
@@ -178,6 +182,7 @@ struct CandidatePool: Sendable {
             shares[known.origin, default: 0] -= 1
         }
         members.remove(id)
+        statics.remove(id)
         removeFromReady(id)
         setDelay(of: id, until: nil)
     }
@@ -236,6 +241,7 @@ struct CandidatePool: Sendable {
     mutating func clearStatic(_ id: NodeID) {
         guard candidates[id]?.isStatic == true else { return }
         candidates[id]?.isStatic = false
+        statics.remove(id)
         if readyStatic.contains(id) { schedule(id, at: nil) }
     }
 

@@ -43,6 +43,9 @@ struct ConnectionTable: Sendable {
         var since: Instant
         let opened: Instant
         var usefulness = Usefulness()
+        /// Whether it counts as inbound although this node may have opened it, to an address that a peer has named. Then nothing
+        /// is held against that address before a node has proved to be there.
+        var isPunched = false
 
         init(connection: ConnectionID, endpoint: Endpoint, isInbound: Bool, node: NodeID? = nil, since: Instant) {
             self.connection = connection
@@ -52,6 +55,9 @@ struct ConnectionTable: Sendable {
             self.since = since
             opened = since
         }
+
+        /// Whether it goes through a relay. Then it has no address, and the relay can delay, change or end it.
+        var isRelayed: Bool { endpoint.ip.isUnspecified }
 
         /// Nil for a peer.
         var stage: Stage? {
@@ -101,6 +107,9 @@ struct ConnectionTable: Sendable {
 
     /// The dialed connections in all phases, ordered by connection.
     var dialed: [Link] { links.values.filter { !$0.isInbound }.sorted { $0.connection < $1.connection } }
+
+    /// Whether a connection that this node has dialed goes to the address.
+    func hasDialed(_ ip: IPAddress) -> Bool { links.values.contains { !$0.isInbound && $0.endpoint.ip == ip } }
 
     /// The connections of a node, oldest first.
     func links(of node: NodeID) -> [Link] { (byNode[node] ?? []).compactMap { links[$0] } }
@@ -152,7 +161,7 @@ struct ConnectionTable: Sendable {
         if let node = link.node { byNode[node, default: []].append(link.connection) }
         subnets.add(ip)
         if link.isInbound {
-            if !ip.isLAN { recentHosts.insert(ip.host, now: link.opened) }
+            if !ip.isLAN, !link.isRelayed, !link.isPunched { recentHosts.insert(ip.host, now: link.opened) }
         } else {
             dialedSubnets.add(ip)
         }

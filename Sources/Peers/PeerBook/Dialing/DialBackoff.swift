@@ -14,6 +14,7 @@ struct DialBackoff: Sendable {
         var readyAt: Instant
         /// Where the node wasn't found; nil if it was reached, so that the delay applies to all its endpoints.
         var endpoint: Endpoint?
+        var setback: Setback
 
         func applies(to other: Endpoint) -> Bool { endpoint.map { $0 == other } ?? true }
     }
@@ -47,7 +48,7 @@ struct DialBackoff: Sendable {
         let delay = min(doubled, limit)
         // Nodes that failed together shall not be dialed together.
         let readyAt = now + delay + random.duration(below: delay / 8)
-        set(id, Entry(failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint))
+        set(id, Entry(failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, setback: setback))
         return readyAt
     }
 
@@ -59,6 +60,13 @@ struct DialBackoff: Sendable {
         guard entries[id]?.endpoint?.ip == ip else { return false }
         entries[id] = nil
         return true
+    }
+
+    /// Forgets the failures that this machine's network may have caused, and returns their nodes in order.
+    mutating func resetThoseOfNetwork() -> [NodeID] {
+        let ids = entries.filter(\.value.setback.mayBeOfNetwork).keys.sorted()
+        for id in ids { entries[id] = nil }
+        return ids
     }
 
     private mutating func set(_ id: NodeID, _ entry: Entry) {

@@ -64,6 +64,9 @@ public enum Setback: String, CaseIterable, Hashable, Sendable {
         }
     }
 
+    /// Whether it happens to honest nodes while this machine has no network.
+    var mayBeOfNetwork: Bool { self == .unreachable || self == .badHandshake || self == .closed }
+
     /// The delay after the first failure, and the limit for its doubling.
     ///
     /// On the internet no delay is below 35 s: nodes refuse a second connection from an address within 30 s, and

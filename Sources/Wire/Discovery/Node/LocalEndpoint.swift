@@ -2,10 +2,18 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The endpoint that this node advertises, of each family of addresses: configured, or learned from peers.
+/// The endpoint that this node advertises, of each family of addresses: forwarded by a router, learned from peers, or configured.
 struct LocalEndpoint: Sendable {
-    private let v4: IPAddress?
-    private let v6: IPAddress?
+    /// Where a router forwards the node's ports.
+    struct Forwarded: Sendable {
+        let udp: Endpoint
+        let tcpPort: UInt16
+    }
+
+    private var v4: IPAddress?
+    private var v6: IPAddress?
+    private var forwardedV4: Forwarded?
+    private var forwardedV6: Forwarded?
     /// The families in which the statements of peers replace the configured address.
     private let learned: AddressFamilies
     let udpPort: UInt16
@@ -24,11 +32,23 @@ struct LocalEndpoint: Sendable {
     }
 
     /// The advertised address and port of discovery of one family.
-    private var endpointV4: Endpoint? { learnedV4 ?? v4.map { Endpoint(ip: $0, port: udpPort) } }
-    private var endpointV6: Endpoint? { learnedV6 ?? v6.map { Endpoint(ip: $0, port: udpPort) } }
+    private var endpointV4: Endpoint? { forwardedV4?.udp ?? learnedV4 ?? v4.map { Endpoint(ip: $0, port: udpPort) } }
+    private var endpointV6: Endpoint? { forwardedV6?.udp ?? learnedV6 ?? v6.map { Endpoint(ip: $0, port: udpPort) } }
 
     /// The advertised endpoint of discovery, if there is one.
     var endpoint: Endpoint? { endpointV4 ?? endpointV6 }
+
+    mutating func setForwarded(_ forwarded: Forwarded?, in family: AddressFamilies) {
+        if family == .v4 { forwardedV4 = forwarded } else { forwardedV6 = forwarded }
+    }
+
+    /// Announces an address until peers have named another one.
+    mutating func assume(_ ip: IPAddress) {
+        if ip.isV4 { (v4, learnedV4) = (ip, nil) } else { (v6, learnedV6) = (ip, nil) }
+    }
+
+    /// What peers have stated so far may be of another network.
+    mutating func forgetStatements() { predictor = EndpointPredictor() }
 
     /// Handles a peer's statement of our endpoint; true if the learned endpoint changed.
     mutating func stated(_ stated: Endpoint, by host: IPAddress, now: Instant) -> Bool {
@@ -50,6 +70,8 @@ struct LocalEndpoint: Sendable {
         let portV6 = endpointV6?.port ?? port
         draft.set(Key.udp, integer: port == 0 ? nil : UInt64(port))
         draft.set(Key.udp6, integer: portV6 == port ? nil : UInt64(portV6))
-        draft.set(Key.tcp, integer: tcpPort == 0 ? nil : UInt64(tcpPort))
+        let (tcp, tcpV6) = (forwardedV4?.tcpPort ?? tcpPort, forwardedV6?.tcpPort ?? tcpPort)
+        draft.set(Key.tcp, integer: tcp == 0 ? nil : UInt64(tcp))
+        draft.set(Key.tcp6, integer: tcpV6 == tcp || endpointV6 == nil ? nil : UInt64(tcpV6))
     }
 }
