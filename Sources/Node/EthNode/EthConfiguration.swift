@@ -43,6 +43,8 @@ public struct EthConfiguration: HostConfiguration {
     public var targetGasLimit: UInt64 = 30_000_000
     /// The limits of the transaction pool.
     public var pool = PoolLimits()
+    /// Whether the transactions of the node's user go to one dialed peer first, so that others don't learn where they come from.
+    package var hasPrivateTransactions = false
 
     public init(
         genesis: Genesis, networkID: UInt64, consensus: any ConsensusDriver, executor: (any BlockExecutor)?

@@ -33,8 +33,11 @@ struct Transactions: Sendable {
         pool = TransactionPool(
             head: configuration.poolHead(after: head, isConfirmed: false, unixTime: unixTime),
             limits: configuration.pool)
+        var random = random
+        let secret = configuration.hasPrivateTransactions ? random.fork() : nil
         gossip = TransactionGossip(localID: localID, random: random)
         gossip.takesBlobs = configuration.blobVerifier != nil
+        if let secret { gossip.makePrivate(random: secret) }
     }
 
     /// When to call `deadlineReached` next; nil for never.
@@ -181,6 +184,7 @@ struct Transactions: Sendable {
             do throws(PoolError) {
                 let added = try add(verdict, from: entry.origin, now: node.now)
                 ready += added
+                if case .user = entry.origin { gossip.withhold(entry.transaction.hash, pool: pool) }
                 // What comes back after a reorganization was there before.
                 if case .reorganization = entry.origin {} else { readyLog.append(added) }
                 settle(entry, .success(entry.transaction.hash), &node)

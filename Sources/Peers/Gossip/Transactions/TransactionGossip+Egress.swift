@@ -16,7 +16,9 @@ extension TransactionGossip {
         var bytes = 0
         for hash in hashes {
             guard bytes < EthLimits.softResponseBytes else { break }
-            guard let item = pool[hash].map({ version.item($0.pooled) }) else { continue }
+            guard stem?.hides(hash, from: peer) != true, let item = pool[hash].map({ version.item($0.pooled) }) else {
+                continue
+            }
             // If the peer's allowance is used up, or its output queue is full, it gets a shorter response, but at least
             // one small transaction: an empty response would claim that we lack what we announced.
             let isFree = items.isEmpty && item.count <= EthLimits.maxBroadcastTransactionBytes

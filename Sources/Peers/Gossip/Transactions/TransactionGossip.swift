@@ -36,6 +36,8 @@ public struct TransactionGossip: Sendable {
     var refused: RecentSet<Hash32>
     /// Transactions in blocks.
     var included: RecentSet<Hash32>
+    /// Nil unless the transactions of the node's user are private.
+    var stem: TransactionStem?
     private let choice: PushChoice
     var broadcastDue: Instant?
     var announceDue: Instant?
@@ -59,13 +61,14 @@ public struct TransactionGossip: Sendable {
 
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        .earliest(.earliest(fetcher.deadline, cells.deadline), broadcastDue, announceDue)
+        .earliest(.earliest(fetcher.deadline, cells.deadline, stem?.deadline), broadcastDue, announceDue)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
         advanceFetcher(now: now)
         advanceCells(now: now)
+        if let due = stem?.deadline, due <= now { advanceStem(pool, now: now) }
         if let due = broadcastDue, due <= now { flushTransactions(pool, now: now) }
         if let due = announceDue, due <= now { flushAnnouncements(pool, now: now) }
     }
@@ -74,7 +77,9 @@ public struct TransactionGossip: Sendable {
     public mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
         var state = GossipPeer(peer, limits: limits, now: now)
-        for hash in pool.newestReadyHashes(limits.queuePerPeer) { state.announcements.append(hash) }
+        for hash in pool.newestReadyHashes(limits.queuePerPeer) where stem?.hides(hash, from: peer) != true {
+            state.announcements.append(hash)
+        }
         peers.insert(state)
         fetcher.peerJoined(peer)
         if !pool.isEmpty { flushAnnouncements(pool, now: now) }
@@ -92,6 +97,7 @@ public struct TransactionGossip: Sendable {
     /// Sends and announces transactions that have become ready in the pool. Those with blobs, large ones, and those that may not
     /// be paid for are only announced.
     public mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
+        let hashes = stem?.take(hashes, now: now) ?? hashes
         guard !peers.isEmpty else { return }
         var direct: [Address: [Bool]] = [:]
         var isBroadcast = false
@@ -100,9 +106,7 @@ public struct TransactionGossip: Sendable {
             guard let entry = pool[hash] else { continue }
             let isDirect = direct[entry.sender] ?? chooseDirect(entry.sender)
             direct[entry.sender] = isDirect
-            let isPushed =
-                entry.isPayable && entry.transaction.type != .blob
-                && entry.transaction.size <= EthLimits.maxBroadcastTransactionBytes
+            let isPushed = Self.isPushed(entry)
             for index in peers.states.indices where !peers.states[index].known.contains(hash) {
                 if isPushed, isDirect[index], uploadRoom > 0 {
                     peers.states[index].transactions.append(hash)
@@ -121,6 +125,32 @@ public struct TransactionGossip: Sendable {
             let next = lastAnnouncement.map { $0 + limits.announceInterval } ?? now
             if next <= now { flushAnnouncements(pool, now: now) } else { announceDue = next }
         }
+    }
+
+    /// From now on `withhold` has an effect.
+    package mutating func makePrivate(random: NodeRandom) { stem = TransactionStem(random: random) }
+
+    /// Notes a transaction of this node's user that has entered the pool. Call this before `added`.
+    package mutating func withhold(_ hash: Hash32, pool: TransactionPool) { stem?.withhold(hash, pool: pool) }
+
+    private mutating func advanceStem(_ pool: TransactionPool, now: Instant) {
+        guard let (sent, released) = stem?.advance(peers, pool: pool, now: now) else { return }
+        for (entry, index) in sent {
+            if Self.isPushed(entry) {
+                peers.states[index].transactions.append(entry.transaction.hash)
+                broadcastDue = broadcastDue ?? now
+            } else {
+                peers.states[index].announcements.append(entry.transaction.hash)
+                announceDue = announceDue ?? now
+            }
+        }
+        added(released, pool: pool, now: now)
+    }
+
+    /// Whether a transaction may be sent without a request.
+    private static func isPushed(_ entry: PoolEntry) -> Bool {
+        entry.isPayable && entry.transaction.type != .blob
+            && entry.transaction.size <= EthLimits.maxBroadcastTransactionBytes
     }
 
     /// Chooses the peers that get a sender's transactions in full.

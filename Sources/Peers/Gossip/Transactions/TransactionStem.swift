@@ -1,0 +1,85 @@
+import Chain
+import DevP2P
+import Primitives
+import SansIO
+
+/// The transactions of this node's user while others must not learn that they come from here (Dandelion's stem, one hop long).
+///
+/// Each goes to one of two dialed peers, which spreads it as any other. If no other peer has it some seconds later, it goes to the
+/// second one. After that it is gossiped as usual, so that two peers can't suppress it.
+struct TransactionStem: Sendable {
+    private static let width = 2
+    /// How long the same peers are used: each new one may be a spy.
+    private static let epoch = Duration.seconds(600)
+    /// The least time that a peer has to spread a transaction; at most it is twice that.
+    private static let embargo = Duration.seconds(4)
+
+    private var random: NodeRandom
+    /// The peers that have got each transaction.
+    private var withheld: [Hash32: [NodeID]] = [:]
+    private var due = DeadlineHeap<Hash32>()
+    private var chosen: [Peer] = []
+    private var epochEnd = Instant(nanoseconds: .min)
+    /// The number of transactions at which those are forgotten that have left the pool.
+    private var sweepAt = 1024
+
+    init(random: NodeRandom) { self.random = random }
+
+    var deadline: Instant? { due.next }
+
+    /// Whether a peer must not learn of a transaction.
+    func hides(_ hash: Hash32, from peer: Peer) -> Bool { withheld[hash].map { !$0.contains(peer.id) } ?? false }
+
+    mutating func withhold(_ hash: Hash32, pool: TransactionPool) {
+        if withheld.count >= sweepAt {
+            withheld = withheld.filter { pool.contains($0.key) }
+            sweepAt = max(1024, 2 * withheld.count)
+        }
+        withheld[hash] = []
+    }
+
+    /// Takes the withheld ones of the transactions that have become ready, and returns the others.
+    mutating func take(_ hashes: [Hash32], now: Instant) -> [Hash32] {
+        // A nanosecond apart, so that they leave in the order of their nonces.
+        for (index, hash) in hashes.enumerated() where withheld[hash] != nil && due[hash] == nil {
+            due.set(hash, to: now + .nanoseconds(index - hashes.count))
+        }
+        return hashes.filter { withheld[$0] == nil }
+    }
+
+    /// Handles the transactions that are due. Without a dialed peer they wait.
+    ///
+    /// - Returns: those to send, with the index of their peer, and those that aren't withheld any more.
+    mutating func advance(
+        _ peers: GossipPeers, pool: TransactionPool, now: Instant
+    ) -> (sent: [(entry: PoolEntry, peer: Int)], released: [Hash32]) {
+        var (sent, released): ([(entry: PoolEntry, peer: Int)], [Hash32]) = ([], [])
+        let indices = choose(among: peers, now: now)
+        let next = now + (indices.isEmpty ? .seconds(1) : Self.embargo + random.duration(below: Self.embargo))
+        while let hash = due.popDue(now) {
+            let told = withheld[hash] ?? []
+            let hasSpread = peers.states.contains { !told.contains($0.peer.id) && $0.known.contains(hash) }
+            guard let entry = pool[hash], !hasSpread, told.count < Self.width else {
+                withheld[hash] = nil
+                released.append(hash)
+                continue
+            }
+            due.set(hash, to: next)
+            guard !indices.isEmpty else { continue }
+            // The transactions of a sender take one way, so that they stay in order.
+            let index = indices[(Int(entry.sender.bytes[0]) + told.count) % indices.count]
+            withheld[hash] = told + [peers.ids[index]]
+            sent.append((entry, index))
+        }
+        return (sent, released)
+    }
+
+    /// The indices of the peers of this epoch. Who dials this node may do so to spy, so only dialed peers are chosen.
+    private mutating func choose(among peers: GossipPeers, now: Instant) -> [Int] {
+        if epochEnd <= now { (chosen, epochEnd) = ([], now + Self.epoch) }
+        chosen.removeAll { peers.index(of: $0) == nil }
+        let others = peers.states.map(\.peer).filter { !$0.isInbound && !chosen.contains($0) }
+        chosen += others.shuffled(using: &random).prefix(Self.width - chosen.count)
+        return chosen.compactMap(peers.index)
+    }
+}
