@@ -31,7 +31,7 @@ let commit: [CSetting] =
 let packages = [
     "HeapModule": "swift-collections", "DequeModule": "swift-collections", "Logging": "swift-log",
     "NIOCore": "swift-nio", "NIOPosix": "swift-nio", "NIOHTTP1": "swift-nio", "NIOWebSocket": "swift-nio",
-    "NIOEmbedded": "swift-nio", "ArgumentParser": "swift-argument-parser",
+    "NIOEmbedded": "swift-nio", "NIOSOCKS": "swift-nio-extras", "ArgumentParser": "swift-argument-parser",
     "CoreMetrics": "swift-metrics", "MetricsTestKit": "swift-metrics", "ServiceLifecycle": "swift-service-lifecycle",
     "Tracing": "swift-distributed-tracing", "InMemoryTracing": "swift-distributed-tracing",
 ]
@@ -153,6 +153,7 @@ let peers = shelf(
     "Peers",
     [
         room("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
+        room("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
         room("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
         room(
             "Sync",
@@ -170,11 +171,13 @@ let node = shelf(
         .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "CEmbedded", cSettings: commit),
         .target(name: "CSpawn"),
+        .target(name: "CRouters"),
         room("Faults", "SansIO DequeModule"),
         room(
             "NodeCore",
             """
-            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook DequeModule
+            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
+            DequeModule
             """),
         room(
             "EthNode",
@@ -189,8 +192,8 @@ let node = shelf(
         room(
             "NodeNIO",
             """
-            CResolver Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P EthWire Discovery NodeLists Sidecar \
-            Faults NodeCore Files NIOCore NIOPosix Logging
+            CResolver CRouters Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P EthWire Discovery NodeLists \
+            Sidecar Reach Faults NodeCore Files NIOCore NIOPosix NIOSOCKS Logging
             """),
         room(
             "EthService",
@@ -202,13 +205,13 @@ let node = shelf(
             "Recording",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
-            NodeLists Consensus PeerBook Gossip Sync NodeCore EthNode Files Networks NodeNIO
+            NodeLists Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files Networks NodeNIO
             """),
         room(
             "NodeRPC",
             """
             Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution NodeRecord DevP2P \
-            Consensus PeerBook Gossip Sync NodeCore EthNode Files NodeNIO EthService NIOCore NIOPosix NIOHTTP1 \
+            Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files NodeNIO EthService NIOCore NIOPosix NIOHTTP1 \
             NIOWebSocket DequeModule Logging Applications
             """),
     ])
@@ -223,7 +226,7 @@ let simulation = shelf(
             "Simulator",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
-            NodeLists Topics PeerBook Gossip Sync Faults NodeCore EthNode Links
+            NodeLists Topics PeerBook Reach Gossip Sync Faults NodeCore EthNode Links
             """),
         .target(name: "CGuard"),
         room(
@@ -236,7 +239,7 @@ let simulation = shelf(
             "Scenarios",
             """
             Primitives SansIO KeyValue EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Gossip Faults NodeCore EthNode Files Links Simulator Trials
+            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files Links Simulator Trials
             """),
     ])
 
@@ -254,7 +257,7 @@ let program = shelf(
             "Commands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            NodeLists Sidecar Consensus PeerBook Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles \
+            NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles \
             Networks NodeNIO EthService Recording NodeRPC Links Swarm Simulator Trials Scenarios Cluster \
             Logging ArgumentParser Applications
             """),
@@ -325,6 +328,7 @@ let allTests = [
     tests("ProgramTests", "EthService Simulator"),
     tests("RLPTests", "SansIO RLP TestVectors"),
     tests("RLPxTests", "RLPx TestVectors"),
+    tests("ReachTests", "Reach"),
     tests("RecordingTests", "StarlingMain TestChains"),
     // Programs for earlier releases, which may use what is deprecated.
     tests("ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], isGuest: true),
@@ -374,6 +378,7 @@ let package = Package(
     // Ranges, for packages that depend on this one and on something of the same.
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),

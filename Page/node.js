@@ -50,11 +50,8 @@ function summary(name, state) {
   return parts.filter(Boolean).join(" · ");
 }
 
-/** The words of the node itself about what is wrong with it. */
-function problems(state) {
-  const words = (state.status?.problems ?? []).join("; ");
-  return words ? `${words[0].toUpperCase()}${words.slice(1)}.` : "";
-}
+/** The words of the node itself as a sentence. */
+const sentence = (words) => (words ? `${words[0].toUpperCase()}${words.slice(1)}.` : "");
 
 async function identity(connection, status) {
   const info = await connection.call("admin_nodeInfo").catch(() => null);
@@ -77,16 +74,17 @@ async function identity(connection, status) {
 export async function open({ connection, name }) {
   const watch = new Watch(connection);
   const [title, lead, trouble, bars] = [make("h1"), make("p", { class: "lead" }), make("p", { class: "bad" }), pulse()];
-  const span = note("");
+  const [span, place] = [note(""), note("")];
   const tiles = figures.map(figure);
   const parts = [stages(), peers(), traffic(), drops()];
-  const element = make("article", {}, title, lead, trouble, bars, make("dl", { class: "figures" }, tiles), span, parts);
+  const element = make("article", {}, title, lead, place, trouble, bars, make("dl", { class: "figures" }, tiles), span, parts);
   const refresh = async () => {
     const state = await watch.next();
     say(title, `Block ${number(state.height)}`);
     say(lead, summary(name, state));
     say(span, state.history.length > 1 ? `The lines show the last ${duration(reach(state.history))}.` : "");
-    say(trouble, problems(state));
+    say(place, sentence(state.status?.reach?.text));
+    say(trouble, sentence((state.status?.problems ?? []).join("; ")));
     bars.update(state.blocks);
     for (const part of [...tiles, ...parts]) part.refresh(state);
     document.title = `${number(state.height)} · ${name || "Starling"}`;

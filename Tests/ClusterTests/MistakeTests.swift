@@ -54,6 +54,15 @@ struct MistakeTests {
         (["db", "import", "@/nowhere", "--datadir", "@/d"], "@/nowhere"),
         (["node", "--datadir", "@/d", "--bootnodes", "enode://12@1.2.3.4:1"], "128 hex"),
         (["node", "--datadir", "@/d", "--nat", "extip:x"], "extip:203"),
+        (["node", "--datadir", "@/d", "--nat", "upnp"], "--addr ::"),
+        (["node", "--datadir", "@/d", "--relay"], "--addr ::"),
+        (["node", "--datadir", "@/d", "--proxy", "http://127.0.0.1:1"], "socks5://HOST:PORT"),
+        (["node", "--datadir", "@/d", "--proxy", "socks5://me:secret@127.0.0.1:1"], "passwords"),
+        (["node", "--datadir", "@/d", "--proxy", "socks5://127.0.0.1:1"], "add --nodiscover"),
+        (
+            ["node", "--datadir", "@/d", "--proxy", "socks5://127.0.0.1:1", "--nodiscover", "--addr", "::"],
+            "--addr 127.0.0.1"
+        ),
         (["node", "--datadir", "@/d", "--addr", "nonsense", "--port", "0"], "nonsense"),
         (["node", "--datadir", "@/d", "--addr", "192.0.2.1", "--port", "0"], "192.0.2.1"),
         (

@@ -16,6 +16,7 @@ import PeerBook
 import Primitives
 import RLP
 import RLPx
+import Reach
 import Storage
 import TestChains
 import Testing
@@ -60,7 +61,8 @@ struct FieldTests {
             .jobCompleted(JobID(rawValue: 300)), .multicast([], from: place),
             .addPeer(NodeReference("enode://\(key.hex)@127.0.0.1:1?discport=2")),
             .removePeer(key.nodeID), .trust(key.nodeID, false), .controlSent(128), .clockSet(offset: .milliseconds(-5)),
-            .deadlineReached, .stop,
+            .deadlineReached, .stop, .reach(.woke), .reach(.addresses([place.ip], reachable: .v6)),
+            .reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9))), .reach(.notForwarded(.v4, "why")),
         ])
     }
 
@@ -138,6 +140,8 @@ struct FieldTests {
         (node.bootnodes, node.hearsay.nodeLists, node.discovery) = (network.bootnodeReferences, network.nodeLists, .v5)
         node.uploadLimits = [UploadLimit(bytesPerSecond: 5000), UploadLimit(bytesPerDay: 1 << 40)].compactMap(\.self)
         node.reputation = try ReputationTable(text: "merit firstBlock 33")
+        node.reach = ReachOptions()
+        node.reach?.relays = true
         var read = try NodeConfiguration(recorded: node.recorded, key: Self.key)
         #expect(read.reputation == node.reputation && read.bootnodes == node.bootnodes)
         // Its dictionaries have no fixed order.
@@ -150,6 +154,7 @@ struct FieldTests {
             .block(Self.hash), .snap, 200, 69, .max
         )
         chain.pool = PoolLimits(accountSlots: 3, globalSlots: 400, accountQueue: 5, globalQueue: 60)
+        chain.hasPrivateTransactions = true
         var again = try Self.copy(RecordedChain(chain)).configuration(consensus) { false }
         #expect(again.genesis == chain.genesis)
         chain.genesis = .devnet()
@@ -165,7 +170,7 @@ struct FieldTests {
         let consensus = try #require(Clique(Genesis.devnet().config))
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
         let counts: [(Any, Int)] = [
-            (node, 16), (node.addresses, 3), (node.hearsay, 2), (chain, 13), (chain.pool, 17),
+            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.hearsay, 2), (chain, 14), (chain.pool, 17),
             (chain.pool.unchecked, 5),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

@@ -19,8 +19,10 @@ struct Network {
     let keys: [PrivateKey]
     let accounts: [PrivateKey]
     let signers: Int
+    private let isPublic: Bool
 
-    init(nodes: Int, signers: Int, period: UInt64 = 2, start: UInt64 = 1_760_000_000) {
+    init(nodes: Int, signers: Int, period: UInt64 = 2, start: UInt64 = 1_760_000_000, isPublic: Bool = false) {
+        self.isPublic = isPublic
         keys = (0..<nodes).map { Self.key("node", $0) }
         accounts = (0..<4).map { Self.key("account", $0) }
         self.signers = signers
@@ -41,17 +43,19 @@ struct Network {
     }
 
     func contact(_ index: Int) -> NodeContact {
-        NodeContact(publicKey: keys[index].publicKey, ip: Self.ip(index), udpPort: 30303, tcpPort: 30303)
+        NodeContact(publicKey: keys[index].publicKey, ip: ip(index), udpPort: 30303, tcpPort: 30303)
     }
 
-    /// 10.x.y.z: a local network, as in a data centre.
-    private static func ip(_ index: Int) -> IPAddress { .v4(0x0a00_0001 + UInt32(index)) }
+    /// 10.x.y.z: a local network, as in a data centre. On the internet each node has a /16 of its own.
+    private func ip(_ index: Int) -> IPAddress {
+        .v4(isPublic ? 0x2000_0001 + UInt32(index) << 16 : 0x0a00_0001 + UInt32(index))
+    }
 
     func configuration(_ index: Int, maxPeers: Int = 25) throws -> ChainNodeConfiguration {
         var configuration = ChainNodeConfiguration(
             key: keys[index], clientID: "starling/simulated-\(index)", genesis: genesis, networkID: 4242,
             consensus: try #require(Clique(genesis.config, key: index < signers ? keys[index] : nil)),
-            executor: TransferExecutor(), advertisedIP: Self.ip(index), udpPort: 30303, tcpPort: 30303)
+            executor: TransferExecutor(), advertisedIP: ip(index), udpPort: 30303, tcpPort: 30303)
         configuration.node.maxPeers = maxPeers
         configuration.node.bootnodes = index == 0 ? [] : [.contact(contact(0))]
         return configuration

@@ -214,6 +214,9 @@ static const uint8_t scenario_gethlighting_json5[] = {
 static const uint8_t scenario_hearsay_liar_json5[] = {
 #embed "../../../Testnet/scenarios/hearsay-liar.json5"
 };
+static const uint8_t scenario_homes_json5[] = {
+#embed "../../../Testnet/scenarios/homes.json5"
+};
 static const uint8_t scenario_invalid_block_flood_json5[] = {
 #embed "../../../Testnet/scenarios/invalid-block-flood.json5"
 };
@@ -331,6 +334,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/scenarios/future-blocks.json5", scenario_future_blocks_json5),
     FILE_AT("Testnet/scenarios/gethlighting.json5", scenario_gethlighting_json5),
     FILE_AT("Testnet/scenarios/hearsay-liar.json5", scenario_hearsay_liar_json5),
+    FILE_AT("Testnet/scenarios/homes.json5", scenario_homes_json5),
     FILE_AT("Testnet/scenarios/invalid-block-flood.json5", scenario_invalid_block_flood_json5),
     FILE_AT("Testnet/scenarios/known-replay.json5", scenario_known_replay_json5),
     FILE_AT("Testnet/scenarios/lossy.json5", scenario_lossy_json5),

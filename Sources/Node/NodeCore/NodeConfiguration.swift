@@ -3,6 +3,7 @@ public import EthCrypto
 public import NodeRecord
 public import PeerBook
 public import Primitives
+package import Reach
 
 /// The addresses of a node besides `NodeConfiguration.advertisedIP`.
 public struct AddressOptions: Sendable, Hashable {
@@ -36,6 +37,8 @@ public struct NodeConfiguration: Sendable {
     public var discovery = DiscoveryVersions.both
     /// Where the node hears of others, besides discovery and its peers.
     public var hearsay = HearsayOptions()
+    /// What the node does about NATs, and about changes of its network; nil for nothing.
+    package var reach: ReachOptions?
     /// The nodes that discovery begins with. They may be on any chain, and accept no connections. Nodes given by host
     /// name are looked up repeatedly.
     public var bootnodes: [NodeReference] = []

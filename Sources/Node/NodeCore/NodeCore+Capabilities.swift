@@ -3,6 +3,7 @@ import Discovery
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 import Topics
 
@@ -104,6 +105,7 @@ extension NodeCore {
         case .clockDifference(let id, let difference): noteClock(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event as TopicsCapability.Event): carryOut(event)
+        case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }
         case .event(let event): emit(.capability(hosts.registered[host].descriptors[0].name, event))
         }
     }

@@ -2,13 +2,18 @@ import DevP2P
 import EthCrypto
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 
 // The life of a connection: TCP, RLPx handshake, Hello, session, end.
 extension NodeCore {
     mutating func accepted(_ id: ConnectionID, from endpoint: Endpoint) {
+        if !id.isRelayed, tellReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
+            return append(.disconnect(id, .requested))
+        }
         connections[id] = Connection(endpoint: endpoint, isInbound: true, since: now)
-        if let refusal = peers.admitInbound(id, from: endpoint, now: now) {
+        let isPunched = reach?.isPunching(endpoint) ?? false
+        if let refusal = peers.admitInbound(id, from: endpoint, isPunched: isPunched, now: now) {
             emit(.connectionRefused(endpoint, reason: "\(refusal)"))
             // No Disconnect is sent, because the RLPx handshake hasn't begun.
             close(id, .tooManyPeers)
@@ -128,7 +133,11 @@ extension NodeCore {
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
-        if let peer = connection.peer { emit(.peerDisconnected(peer, cause)) }
+        guard let peer = connection.peer else { return }
+        emit(.peerDisconnected(peer, cause))
+        if !isStopping, reach?.peerLeft(peer, cause, remaining: peers.peerCount, now: time.now) == true {
+            networkChanged()
+        }
     }
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
@@ -149,6 +158,7 @@ extension NodeCore {
         for target in targets {
             connections[target.connection] = Connection(endpoint: target.endpoint, isInbound: false, since: now)
             append(.dial(target.connection, to: target.endpoint, target.publicKey))
+            reach?.dialed(target.endpoint.ip, now: time.now)
             // The result is for the next dial, in case the node's address has changed.
             if let lookup = dns.hosts.dialing(target.publicKey.nodeID, now: now) { append(.resolve(lookup)) }
         }

@@ -3,6 +3,7 @@ import Discovery
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 
 extension NodeCore {
@@ -53,6 +54,7 @@ extension NodeCore {
             let source: ContactSource =
                 contact.record == nil ? .hearsay(by: contact.id) : version == .v4 ? .discv4 : .discv5
             peers.addCandidate(contact, from: source, now: now)
+            reach?.found(contact, now: time.now)
             if contact.record != nil { callAll(.nodeFound(contact)) }
         case .returned(let id, let ip): peers.returned(id, to: ip, now: now)
         case .talkRequested(let request): talkRequested(request)

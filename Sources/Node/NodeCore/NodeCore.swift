@@ -5,6 +5,7 @@ public import KeyValue
 import NodeRecord
 public import PeerBook
 import Primitives
+import Reach
 public import SansIO
 import Topics
 
@@ -38,6 +39,8 @@ public struct NodeCore: Sendable {
     var hosts = HostTable()
     var archive: PeerArchive
     var upload: Upload
+    /// Nil unless the configuration wants it, and before the start.
+    var reach: Reach?
     private var jobs = JobOwners()
 
     private enum Phase {
@@ -71,6 +74,7 @@ public struct NodeCore: Sendable {
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
         time = NodeTime(now: now)
         self.random = random
+        if configuration.reach != nil { register(ReachCapability()) }
     }
 
     /// Registers a capability. Call this before the first `handle`.
@@ -116,6 +120,7 @@ public struct NodeCore: Sendable {
         case .resolved(let lookup, let addresses): resolved(lookup, addresses)
         case .textsResolved(let lookup, let texts): textsResolved(lookup, texts)
         case .multicast(let bytes, let source): multicast(bytes, from: source)
+        case .command(ReachCapability.name, let input as ReachInput): handle(input)
         case .command(let name, let command): self.command(command, to: name)
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.note(control: bytes, now: now)
@@ -139,6 +144,7 @@ public struct NodeCore: Sendable {
             note(peers.deadline)
             note(archive.nextWrite)
             note(upload.deadline)
+            note(reach?.deadline)
             return earliest < .distantFuture ? earliest : nil
         }
     }
@@ -151,6 +157,7 @@ public struct NodeCore: Sendable {
 
     private mutating func start() {
         phase = .running
+        startReach()
         callAll(.started)
         // A host's candidate filter applies to the restored peers, so it must be set first.
         var budget = Self.maxHostEffects
@@ -177,6 +184,7 @@ public struct NodeCore: Sendable {
         followLists()
         searchLocalNetwork()
         peers.deadlineReached(now: now)
+        if reach?.deadline ?? .distantFuture <= now { tellReach { $0.deadlineReached($1, now: $2) } }
         if archive.nextWrite.map({ $0 <= now }) ?? false { savePeers() }
         for host in hosts.members.indices where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }
     }
@@ -189,6 +197,10 @@ public struct NodeCore: Sendable {
     /// remaining effects, and `deadline` is now.
     private mutating func settle() {
         var budget = Self.maxHostEffects
+        repeat { settle(&budget) } while reach != nil && carryOutReach()
+    }
+
+    private mutating func settle(_ budget: inout Int) {
         carryOutHosts(&budget)
         carryOutDiscovery()
         // What hosts do about nodes that discovery has found, and their responses to requests over discv5.

@@ -2,6 +2,7 @@ public import DevP2P
 public import NodeRecord
 public import PeerBook
 package import Primitives
+package import Reach
 public import SansIO
 
 /// The state of a node at one moment, for JSON-RPC, metrics, the status page and programs that monitor a node.
@@ -29,6 +30,8 @@ public struct NodeSnapshot: Sendable {
     public package(set) var upload = UploadStatus(limits: [])
     /// The latest decisions about peers, and the number of decisions for each reason.
     public package(set) var journal = PeerJournal()
+    /// Whether others can reach the node; nil for one that doesn't find that out.
+    package var reach: ReachStatus?
 
     private var parts: [ObjectIdentifier: any Sendable] = [:]
 
@@ -97,6 +100,7 @@ extension NodeCore {
         snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
         snapshot.upload = uploadStatus
         snapshot.journal = journal
+        snapshot.reach = reach?.status
         for host in hosts.registered {
             if let part = host.snapshotPart { snapshot.add(part) }
         }

@@ -22,6 +22,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Programs outside the node") var programs: ProgramOptions
     @OptionGroup(title: "Peers") var peers: PeerOptions
     @OptionGroup(title: "Peers by DNS") var hearsay: HearsayFlags
+    @OptionGroup(title: "Routers and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
     @OptionGroup(title: "Transaction pool") var pool: PoolOptions
     @OptionGroup(title: "JSON-RPC") var http: HTTPOptions

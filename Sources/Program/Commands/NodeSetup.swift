@@ -58,14 +58,9 @@ struct NodeSetup {
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
         consensusProgram = command.programs.consensusPath
         isAddressGiven = peers.addr != nil
-        let address = peers.addr ?? network.listenAddress
         var node = NodeConfiguration(
             key: key, clientID: Version.clientID(identity: peers.identity),
             udpPort: peers.nodiscover ? 0 : peers.discoveryPort ?? peers.port, tcpPort: peers.port)
-        try Self.setAddresses(peers, listening: address, in: &node)
-        node.discovery = peers.discovery.versions
-        node.discoveryEnabled = !peers.nodiscover
-        node.hearsay = try command.hearsay.options(for: network, isDiscovering: !peers.nodiscover)
         node.maxPeers = peers.maxpeers
         node.uploadLimits = try peers.uploadLimits()
         node.minNodeIDWork = peers.minNodeIDWork
@@ -88,12 +83,12 @@ struct NodeSetup {
         chain.stateHistory = command.history.states.length
         chain.newestEth = peers.ethVersion
         hasEngine = try command.engine.isWanted(chain.trust)
-        chain.pool = command.pool.limits
+        (chain.pool, chain.hasPrivateTransactions) = (command.pool.limits, command.reach.hasPrivateTransactions)
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
         chain.targetGasLimit = command.sealing.gasLimit
         self.chain = chain
         var configuration = NodeServiceConfiguration(node: node)
-        configuration.bindHost = address
+        try Self.setSockets(command, network, in: &configuration)
         try Self.setNodes(peers, network, in: &configuration)
         self.node = configuration
         warnings = [Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus)]
@@ -199,24 +194,16 @@ struct NodeSetup {
         return command.sealing.mine ? nodeKey : nil
     }
 
-    /// Sets the addresses that the node announces. Those that `--nat` doesn't give are learned from other nodes.
-    private static func setAddresses(
-        _ options: PeerOptions, listening address: String, in node: inout NodeConfiguration
+    /// Sets where the node listens, how it finds others, and how they find it.
+    private static func setSockets(
+        _ command: NodeCommand, _ network: NetworkDefinition, in configuration: inout NodeServiceConfiguration
     ) throws {
-        node.advertisedIP = IPAddress(address).flatMap { $0.isUnspecified ? nil : $0 } ?? .loopback
-        node.addresses.learned = .all
-        guard options.nat != "none" else { return }
-        let texts = options.nat.hasPrefix("extip:") ? HTTPOptions.list(String(options.nat.dropFirst(6))) : []
-        let addresses = texts.compactMap { IPAddress($0) }
-        let families = Set(addresses.map { AddressFamilies(of: $0) })
-        guard !addresses.isEmpty, addresses.count == texts.count, addresses.count == families.count else {
-            throw SetupError(
-                "--nat \(options.nat) is not supported; use 'none', or an IPv4 address, an IPv6 address or one of each, "
-                    + "such as extip:203.0.113.7,2001:db8::7")
-        }
-        node.advertisedIP = addresses.first { $0.isV4 } ?? addresses[0]
-        node.addresses.ipv6 = addresses.count == 2 ? addresses.first { !$0.isV4 } : nil
-        for address in addresses { node.addresses.learned.remove(AddressFamilies(of: address)) }
+        let peers = command.peers
+        configuration.bindHost = peers.addr ?? network.listenAddress
+        configuration.node.discovery = peers.nodiscover ? [] : peers.discovery.versions
+        configuration.node.hearsay = try command.hearsay.options(
+            for: network, isDiscovering: !peers.nodiscover && !command.reach.hidesAddress)
+        try command.reach.apply(to: &configuration)
     }
 
     /// Why the bootnodes may not answer in the version of discovery that was chosen.
@@ -273,7 +260,7 @@ extension NodeSetup {
         var configuration = NodeServiceConfiguration(
             node: NodeConfiguration(key: key, clientID: "", udpPort: 0, tcpPort: 0))
         try setNodes(peers, network, in: &configuration)
-        try setAddresses(peers, listening: peers.addr ?? network.listenAddress, in: &configuration.node)
+        try setSockets(command, network, in: &configuration)
         if let path = peers.reputationTable { _ = try reputationTable(path) }
         _ = try peers.capability.map(reservation)
     }

@@ -45,12 +45,6 @@ struct PeerOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The node's private key as 64 hexadecimal digits, for tests.", valueName: "hex"))
     var nodekeyhex: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "IP address to announce to other nodes: extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6; none announces the "
-                + "address that ten other nodes see, and that of --addr until then.", valueName: "method"))
-    var nat = "none"
-
     @Option(help: ArgumentHelp("Maximum number of peers.", valueName: "count"))
     var maxpeers = 50
 

@@ -71,7 +71,7 @@ struct SimulateCommand: ParsableCommand {
         help: ArgumentHelp(
             """
             Number of threads for a single seed. Default: the number of cores, at most \(mostThreads). It doesn't affect \
-            the results. Scenarios with NAT or failing disks take one.
+            the results. Scenarios with NAT, reach or failing disks take one.
             """, valueName: "count"))
     var threads: Int?
 

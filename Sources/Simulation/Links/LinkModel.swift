@@ -35,6 +35,8 @@ public struct LinkModel: Sendable {
     public var queueBytes = 4 << 20
     /// The share of nodes behind a NAT. Other nodes reach them only after they have sent something to them.
     public var natShare: Double = 0
+    /// The kinds of these NATs, which the nodes take in turn.
+    package var natKinds: [NATKind] = [.lenient]
     /// How long a NAT keeps a mapping after its node has sent something (RFC 4787, REQ-5: at least two minutes).
     public var natMemory: Duration = .seconds(120)
     /// The timeout of a dial without a response.

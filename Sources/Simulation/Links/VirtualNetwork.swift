@@ -65,9 +65,15 @@ package struct VirtualNetwork: Sendable {
 
     package func isBehindNAT(_ node: Int) -> Bool { places[node].nat != nil }
 
+    package func isBehindSymmetricNAT(_ node: Int) -> Bool { hasNAT && places[node].nat?.kind == .symmetric }
+
     package mutating func setBehindNAT(_ node: Int, _ isHidden: Bool) {
-        places[node].nat = isHidden ? NATTable() : nil
-        hasNAT = hasNAT || isHidden
+        setNAT(isHidden ? model.natKinds[node % model.natKinds.count] : nil, of: node)
+    }
+
+    package mutating func setNAT(_ kind: NATKind?, of node: Int) {
+        places[node].nat = kind.map(NATTable.init)
+        hasNAT = hasNAT || kind != nil
     }
 
     package mutating func setLink(of node: Int, upload: Double, download: Double) {
@@ -157,10 +163,10 @@ package struct VirtualNetwork: Sendable {
         leave(datagram: bytes, from: from, to: to, now: now).map { carryDatagram(from: from, to: to, left: $0) } ?? []
     }
 
-    /// When a datagram has left its sender; nil if there is no room for it.
-    package func leave(datagram bytes: Int, from: Int, to: Int, now: Instant) -> Instant? {
-        places[from].nat?.sent(to: to, now: now, memory: model.natMemory)
-        guard places[from].link.uploadBacklog(now) + bytes <= model.queueBytes,
+    /// When a datagram has left its sender; nil if there is no room for it, or nothing at its port.
+    package func leave(datagram bytes: Int, from: Int, to: Int, isAimed: Bool = true, now: Instant) -> Instant? {
+        places[from].nat?.sent(to: to, .datagram(isAimed: isAimed), now: now, memory: model.natMemory)
+        guard isAimed, places[from].link.uploadBacklog(now) + bytes <= model.queueBytes,
             linkFree(from: from, to: to, now: now) == nil
         else { return nil }
         return leave(bytes, from: from, to: to, now: now)
@@ -191,16 +197,17 @@ package struct VirtualNetwork: Sendable {
     }
 
     /// Whether the receiver's NAT lets a packet through.
-    package func admits(from: Int, to: Int, now: Instant) -> Bool {
-        places[to].nat?.admits(from, now: now, memory: model.natMemory) ?? true
+    package func admits(from: Int, to: Int, _ ports: PacketPorts = .datagram(), now: Instant) -> Bool {
+        places[to].nat?.admits(from, ports, now: now, memory: model.natMemory) ?? true
     }
 
     // MARK: TCP
 
     /// When a dial reaches the far end; nil if it never does.
-    package mutating func dial(from: Int, to: Int, now: Instant) -> Instant? {
-        places[from].nat?.sent(to: to, now: now, memory: model.natMemory)
-        guard !isBlocked(from: from, to: to), !isBlocked(from: to, to: from), admits(from: from, to: to, now: now)
+    package mutating func dial(from: Int, to: Int, _ ports: PacketPorts = .syn(), now: Instant) -> Instant? {
+        places[from].nat?.sent(to: to, ports, now: now, memory: model.natMemory)
+        guard !isBlocked(from: from, to: to), !isBlocked(from: to, to: from),
+            admits(from: from, to: to, ports, now: now)
         else { return nil }
         // A lost SYN is retransmitted after one second, then after two, four and so on (RFC 6298).
         var waited = Duration.zero

@@ -2,6 +2,7 @@ import DevP2P
 import NodeCore
 import NodeLists
 import Primitives
+import Reach
 import SansIO
 
 /// A scheduled input for a node, at a moment of virtual time.
@@ -12,6 +13,10 @@ struct Happening {
         /// A connection from another node has arrived, or one that this node dialed is established.
         indirect case connected(ConnectionID, to: Remote, key: PublicKey?, remoteIsReady: Instant)
         case refused(ConnectionID)
+        /// A connection has arrived that its dialer closes at once.
+        indirect case dialedBack(from: IPAddress)
+        /// TCP repeats the SYN of a punch.
+        indirect case repeated(ReachOrder, attempt: Int)
         /// Bytes of a connection, which pass the access link like a datagram.
         case bytes(ConnectionID, [UInt8], from: Remote, isThrough: Bool)
         case remoteClosed(ConnectionID)

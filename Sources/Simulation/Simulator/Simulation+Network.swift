@@ -2,6 +2,7 @@ import DevP2P
 import Links
 import NodeCore
 import Primitives
+import Reach
 import SansIO
 
 // What nodes post: the network between them, with all that it draws at random. One thread does this, in the order of the trace.
@@ -15,6 +16,7 @@ extension Simulation {
                 schedule(.datagram(bytes, from: node.remote(), isThrough: false), at: arrival, nodes[far].remote())
             }
         case .dial(let id, let endpoint, let key): dial(id, to: endpoint, key: key, from: node)
+        case .order(let order, let attempt): carry(order, attempt: attempt, of: node)
         case .bytes(let bytes, let id, let connection, let left):
             let far = connection.remote
             let arrival = network.carryStream(bytes.count, from: node.index, to: Int(far.node), left: left)
@@ -33,21 +35,26 @@ extension Simulation {
         }
     }
 
-    private func schedule(_ kind: Happening.Kind, at moment: Instant, _ remote: Remote) {
+    func schedule(_ kind: Happening.Kind, at moment: Instant, _ remote: Remote) {
         queue.insert(Happening(node: remote.node, life: remote.life, kind: kind), at: moment)
     }
 
-    /// The far end has the connection after one delay, the dialer after two.
     private func dial(_ id: ConnectionID, to: Endpoint, key: PublicKey, from node: SimulatedNode) {
+        let isFromListener = node.configuration.reach != nil && Reach.dialsFromListeningPort(to: to.ip)
+        guard let (index, isAimed) = target(to, from: node), index != node.index,
+            let arrival = network.dial(
+                from: node.index, to: index, .syn(isFromListener: isFromListener, isAimed: isAimed), now: now)
+        else { return schedule(.refused(id), at: now + links.connectTimeout, node.remote(id)) }
+        connect(id, of: node, to: nodes[index], key: key, arrival: arrival)
+    }
+
+    /// The far end has the connection after one delay, the dialer after two.
+    func connect(_ id: ConnectionID, of node: SimulatedNode, to target: SimulatedNode, key: PublicKey, arrival: Instant)
+    {
         let near = node.remote(id)
-        guard let index = nodeByEndpoint[to], index != node.index,
-            let arrival = network.dial(from: node.index, to: index, now: now)
-        else { return schedule(.refused(id), at: now + links.connectTimeout, near) }
-        let answer = arrival + network.delay(index, node.index)
-        let target = nodes[index]
+        let answer = arrival + network.delay(target.index, node.index)
         guard target.isRunning else { return schedule(.refused(id), at: answer, near) }
-        target.acceptedCount += 1
-        let far = target.remote(ConnectionID(accepted: target.acceptedCount))
+        let far = target.remote(target.accept())
         schedule(.connected(far.connection, to: near, key: nil, remoteIsReady: answer), at: arrival, far)
         schedule(.connected(id, to: far, key: key, remoteIsReady: arrival), at: answer, near)
     }

@@ -21,7 +21,9 @@ extension Simulation {
     /// The length of a window; nil if one thread must do all. A dial asks the far NAT at once, multicast ignores the links, and
     /// observers look at nodes as they are.
     var lookahead: Duration? {
-        guard !lanes.isEmpty, !network.hasNAT, !hasMulticast, observer == nil, inputObserver == nil else { return nil }
+        guard !lanes.isEmpty, !network.hasNAT, !needsOneThread, observer == nil, inputObserver == nil else {
+            return nil
+        }
         let least = min(network.leastDistance, links.connectTimeout)
         return least > .zero ? least : nil
     }

@@ -56,13 +56,16 @@ public final class Simulation {
     var network: VirtualNetwork
     var queue = EventQueue<Happening>()
     var nodeByEndpoint: [Endpoint: Int] = [:]
+    var nodeByAddress: [IPAddress: Int] = [:]
+    /// When two nodes have last been connected by hole punching.
+    var punched: [[Int]: Instant] = [:]
     var outages = Outages()
     /// Runs nodes on the caller's thread.
     let lane: Lane
     /// Run nodes side by side; none with one thread.
     var lanes: [Lane] = []
-    /// Whether a node looks for others on its local network.
-    var hasMulticast = false
+    /// Whether a node looks for others on its local network, or punches holes.
+    var needsOneThread = false
 
     /// - Parameter start: the wall-clock time at the start. It is fixed by default, so that runs are comparable.
     public init(
@@ -107,7 +110,8 @@ public final class Simulation {
         network.add(now: now)
         setSide(side, of: node)
         nodeByEndpoint[node.endpoint] = node.index
-        hasMulticast = hasMulticast || configuration.hearsay.localNetwork
+        nodeByAddress[node.endpoint.ip] = node.index
+        needsOneThread = needsOneThread || configuration.hearsay.localNetwork || configuration.reach != nil
         node.isRunning = true
         handle(.start, at: node)
         return node

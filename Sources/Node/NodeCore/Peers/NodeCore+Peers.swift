@@ -11,6 +11,7 @@ extension NodeCore {
     static func makePeerBook(_ configuration: NodeConfiguration, random: NodeRandom, now: Instant) -> PeerBook {
         var limits = PeerLimits(maxPeers: configuration.maxPeers)
         limits.minDialed = 8
+        limits.followsMovedPeers = configuration.reach != nil
         limits.minNodeIDWork = configuration.minNodeIDWork
         return PeerBook(
             limits: limits, table: configuration.reputation, localID: configuration.key.publicKey.nodeID,

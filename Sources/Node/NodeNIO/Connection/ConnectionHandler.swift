@@ -50,6 +50,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     private var stage = Stage.unconnected
     private var connection: PeerConnection?
     private var context: ChannelHandlerContext?
+    /// The socket of a dial, until the handler is added to it.
+    private var dialing: (any Channel)?
     private var timer = DeadlineTimer()
     private(set) var isAborted = false
     private(set) var flow = Flow()
@@ -108,6 +110,21 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     func abort() {
         isAborted = true
         context?.close(promise: nil)
+        dialing?.close(promise: nil)
+    }
+
+    /// Notes a socket that `begin` will be called with, so that `abort` can close it.
+    func dials(on channel: any Channel) throws(ChannelError) {
+        guard !isAborted else { throw .ioOnClosedChannel }
+        dialing = channel
+    }
+
+    /// Takes over a socket that is connected already.
+    func begin(on channel: any Channel) throws {
+        dialing = nil
+        guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
+        try channel.pipeline.syncOperations.addHandler(self)
+        if let context { channelActive(context: context) }
     }
 
     // MARK: For the owner, on any thread
@@ -288,6 +305,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         timer.cancel()
         while connection?.hasEvents == true { handOverBatch() }
         connection = nil
+        dialing = nil
         owner.connectionClosed(self)
     }
 }

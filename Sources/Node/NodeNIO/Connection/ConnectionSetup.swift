@@ -12,6 +12,7 @@ struct ConnectionSetup: Sendable {
     let bytes = ByteCounters()
     let logger: Logger
     var faults: FaultBoard?
+    var proxy: SOCKSProxy?
     /// The maximum size of one connection's events that its owner hasn't handled yet, in bytes. Together with
     /// `IngressLimits`, which bound the events in the connection itself, it limits the memory that a peer can use.
     var maxOwedBytes = 1 << 20

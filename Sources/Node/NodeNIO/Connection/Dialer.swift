@@ -16,6 +16,36 @@ enum Dialer {
         }.whenFailure { error in handler.connectionFailed(error) }
     }
 
+    /// As `dial`, from the listening port; from any other one if the system refuses that.
+    static func dial(_ endpoint: Endpoint, from listening: Endpoint, for handler: ConnectionHandler) {
+        // On the event loop, so that nothing is read before the handler is there.
+        handler.eventLoop.execute {
+            bootstrap(on: handler.eventLoop, from: listening, to: endpoint)
+                .channelInitializer { channel in
+                    channel.eventLoop.makeCompletedFuture {
+                        if let faults = handler.setup.faults {
+                            try FaultyLine.add(to: channel, faults, remote: endpoint)
+                        }
+                        try handler.dials(on: channel)
+                    }
+                }
+                .connect(to: SocketAddress(endpoint)).flatMapThrowing(handler.begin).whenFailure { error in
+                    if isPortTaken(error) { dial(endpoint, for: handler) } else { handler.connectionFailed(error) }
+                }
+        }
+    }
+
+    /// For connections from the listener's address, and from its port unless that is 0.
+    static func bootstrap(on loop: any EventLoop, from own: Endpoint, to endpoint: Endpoint) -> ClientBootstrap {
+        let ip: IPAddress = !own.ip.isUnspecified ? own.ip : endpoint.ip.isV4 ? .v4(0) : .v6(0, 0)
+        return ClientBootstrap(group: loop)
+            .connectTimeout(connectTimeout)
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelOption(.socketOption(.so_reuseaddr), value: 1)
+            .channelOption(.socketOption(.sharedPort), value: 1)
+            .bind(to: SocketAddress(Endpoint(ip: ip, port: own.port)))
+    }
+
     /// - Parameter prepare: adds the handlers, on the event loop.
     static func connect(
         to endpoint: Endpoint, on loop: any EventLoop, faults: FaultBoard?,

@@ -27,7 +27,7 @@ final class Acceptor: Sendable {
     func paused() { driver.withLock { $0 }?.lackedDescriptors() }
 
     /// Makes the handler of a new connection, on its event loop; nil refuses it.
-    func accept(_ channel: any Channel) -> ConnectionHandler? {
+    func accept(_ channel: any Channel, as role: ConnectionHandler.Role = .recipient) -> ConnectionHandler? {
         guard let driver = driver.withLock({ $0 }), let remote = channel.remoteAddress.flatMap({ Endpoint($0) }) else {
             return nil
         }
@@ -36,7 +36,7 @@ final class Acceptor: Sendable {
         guard count <= limit else { return nil }
         let number = accepted.add(1, ordering: .relaxed).newValue
         let handler = ConnectionHandler(
-            id: ConnectionID(accepted: number), role: .recipient, on: channel.eventLoop, setup: driver.setup,
+            id: ConnectionID(accepted: number), role: role, on: channel.eventLoop, setup: driver.setup,
             owner: driver)
         driver.accepted(handler, from: remote)
         return handler

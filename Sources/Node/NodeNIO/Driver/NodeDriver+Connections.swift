@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NodeCore
 import Primitives
+import Reach
 
 // Events of connections, which come from their event loops and go to the home loop.
 extension NodeDriver: ConnectionOwner {
@@ -55,12 +56,13 @@ extension NodeDriver: ConnectionOwner {
     }
 
     private func endedUnopened(_ connection: ConnectionHandler) {
-        switch connection.role {
-        case .initiator:
-            traffic.dialsFailed += 1
-            if let failure = connection.failure, isScarcity(failure) { return postpone(connection.id) }
-            handle(.dialFailed(connection.id))
-        case .recipient: handle(.connection(connection.id, [.closed(.network)]))
+        guard !connection.id.isAccepted else { return handle(.connection(connection.id, [.closed(.network)])) }
+        traffic.dialsFailed += 1
+        if let failure = connection.failure, isScarcity(failure) { return postpone(connection.id) }
+        guard let failure = connection.failure as? SOCKSProxy.Failure, let proxy = setup.proxy else {
+            return handle(.dialFailed(connection.id))
         }
+        notice(.capability(ReachCapability.name, ReachEvent.proxyFailed("\(proxy)", reason: failure.reason)))
+        handle(.dialPostponed(connection.id))
     }
 }

@@ -6,6 +6,7 @@ import NIOPosix
 import NodeCore
 import NodeLists
 import Primitives
+import Reach
 import SansIO
 
 /// Runs a `NodeCore` with sockets, the system's clock, worker threads and a resolver of host names.
@@ -28,6 +29,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     var socket: DatagramSocket?
     /// Nil unless the node looks for others on its local network.
     private var multicast: MulticastSocket?
+    /// Nil unless the node has `Reach`. Set before `start`.
+    var surroundings: Surroundings?
+    var proxiedNames = ProxiedNames()
     var traffic = Traffic()
     private let resolver: HostResolver
     private let texts: TextResolver
@@ -97,8 +101,10 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         }
         multicast?.open { [weak self] in self?.handle(.multicast($0.bytes, from: $0.from)) }
         handle(.start)
+        watchNetwork()
         clockTimer = home.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             self.checkClock()
+            self.watchNetwork()
         }
     }
 
@@ -155,25 +161,16 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendMulticast(let bytes): multicast?.send(bytes)
         case .run(let id, let job): run(id, job)
         case .reply(let reply): reply()
+        case .event(.capability(ReachCapability.name, let order as ReachOrder)): carryOut(order)
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
         case .event(let event): events.emit(event)
         }
     }
 
-    private func dial(_ id: ConnectionID, _ endpoint: Endpoint, _ key: PublicKey) {
-        guard !isStopping else { return handle(.dialFailed(id)) }
-        guard FileDescriptors.areSpare else { return postpone(id) }
-        traffic.connectionsDialed += 1
-        setup.logger.trace("dialing", metadata: ["connection": "\(id)", "endpoint": "\(endpoint)"])
-        let handler = ConnectionHandler(
-            id: id, role: .initiator(to: key), on: loops.group.next(), setup: setup, owner: self)
-        links[id] = Link(handler: handler)
-        Dialer.dial(endpoint, for: handler)
-    }
-
     /// Looks a host name up, which may take long: nothing waits for it.
     private func resolve(_ lookup: NameLookup) {
+        guard setup.proxy == nil else { return handle(.resolved(lookup, [proxiedNames.address(of: lookup.host)])) }
         let resolver = resolver
         Task {
             let addresses = await resolver.addresses(lookup.host)
@@ -203,13 +200,14 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         handle(.dialPostponed(id))
     }
 
-    /// Emits the event `descriptorsLacking`, at most once a minute. Called on any thread.
-    func lackedDescriptors() {
-        home.execute {
-            guard self.now >= self.nextShortageNotice else { return }
-            self.nextShortageNotice = self.now + Self.shortageInterval
-            self.events.emit(.descriptorsLacking(limit: FileDescriptors.limit))
-        }
+    /// Emits the event `descriptorsLacking`. Called on any thread.
+    func lackedDescriptors() { home.execute { self.notice(.descriptorsLacking(limit: FileDescriptors.limit)) } }
+
+    /// Emits an event about what the machine lacks, at most one a minute.
+    func notice(_ event: @autoclosure () -> NodeEvent) {
+        guard now >= nextShortageNotice else { return }
+        nextShortageNotice = now + Self.shortageInterval
+        events.emit(event())
     }
 
     private func run(_ id: JobID, _ job: Job) {
@@ -250,7 +248,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         }
         idle.futureResult.whenComplete { _ in alarm.cancel() }
         checkIdle()
-        return idle.futureResult
+        return surroundings?.mapper?.stop().flatMap { idle.futureResult } ?? idle.futureResult
     }
 
     func checkIdle() {

@@ -5,6 +5,7 @@ import NIOCore
 import NIOPosix
 public import NodeCore
 import Primitives
+import Reach
 import SansIO
 public import Sidecar
 
@@ -67,6 +68,7 @@ public actor NodeService {
         self.configuration = configuration
         self.hosts = hosts
         names = Set(hosts.flatMap(\.capabilities)).union(NodeCore.builtIn)
+        if configuration.node.reach != nil { names.insert(ReachCapability.name) }
         self.store = store
         loops = EventLoops(count: configuration.threads)
         home = loops.group.next()
@@ -228,7 +230,7 @@ public actor NodeService {
         var setup = ConnectionSetup(
             identity: node.key, hello: core.localHello, clock: clock, logger: configuration.logger)
         setup.limits = configuration.connectionLimits
-        setup.faults = configuration.faults
+        (setup.faults, setup.proxy) = (configuration.faults, configuration.proxy)
         return NodeDriver(
             core: core, home: home, loops: loops, setup: setup,
             jobs: NIOThreadPool(numberOfThreads: jobThreads),
@@ -239,9 +241,11 @@ public actor NodeService {
     private func run(_ running: Running) {
         driver = running.driver
         running.socket?.faults = configuration.faults
-        running.driver.start(socket: running.socket, multicast: running.multicast)
+        running.driver.surroundings = surroundings(of: running)
+        running.listener.sharesPort = running.driver.surroundings != nil
         running.acceptor.hand(to: running.driver)
         running.listener.open()
+        running.driver.start(socket: running.socket, multicast: running.multicast)
         state = .running(running)
         configuration.logger.debug(
             "listening",
@@ -249,6 +253,20 @@ public actor NodeService {
                 "host": "\(configuration.bindHost)", "tcp": "\(running.listener.port)",
                 "udp": "\(running.socket?.port ?? 0)",
             ])
+    }
+
+    private func surroundings(of running: Running) -> Surroundings? {
+        guard configuration.node.reach != nil, let listening = running.listener.endpoint else { return nil }
+        let mapper = configuration.portMapping.map { mapping in
+            PortMapper(
+                mapping, ports: Ports(tcp: listening.port, udp: running.socket?.port ?? 0),
+                families: listening.ip == .v6(0, 0) ? .all : AddressFamilies(of: listening.ip),
+                key: configuration.node.key,
+                home: home
+            ) { [weak driver = running.driver] in driver?.handle(.reach($0)) }
+        }
+        return Surroundings(
+            listening: listening, acceptor: running.acceptor, watch: NetworkWatch(bound: listening.ip), mapper: mapper)
     }
 
     /// Disconnects from all peers, writes the node's state, closes the sockets and waits for running jobs, for

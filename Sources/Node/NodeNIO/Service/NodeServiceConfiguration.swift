@@ -12,6 +12,10 @@ public struct NodeServiceConfiguration: Sendable {
     public var resolver = HostResolver.system
     /// The faults of a node in a cluster.
     package var faults: FaultBoard?
+    /// Has the router forward the ports of a node with `NodeConfiguration.reach`.
+    package var portMapping: PortMapping?
+    /// What all dials go through.
+    package var proxy: SOCKSProxy?
     /// Looks up the entries of node lists.
     public var textResolver = TextResolver.system
     /// The address or host name to listen on. `::` listens on IPv4 and IPv6, and only on IPv4 if the machine has no

@@ -15,13 +15,15 @@ extension AddressFamilies {
 
     /// The families in which this machine has an address that others can reach; all if it has none.
     private static var ofInterfaces: AddressFamilies {
-        var families: AddressFamilies = []
-        for device in (try? System.enumerateDevices()) ?? [] {
-            guard let ip = device.address.flatMap({ Endpoint($0)?.ip }), !ip.isLoopback, !ip.isLinkLocal else {
-                continue
-            }
-            families.insert(AddressFamilies(of: ip))
-        }
+        let families = AddressFamilies(IPAddress.ofInterfaces.map { AddressFamilies(of: $0) })
         return families.isEmpty ? .all : families
+    }
+}
+
+extension IPAddress {
+    /// The addresses of this machine that others may reach.
+    static var ofInterfaces: [IPAddress] {
+        ((try? System.enumerateDevices()) ?? []).compactMap { $0.address.flatMap { Endpoint($0)?.ip } }
+            .filter { !$0.isLoopback && !$0.isLinkLocal }
     }
 }

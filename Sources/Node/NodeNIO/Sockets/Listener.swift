@@ -19,6 +19,8 @@ final class Listener: @unchecked Sendable {
     private let logger: Logger
     private(set) var channel: any Channel
     private var isClosing = false
+    /// Whether dials may come from its port. Set before `open`.
+    var sharesPort = false
 
     /// The maximum number of connections that wait to be accepted.
     private static let backlog: CInt = 256
@@ -72,6 +74,8 @@ final class Listener: @unchecked Sendable {
     /// Starts accepting connections. Called on the home loop.
     func open() {
         channel.closeFuture.whenComplete { _ in self.lost() }
+        // Only after the bind, so that a second node is still told that the port is taken.
+        if sharesPort { channel.setOption(.socketOption(.sharedPort), value: 1).whenFailure { _ in } }
         channel.setOption(.autoRead, value: true).whenFailure { _ in }
     }
 

@@ -28,3 +28,12 @@ package enum SocketFailure {
         error is SocketAddressError.UnknownHost || error as? SocketAddressError == .unsupported
     }
 }
+
+/// Whether a connection can't come from the port that was asked for, or not go to the family of its address.
+func isPortTaken(_ error: any Error) -> Bool {
+    (error as? IOError).map { [EADDRINUSE, EADDRNOTAVAIL, EINVAL, EAFNOSUPPORT].contains($0.errnoCode) } ?? false
+}
+
+extension NIOBSDSocket.Option {
+    static var sharedPort: Self { Self(rawValue: SO_REUSEPORT) }
+}

@@ -5,6 +5,7 @@ import Foundation
 import NodeCore
 import NodeNIO
 import NodeRecord
+import Reach
 
 extension RPCMethod {
     static let admin: [RPCMethod] = [
@@ -22,7 +23,9 @@ extension RPCMethod {
             return .array(
                 node.peers.map { status in
                     let connection = status.peer.connection
-                    return .peer(status, chain.peers[connection], local: node.sockets.localEndpoints[connection])
+                    return .peer(
+                        status, chain.peers[connection], local: node.sockets.localEndpoints[connection],
+                        way: node.reach?.ways[connection])
                 })
         },
         RPCMethod(

@@ -17,7 +17,8 @@ extension RPCMethod {
             "starling_status", [],
             "The node at a glance: name, head, numbers of peers and of transactions in the pool, whether it syncs, uptime in seconds. "
                 + "`problems` are the reasons of `GET /health`, a sentence each. "
-                + "`unknownFork` is a fork that other nodes know and this node's configuration doesn't, or null."
+                + "`unknownFork` is a fork that other nodes know and this node's configuration doesn't, or null. "
+                + "`reach` says whether others can dial the node (docs/REACH.md); null on loopback and behind a proxy."
         ) { (context, _) async throws(RPCError) in
             let (node, chain) = try await context.snapshot()
             let (status, profile) = (chain.status, context.node.profile)
@@ -30,6 +31,7 @@ extension RPCMethod {
                 "sealing": .bool(profile.isSealing),
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
+                "reach": .optional(node.reach) { .reach($0) },
                 "problems": .array(NodeHealth(node, chain, profile, now: context.now()).reasons.map { .string($0) }),
             ]
         },

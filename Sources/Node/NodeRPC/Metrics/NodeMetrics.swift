@@ -25,6 +25,7 @@ struct NodeMetrics: Sendable {
         addNode(&text)
         addPeers(&text)
         addSources(&text)
+        addReach(&text)
         addCapabilities(&text)
         addUpload(&text)
         addTraffic(&text)

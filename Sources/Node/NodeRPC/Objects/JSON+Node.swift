@@ -7,6 +7,7 @@ import NodeNIO
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 import Storage
 import Sync
@@ -66,7 +67,8 @@ extension JSON {
     /// - Parameters:
     ///   - chain: what is known of the peer's chain; nil if it has no session of one.
     ///   - local: this end of the connection.
-    static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, local: Endpoint?) -> JSON {
+    ///   - way: how it came about, if neither node could dial.
+    static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, local: Endpoint?, way: Way? = nil) -> JSON {
         let peer = status.peer
         // As in go-ethereum: the port of the connection, even if the peer has dialed.
         let enode = EnodeURL(publicKey: peer.publicKey, host: .address(peer.endpoint.ip), tcpPort: peer.endpoint.port)
@@ -83,6 +85,7 @@ extension JSON {
                     "trusted": .bool(status.isTrusted), "static": .bool(status.isStatic),
                 ]), Member("protocols", eth.isEmpty ? [:] : ["eth": .object(eth)]),
         ]
+        if let way { members.append("way", .string(way.rawValue)) }
         if let reputation = status.reputation {
             members.append("score", number(reputation.score))
             members.append("reputation", .reputation(reputation))

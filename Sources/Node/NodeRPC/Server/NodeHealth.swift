@@ -2,6 +2,7 @@ import Chain
 import EthNode
 import KeyValue
 import NodeCore
+import Reach
 import SansIO
 import Storage
 
@@ -30,6 +31,8 @@ struct NodeHealth: Sendable {
     var thresholds: Thresholds
     let peerCount: Int
     let chain: ChainStatus
+    /// A node that others can't reach is healthy too.
+    let reach: ReachStatus?
     /// Why the database can't be written; nil if it can.
     let storeFailure: StorageError?
     /// Unix time.
@@ -39,6 +42,7 @@ struct NodeHealth: Sendable {
         thresholds = Thresholds(profile)
         peerCount = node.status.peerCount
         self.chain = chain.status
+        reach = node.reach
         storeFailure = chain.standstill.storeFailure
         self.now = now
     }
@@ -66,6 +70,7 @@ struct NodeHealth: Sendable {
             "peers": .number("\(peerCount)"), "minPeers": .number("\(thresholds.minPeers)"),
             "headNumber": .number("\(chain.head.number)"), "headAgeSeconds": .double(headAge.inSeconds),
             "maxHeadAgeSeconds": .double(thresholds.maxHeadAge.inSeconds), "syncing": .bool(chain.sync != nil),
+            "reach": .optional(reach) { .reach($0) },
         ]
     }
 }

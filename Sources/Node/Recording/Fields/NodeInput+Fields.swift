@@ -4,13 +4,16 @@ import NodeCore
 import NodeLists
 import NodeRecord
 import Primitives
+import Reach
 
 extension NodeInput {
     /// Why the input can't be written; nil if it can. A command is a value of any type, and only some have an encoding.
     var obstacle: String? {
         guard case .command(let name, let command) = self else { return nil }
         let kind: Any.Type = type(of: command)
-        if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self {
+        if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
+            || kind == ReachInput.self
+        {
             return nil
         }
         return "a command of the type \(kind) to \(name) can't be recorded"
@@ -36,6 +39,7 @@ extension NodeInput {
         case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
         case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
         case .command(let name, let batch as SubmissionBatch): out.byte(20).put(name).put(batch)
+        case .command(_, let input as ReachInput): out.byte(21).put(input)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -67,6 +71,7 @@ extension NodeInput {
         case 18: .deadlineReached
         case 19: .stop
         case 20: try .command(fields.take(), fields.take(SubmissionBatch.self))
+        case 21: try .reach(fields.take())
         default: throw MalformedField()
         }
     }

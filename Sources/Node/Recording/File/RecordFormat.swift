@@ -6,7 +6,7 @@
 enum RecordFormat {
     static let magic = Array("starling record\n".utf8)
     /// It changes with each encoding and digest in this module.
-    static let version: UInt8 = 1
+    static let version: UInt8 = 2
     /// The position of the byte that is 1 once the record has its last entry.
     static let closedOffset = magic.count + 1
     static let prefixBytes = 8

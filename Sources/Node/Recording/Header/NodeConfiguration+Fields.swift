@@ -5,6 +5,7 @@ import NodeLists
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 
 extension NodeConfiguration {
     /// All but the key.
@@ -15,7 +16,7 @@ extension NodeConfiguration {
         out.put(discovery).put(hearsay.nodeLists).put(hearsay.localNetwork)
         out.put(bootnodes).put(staticPeers).put(trustedPeers)
         out.put(maxPeers).put(uploadLimits).put(maxServing)
-        out.put(reputation).put(minNodeIDWork)
+        out.put(reputation).put(minNodeIDWork).put(reach)
         return withExtendedLifetime(out) { Array(out.written) }
     }
 
@@ -30,6 +31,7 @@ extension NodeConfiguration {
         (bootnodes, staticPeers, trustedPeers) = try (fields.take(), fields.take(), fields.take())
         (maxPeers, uploadLimits, maxServing) = try (fields.take(), fields.take(), fields.take())
         (reputation, minNodeIDWork) = try (fields.take(), fields.take())
+        reach = try fields.take(ReachOptions?.self)
     }
 }
 

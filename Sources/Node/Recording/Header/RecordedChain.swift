@@ -21,6 +21,7 @@ struct RecordedChain {
     private let newestEth: UInt64?
     private let targetGasLimit: UInt64
     private let pool: PoolLimits
+    private let isPrivate: Bool
 
     /// - Parameter isLate: says whether the time for a new block is over.
     func configuration(_ consensus: any ConsensusDriver, isLate: @escaping @Sendable () -> Bool) -> EthConfiguration {
@@ -31,6 +32,7 @@ struct RecordedChain {
         if !takesBlobs { chain.blobVerifier = nil }
         (chain.trust, chain.sync, chain.history, chain.stateHistory) = (trust, sync, history, stateHistory)
         (chain.newestEth, chain.targetGasLimit, chain.pool) = (newestEth, targetGasLimit, pool)
+        chain.hasPrivateTransactions = isPrivate
         return chain
     }
 }
@@ -52,14 +54,14 @@ extension RecordedChain: Field {
             isTimed: (chain.executor as? EVMExecutor)?.timer != nil, takesBlobs: chain.blobVerifier != nil,
             trust: chain.trust,
             sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
-            targetGasLimit: chain.targetGasLimit, pool: chain.pool)
+            targetGasLimit: chain.targetGasLimit, pool: chain.pool, isPrivate: chain.hasPrivateTransactions)
     }
 
     private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }
 
     func write(to out: FieldWriter) {
         out.put(GenesisFile.json(genesis)).put(networkID).put(executes).put(isTimed).put(takesBlobs).put(trust)
-        out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool)
+        out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool).put(isPrivate)
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
@@ -67,7 +69,8 @@ extension RecordedChain: Field {
             genesis: required(parse(fields.take())), networkID: fields.take(), executes: fields.take(),
             isTimed: fields.take(), takesBlobs: fields.take(), trust: fields.take(TrustSource?.self),
             sync: fields.take(), history: fields.take(UInt64?.self), stateHistory: fields.take(),
-            newestEth: fields.take(UInt64?.self), targetGasLimit: fields.take(), pool: fields.take())
+            newestEth: fields.take(UInt64?.self), targetGasLimit: fields.take(), pool: fields.take(),
+            isPrivate: fields.take())
     }
 }
 

@@ -6,8 +6,8 @@ package import Scenarios
 extension ClusterOptions {
     /// The values of a file that describe what processes can't have.
     private static let simulatedOnly =
-        ["adversaries", "newcomers", "pool_slots"]
-        + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "job_ms"].map {
+        ["adversaries", "newcomers", "pool_slots", "reach"]
+        + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "nat_kinds", "job_ms"].map {
             "network." + $0
         }
 

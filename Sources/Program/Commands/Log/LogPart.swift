@@ -1,6 +1,7 @@
 import EthNode
 import Logging
 import NodeCore
+import Reach
 
 /// A part of the node whose lines may have a level of their own, as go-ethereum's packages by debug_vmodule.
 enum LogPart: String, CaseIterable {
@@ -18,6 +19,7 @@ enum LogPart: String, CaseIterable {
         switch (event, event.event(of: EthNode.self)) {
         case (_, .syncStarted?), (_, .syncProgress?), (_, .syncFinished?), (_, .stateFetched?), (_, .stateStopped?):
             self = .sync
+        case (.capability(_, is ReachEvent), _): self = .peers
         case (_, _?), (.capability, _): self = .chain
         case (.peerConnected, _), (.peerDisconnected, _), (.connectionRefused, _), (.offence, _), (.peerBook, _),
             (.peersForgotten, _):

@@ -13,6 +13,7 @@ import NodeRPC
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 import Storage
 import Sync
@@ -90,6 +91,7 @@ struct NodeLog {
                 """)
         }
         for note in setup.network.notes + setup.warnings { logger.warning("\(note)") }
+        if let proxy = setup.node.proxy { logger.info("all dials go through the proxy at \(proxy)") }
         logger.info("JSON-RPC \(rpc ?? "off")")
         if let metrics { logger.info("metrics \(metrics)") }
         if setup.network.hasPublicSigners, IPAddress(setup.node.bindHost)?.isLoopback != true || !setup.isAddressGiven {
@@ -128,6 +130,15 @@ struct NodeLog {
         logger(of: part).log(level: line.level, "\(line.text())", metadata: line.subject.metadata)
     }
 
+    private func line(of event: ReachEvent) -> LogLine {
+        switch event {
+        case .judged, .forwarded: .limited(.info, "reachability", "\(event)")
+        case .notForwarded, .proxyFailed: .unlimited(.warning, "\(event)")
+        case .met(let id, _): .limited(.info, "peer met", about: LogSubject(peer: id), "\(event)")
+        case .networkChanged: .limited(.info, "network", "\(event)")
+        }
+    }
+
     private func line(of event: NodeEvent) -> LogLine? {
         if let event = event.event(of: EthNode.self) { return line(of: event) }
         return switch event {
@@ -148,6 +159,7 @@ struct NodeLog {
                 .debug, "peers: \(decision.kind.words)", about: LogSubject(peer: decision.node), "peers: \(decision)")
         // The chain passes on the events of its consensus.
         case .capability(EthNode.eventName, let event): .limited(.info, "consensus", "consensus: \(event)")
+        case .capability(_, let event as ReachEvent): line(of: event)
         case .capability(let name, let event): .limited(.info, "\(name)", "\(name): \(event)")
         case .sidecar(let name, let isAttached):
             .limited(.info, "\(name)", "\(name): \(isAttached ? "a program has attached" : "the program has detached")")

@@ -2,6 +2,7 @@ public import Consensus
 public import Discovery
 package import Faults
 public import Links
+import Reach
 public import Simulator
 
 /// A network with its load, its faults and adversaries, and the limits that a run must keep. Times are seconds from the
@@ -26,6 +27,8 @@ public struct Scenario: Sendable {
     public var links: LinkModel
     /// The versions of discovery that all nodes speak.
     public var discovery = DiscoveryVersions.v4
+    /// What all nodes do about NATs; nil for nothing.
+    var reach: ReachOptions?
     /// The number of signers, which are the first nodes.
     public var signers: Int
     /// The consensus: Clique, unless a program chooses another.

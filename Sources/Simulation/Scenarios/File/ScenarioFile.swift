@@ -3,6 +3,7 @@ import Faults
 import Files
 import Foundation
 import Links
+import Reach
 import Simulator
 
 /// Reads scenarios from JSON5 files: JSON with comments and optional quotes.
@@ -25,9 +26,10 @@ public enum ScenarioFile {
         let field = ScenarioField(place: "\(file):", value: value)
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
-            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early",
+            "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early", "reach",
         ])
         var scenario = try scenario(field, members, name: name)
+        scenario.reach = try members["reach"]?.choice(ReachChoice.self).options
         scenario.given = Set(lines.keys)
         scenario.endsEarly = try members.bool("end_early")
         let roster = scenario.roster
@@ -109,6 +111,16 @@ public enum ScenarioFile {
         return scenario
     }
 
+    private enum ReachChoice: String, CaseIterable {
+        case checks, punching, relays
+
+        var options: ReachOptions {
+            var options = ReachOptions()
+            (options.punchesHoles, options.relays) = (self != .checks, self == .relays)
+            return options
+        }
+    }
+
     private enum DiscoveryChoice: String, CaseIterable {
         case v4, v5, both
 
@@ -125,7 +137,7 @@ public enum ScenarioFile {
         guard let field else { return LinkModel(regions: .world) }
         let members = try field.members([
             "regions", "delay_ms", "jitter_ms", "loss", "duplication", "reordering", "upload", "download",
-            "queue_bytes", "nat_share", "job_ms", "measured",
+            "queue_bytes", "nat_share", "nat_kinds", "job_ms", "measured",
         ])
         var links = LinkModel(regions: .world)
         if let delays = try members["delay_ms"]?.list() {
@@ -157,6 +169,9 @@ public enum ScenarioFile {
             throw field.error("needs either 'measured', or 'job_ms'")
         }
         links.natShare = try members.number("nat_share", 0...1, 0)
+        let kinds = try members["nat_kinds"]?.list().map { field throws(ScenarioError) in try field.choice(NATKind.self)
+        }
+        if let kinds, !kinds.isEmpty { links.natKinds = kinds }
         return links
     }
 

@@ -17,6 +17,7 @@ struct ScenarioNetwork {
     static let chainID: UInt64 = 4242
     /// The number of accounts of a spamming node.
     private static let spamAccounts = 32
+    static let bootnodeCount = 4
     /// Enough to fill a pool, which accepts a quarter of its size from one sender.
     private static let squatterAccounts = 4
 
@@ -36,7 +37,7 @@ struct ScenarioNetwork {
     ) throws(ScenarioError) {
         self.scenario = scenario
         self.roles = roles
-        let endpoints = Self.endpoints(scenario.nodes, roles)
+        let endpoints = Self.endpoints(scenario.nodes, roles, arePublic: scenario.reach != nil)
         self.endpoints = endpoints
         var random = NodeRandom(seed: seed, stream: 0x6b65_7973)
         keys = (0..<scenario.nodes).map { _ in PrivateKey.generate(using: &random) }
@@ -57,7 +58,7 @@ struct ScenarioNetwork {
                 } + Self.unused(scenario.newcomers))
         genesis.timestamp = start - 10
         self.genesis = genesis
-        bootnodes = zip(keys, endpoints).prefix(4).map(NodeContact.init)
+        bootnodes = zip(keys, endpoints).prefix(Self.bootnodeCount).map(NodeContact.init)
     }
 
     /// Accounts that nobody uses. Each tenth is a contract with slots.
@@ -94,11 +95,11 @@ struct ScenarioNetwork {
         return spammers
     }
 
-    /// Addresses 10.x.y.z in sequence. If adversaries share address ranges, all addresses are public: each honest node
+    /// Addresses 10.x.y.z in sequence. If adversaries share address ranges, or nodes punch holes, all addresses are public: each honest node
     /// has a /24 of its own, two of them per /16 as in data centres, from 32.0.0.1 on, and the adversaries are spread
     /// over the ranges 80.x.0.0/24.
-    private static func endpoints(_ nodes: Int, _ roles: [Int: Scenario.Adversary]) -> [Endpoint] {
-        guard roles.values.contains(where: { $0.ranges != nil }) else {
+    private static func endpoints(_ nodes: Int, _ roles: [Int: Scenario.Adversary], arePublic: Bool) -> [Endpoint] {
+        guard arePublic || roles.values.contains(where: { $0.ranges != nil }) else {
             return (0..<nodes).map { Endpoint(ip: .v4(0x0a00_0001 + UInt32($0)), port: 30303) }
         }
         var hostile = 0
@@ -125,6 +126,7 @@ struct ScenarioNetwork {
             udpPort: endpoints[index].port, tcpPort: endpoints[index].port)
         // An eclipse attacker keeps as many sessions as it can.
         configuration.node.maxPeers = roles[index]?.kind == .eclipse ? 2 * scenario.nodes : scenario.maxPeers
+        configuration.node.reach = scenario.reach
         if scenario.isNewcomer(index) { configuration.chain.sync = .snap }
         if let slots = scenario.poolSlots { configuration.chain.pool = Self.pool(slots) }
         if roles[index]?.kind.isTolerant == true {

@@ -154,6 +154,7 @@ public final class ScenarioRun {
             let node = try simulation.add(
                 network.configuration(index, executor: executor), store: disk)
             node.eventLimit = 0
+            if index < ScenarioNetwork.bootnodeCount { simulation.setBehindNAT(false, node) }
         } catch {
             throw ScenarioError("\(Roster.name(index)) can't start: \(error)")
         }

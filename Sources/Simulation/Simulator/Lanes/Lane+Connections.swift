@@ -10,9 +10,14 @@ extension Lane {
     // MARK: Datagrams
 
     func sendDatagram(_ bytes: [UInt8], to: Endpoint, from node: SimulatedNode) {
-        guard let index = simulation.nodeByEndpoint[to], simulation.nodes[index].isRunning else { return }
+        guard let (index, isAimed) = simulation.target(to, from: node), simulation.nodes[index].isRunning else {
+            return
+        }
         node.traffic.bytesSent &+= UInt64(bytes.count)
-        guard let left = simulation.network.leave(datagram: bytes.count, from: node.index, to: index, now: now) else {
+        guard
+            let left = simulation.network.leave(
+                datagram: bytes.count, from: node.index, to: index, isAimed: isAimed, now: now)
+        else {
             return
         }
         post(.datagram(bytes, to: index, left: left), node)
@@ -32,7 +37,7 @@ extension Lane {
         node.traffic.bytesReceived &+= UInt64(bytes.count)
         let sender = simulation.nodes[Int(from.node)]
         handle(
-            .datagram(bytes, from: Endpoint(ip: sender.endpoint.ip, port: sender.configuration.udpPort)), at: node)
+            .datagram(bytes, from: simulation.source(sender, port: sender.configuration.udpPort, at: node)), at: node)
     }
 
     // MARK: Dials
@@ -44,7 +49,10 @@ extension Lane {
         node.traffic.connectionsOpened &+= 1
         let connection = VirtualConnection(machine(key, of: node), remote: remote, lastArrival: remoteIsReady)
         node.connections[id] = connection
-        if key == nil { handle(.accepted(id, from: simulation.nodes[Int(remote.node)].endpoint), at: node) }
+        if id.isAccepted {
+            let other = simulation.nodes[Int(remote.node)]
+            handle(.accepted(id, from: simulation.source(other, port: other.endpoint.port, at: node)), at: node)
+        }
         flush(id, connection, of: node)
     }
 

@@ -3,6 +3,7 @@ import Links
 import NodeCore
 import NodeLists
 import Primitives
+import Reach
 import SansIO
 
 // Inputs to nodes, and the effects that follow.
@@ -23,6 +24,11 @@ extension Lane {
         case .connected(let id, let remote, let key, let remoteIsReady):
             connected(id, to: remote, key: key, remoteIsReady: remoteIsReady, node)
         case .refused(let id): handle(.dialFailed(id), at: node)
+        case .dialedBack(let ip):
+            let id = node.accept()
+            handle(.accepted(id, from: Endpoint(ip: ip, port: .max)), at: node)
+            handle(.connection(id, [.closed(.network)]), at: node)
+        case .repeated(let order, let attempt): post(.order(order, attempt: attempt), node)
         case .bytes(let id, let bytes, let from, let isThrough):
             self.bytes(bytes, of: id, from: from, isThrough, at: node)
         case .remoteClosed(let id):
@@ -85,6 +91,8 @@ extension Lane {
             case .sendMulticast(let bytes): post(.multicast(bytes), node)
             case .run(let id, let job): schedule(.jobCompleted(id), at: now + run(job, of: node), node)
             case .reply(let reply): post(.reply(reply), node)
+            case .event(.capability(ReachCapability.name, let order as ReachOrder)):
+                post(.order(order, attempt: 0), node)
             case .event(let event):
                 node.keep(event)
                 post(.event(event), node)

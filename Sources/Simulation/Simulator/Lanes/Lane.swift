@@ -2,6 +2,7 @@ import DevP2P
 import Links
 import NodeCore
 import Primitives
+import Reach
 import SansIO
 
 /// Runs nodes on one thread. It changes only the node whose turn it is; what concerns others, it posts.
@@ -16,6 +17,7 @@ final class Lane {
         case kept
         case datagram([UInt8], to: Int, left: Instant)
         indirect case dial(ConnectionID, to: Endpoint, PublicKey)
+        indirect case order(ReachOrder, attempt: Int)
         case bytes([UInt8], ConnectionID, VirtualConnection, left: Instant)
         /// Closes the far end, after the bytes of the connection that are under way.
         case closed(Remote, after: VirtualConnection?)

@@ -50,7 +50,7 @@ public final class SimulatedNode {
     var behaviourCount = 0
     var random: NodeRandom
     var connections: [ConnectionID: VirtualConnection] = [:]
-    var acceptedCount: UInt64 = 0
+    private var acceptedCount: UInt64 = 0
     /// In the simulation's time.
     var scheduledDeadline: Instant?
 
@@ -82,6 +82,12 @@ public final class SimulatedNode {
     /// The node in its present life, as others see it.
     func remote(_ connection: ConnectionID = ConnectionID(rawValue: 0)) -> Remote {
         Remote(node: Int32(index), life: life, connection: connection)
+    }
+
+    /// Numbers a connection that the node hasn't dialed.
+    func accept() -> ConnectionID {
+        acceptedCount += 1
+        return ConnectionID(accepted: acceptedCount)
     }
 
     func count(_ events: [ConnectionEvent]) {

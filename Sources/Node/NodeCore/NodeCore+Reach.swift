@@ -1,0 +1,105 @@
+import DevP2P
+import Discovery
+import NodeRecord
+import PeerBook
+import Primitives
+package import Reach
+import SansIO
+
+// Programs switch over the cases of inputs and effects, so those of `Reach` are a command and an event of its capability.
+extension NodeInput {
+    package static func reach(_ input: ReachInput) -> Self { .command(ReachCapability.name, input) }
+}
+
+// Joins `Reach` to discovery, the peer book and the connections.
+extension NodeCore {
+    /// It is registered first.
+    private static let reachIndex = 0
+
+    mutating func startReach() {
+        guard let options = configuration.reach else { return }
+        reach = Reach(
+            options, key: configuration.key, hello: localHello, isDiscovering: configuration.discoveryEnabled,
+            given: AddressFamilies.all.subtracting(configuration.addresses.learned),
+            families: configuration.addresses.reachable, random: random.fork(), now: now)
+        if configuration.discovery.contains(.v5) { try? discovery.setEntry(Reach.talkProtocol, rlp: [1]) }
+    }
+
+    /// Calls `Reach` with what the node knows; nil if there is none.
+    @discardableResult
+    mutating func tellReach<Result>(_ body: (inout Reach, Reach.Node, Instant) -> Result) -> Result? {
+        guard var own = reach.take() else { return nil }
+        defer { reach = own }
+        let node = Reach.Node(
+            book: peers, record: discovery.localRecord, uploadRoom: upload.isLimited ? upload.relayRoom(now: now) : .max
+        ) { [table = discovery.table] peer in
+            table[peer.id].flatMap { $0.contact.ip == peer.endpoint.ip ? $0.contact.udpPort : nil }
+        }
+        return body(&own, node, now)
+    }
+
+    mutating func handle(_ input: ReachInput) {
+        switch input {
+        case .addresses(_, let reachable): discovery.reachable = reachable
+        case .woke: break
+        case .forwarded(let forwarding) where forwarding.method == .stun: discovery.assume(forwarding.endpoint.ip)
+        case .forwarded(let forwarding):
+            let udp = Endpoint(ip: forwarding.endpoint.ip, port: forwarding.udpPort)
+            discovery.setForwarded(udp: udp, tcpPort: forwarding.endpoint.port)
+        case .notForwarded(let family, _): discovery.endForwarding(in: family)
+        }
+        if reach?.handle(input, now: time.now) == true { networkChanged() }
+    }
+
+    mutating func networkChanged() {
+        peers.networkChanged(now: now)
+        if configuration.discoveryEnabled { discovery.networkChanged(now: now) }
+    }
+
+    /// - Returns: whether there was anything to do, from which more may follow.
+    mutating func carryOutReach() -> Bool {
+        if reach?.hasTunnels == true { divertToTunnels() }
+        let effects = reach?.takeEffects(now: time.now) ?? []
+        for effect in effects { carryOut(effect) }
+        peers.isUnreachable = reach?.isReachable == false
+        return !effects.isEmpty
+    }
+
+    /// No driver knows the connections that go through relays.
+    private mutating func divertToTunnels() {
+        for effect in takeEffects() {
+            let diverted: (id: ConnectionID, order: TunnelOrder)? =
+                switch effect {
+                case .send(let id, let messages): (id, .send(messages))
+                case .disconnect(let id, let reason): (id, .disconnect(reason))
+                case .demandAnswer(let id): (id, .demandAnswer)
+                case .pause(let id): (id, .pause(true))
+                case .resume(let id): (id, .pause(false))
+                default: nil
+                }
+            if let (id, order) = diverted, id.isRelayed {
+                reach?.carryOut(order, on: id, now: time.now)
+            } else {
+                append(effect)
+            }
+        }
+    }
+
+    private mutating func carryOut(_ effect: ReachEffect) {
+        switch effect {
+        case .send(let message, let id): send(OutboundMessage(message, capability: Self.reachIndex), to: id)
+        case .talk(let request, let helper):
+            guard let number = hosts.talks.begin(.reach(helper.id)) else { return }
+            discovery.talk(request, protocolID: Array(Reach.talkProtocol.utf8), to: helper, ticket: number, now: now)
+        case .ping(let contact): discovery.meet(contact, now: now)
+        case .accept(let id): accepted(id, from: Endpoint(ip: .unspecified, port: 0))
+        case .connection(let id, let events): connectionEvents(id, events)
+        case .congested(let id, let isCongested): congested(id, isCongested)
+        case .order(let order):
+            guard !isStopping else { return }
+            if case .punch(let endpoint, _) = order { reach?.dialed(endpoint.ip, now: time.now) }
+            emit(.capability(ReachCapability.name, order))
+        case .event(let event): emit(.capability(ReachCapability.name, event))
+        }
+    }
+}

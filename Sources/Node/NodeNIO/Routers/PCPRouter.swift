@@ -1,0 +1,69 @@
+import Primitives
+import Reach
+
+/// The default gateway, by the Port Control Protocol (RFC 6887), which neither of the libraries has.
+final class PCPRouter: Router {
+    private static let port: UInt16 = 5351
+
+    private let family: AddressFamilies
+    private let nonce: [UInt8]
+    /// In the order of `Ports.all`.
+    private var granted: [Endpoint] = []
+
+    /// - Parameter nonce: 12 secret bytes. Only who knows them can change a mapping, so they must outlive a restart.
+    init(_ family: AddressFamilies, nonce: [UInt8]) { (self.family, self.nonce) = (family, nonce) }
+
+    func map(_ ports: Ports) throws(RouterError) -> Lease {
+        let gateway = try connect()
+        let wishes = granted.map(\.port) + ports.all.dropFirst(granted.count).map(\.port)
+        var least = Lease.wantedSeconds
+        granted = []
+        for ((isTCP, port), wish) in zip(ports.all, wishes) {
+            let request = Self.request(
+                from: Endpoint(ip: gateway.local, port: port), isTCP: isTCP, outer: wish, seconds: Lease.wantedSeconds,
+                nonce: nonce)
+            let (outer, seconds) = try Self.read(gateway.ask(request), to: request)
+            granted.append(outer)
+            least = min(least, seconds)
+        }
+        return Lease(.pcp, ip: granted[0].ip, ports: granted.map(\.port), seconds: least)
+    }
+
+    func unmap(_ ports: Ports) {
+        guard let gateway = try? connect() else { return }
+        for (isTCP, port) in ports.all.prefix(granted.count) {
+            let own = Endpoint(ip: gateway.local, port: port)
+            _ = try? gateway.ask(Self.request(from: own, isTCP: isTCP, outer: 0, seconds: 0, nonce: nonce))
+        }
+        granted = []
+    }
+
+    /// The gateway of IPv6 has a link-local address, but the request must come from the address that it is for.
+    private func connect() throws(RouterError) -> Datagrams {
+        guard let gateway = defaultGateway(family) else { throw .noRoute }
+        return try Datagrams(family, host: gateway, port: Self.port, from: family == .v6 ? Datagrams.globalIPv6 : nil)
+    }
+
+    /// A MAP request (sections 7.1 and 11.1).
+    static func request(from own: Endpoint, isTCP: Bool, outer: UInt16, seconds: UInt32, nonce: [UInt8]) -> [UInt8] {
+        let prefix: [UInt8] = own.ip.isV4 ? [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff] : []
+        let parts: [[UInt8]] = [
+            [2, 1, 0, 0], seconds.bigEndianBytes, prefix, own.ip.bytes, nonce, [isTCP ? 6 : 17, 0, 0, 0],
+            own.port.bigEndianBytes, outer.bigEndianBytes, prefix, own.ip.bytes.map { _ in 0 },
+        ]
+        return parts.flatMap(\.self)
+    }
+
+    static func read(_ response: [UInt8], to request: [UInt8]) throws(RouterError) -> (outer: Endpoint, seconds: UInt32)
+    {
+        // A router that knows only NAT-PMP answers with its version 0.
+        guard response.count >= 24, response[0...1] == [2, 0x81] else { throw .silent }
+        guard response[3] == 0 else { throw .refused(code: Int32(response[3])) }
+        guard response.count >= 60, response[24...36] == request[24...36], response[40...41] == request[40...41],
+            let ip = IPAddress(bytes: response[44..<60])
+        else { throw .silent }
+        return (
+            Endpoint(ip: ip, port: UInt16(bigEndianBytes: response[42...43])), UInt32(bigEndianBytes: response[4...7])
+        )
+    }
+}

@@ -1,0 +1,29 @@
+import NodeCore
+import Reach
+
+extension NodeMetrics {
+    func addReach(_ text: inout ExpositionText) {
+        guard let reach = node.reach else { return }
+        text.add(
+            .gauge, "starling_reachable",
+            "1 if strangers can dial the node, 0 if they can't; missing while that isn't known.",
+            reach.families.compactMap { family in
+                family.isReachable.map { .init($0 ? 1 : 0, [("family", family.familyName)]) }
+            })
+        text.add(
+            .gauge, "starling_reach_peers", "Connected peers that neither node could dial, by the way.",
+            Way.allCases.map { way in .init(reach.ways.values.count { $0 == way }, [("way", way.rawValue)]) })
+        text.add(
+            .gauge, "starling_reach_reservations", "Peers that would relay to this node.", [.init(reach.reservations)])
+        text.add(
+            .counter, "starling_reach_served_total", "What the node has done so that others are reached.",
+            [
+                .init(reach.served.dialBacks, [("what", "dial_back")]),
+                .init(reach.served.introductions, [("what", "introduction")]),
+            ])
+        text.add(.gauge, "starling_relay_circuits", "Circuits that the node relays.", [.init(reach.served.circuits)])
+        text.add(
+            .counter, "starling_relay_bytes_total", "Bytes that the node has relayed.",
+            [.init(reach.served.relayedBytes)])
+    }
+}

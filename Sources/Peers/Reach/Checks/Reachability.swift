@@ -1,0 +1,24 @@
+package import Primitives
+
+/// Whether strangers can dial this node, in one family of addresses.
+package struct Reachability: Hashable, Sendable, CustomStringConvertible {
+    package let family: AddressFamilies
+    /// Nil while it isn't known.
+    package internal(set) var isReachable: Bool?
+    /// Where it was tried; nil if that isn't known.
+    package internal(set) var endpoint: Endpoint?
+
+    /// `ipv4` or `ipv6`.
+    package var familyName: String { family == .v4 ? "ipv4" : "ipv6" }
+
+    package var description: String {
+        let place = endpoint.map { "at \($0)" } ?? (family == .v4 ? "by IPv4" : "by IPv6")
+        return switch isReachable {
+        case nil: "it isn't known yet whether others can reach this node \(place)"
+        case true?: "others can reach this node \(place)"
+        case false?:
+            "others can't reach this node \(place), so it dials more peers itself; let that port through the router and the "
+                + "firewall, or try --nat any"
+        }
+    }
+}

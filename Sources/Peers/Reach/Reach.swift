@@ -1,0 +1,188 @@
+package import DevP2P
+import Discovery
+package import EthCrypto
+package import NodeRecord
+package import PeerBook
+package import Primitives
+package import SansIO
+
+/// Lets a node reach others, and be reached, behind NATs and firewalls: checks, hole punching, relays.
+///
+/// After each batch of calls the owner carries out `takeEffects` until there are none.
+package struct Reach: Sendable {
+    /// The protocol of TALKREQ for dialing back, and the key of the entry by which a record offers it.
+    package static let talkProtocol = "reach"
+    /// The time for a punch: TCP repeats its SYN after one second and after three.
+    package static let punchTime = Duration.seconds(4)
+
+    /// What the node knows, for one call.
+    package struct Node {
+        let book: PeerBook
+        /// Where it says that it is.
+        let record: NodeRecord
+        /// What its upload limits allow now.
+        let uploadRoom: Int
+        /// The UDP port at which discovery has found a peer.
+        let udpPort: (Peer) -> UInt16?
+
+        package init(book: PeerBook, record: NodeRecord, uploadRoom: Int, udpPort: @escaping (Peer) -> UInt16?) {
+            (self.book, self.record, self.uploadRoom, self.udpPort) = (book, record, uploadRoom, udpPort)
+        }
+    }
+
+    private let key: PrivateKey
+    private let hello: LocalHello
+    /// The families whose address the operator has given.
+    let given: AddressFamilies
+    var random: NodeRandom
+    var out = Outbox<ReachEffect>()
+
+    var checks = [ReachCheck(.v4), ReachCheck(.v6)]
+    var dialBack: DialBack
+    var dialBacks = 0
+    /// When this node has dialed an address last.
+    var contacted = BoundedMap<IPAddress, Instant>(capacity: 2048)
+    /// The machine's addresses; nil until the driver has told them.
+    var addresses: [IPAddress]?
+    var families: AddressFamilies
+    var forwardings: [Forwarding] = []
+    var losses = LossWatch()
+
+    private var introducer = Introducer()
+    private var introductions = 0
+    private var meetings: Meetings?
+    private var relay: RelayService?
+    private var tunnels = Tunnels()
+    private var reservations: Set<Peer> = []
+    private var ways: [ConnectionID: Way] = [:]
+
+    /// - Parameters:
+    ///   - given: the families whose address the operator has given.
+    ///   - families: those that the machine can reach.
+    package init(
+        _ options: ReachOptions, key: PrivateKey, hello: LocalHello, isDiscovering: Bool, given: AddressFamilies,
+        families: AddressFamilies, random: NodeRandom, now: Instant
+    ) {
+        (self.key, self.hello, self.given, self.families, self.random) = (key, hello, given, families, random)
+        dialBack = DialBack(now: now)
+        meetings = options.punchesHoles ? Meetings(meetsStrangers: isDiscovering) : nil
+        relay = options.relays ? RelayService(now: now) : nil
+    }
+
+    /// Whether a dial comes from the listening port. Then peers see at which port a NAT shows it, and can tell others.
+    package static func dialsFromListeningPort(to ip: IPAddress) -> Bool { !ip.isLAN }
+
+    /// Whether strangers can dial this node; nil while that isn't known.
+    package var isReachable: Bool? { checks.map(\.verdict).isReachable }
+
+    package var status: ReachStatus {
+        ReachStatus(
+            families: checks.map(\.verdict).filter { families.contains($0.family) }, forwardings: forwardings,
+            ways: ways,
+            reservations: meetings?.isWaiting == true ? reservations.count : 0,
+            served: (dialBacks, introductions, relay?.circuitCount ?? 0, relay?.relayedBytes ?? 0))
+    }
+
+    package var deadline: Instant? {
+        .earliest(
+            .earliest(checks[0].deadline, checks[1].deadline), .earliest(meetings?.deadline, relay?.deadline),
+            tunnels.deadline)
+    }
+
+    /// Whether a connection with this endpoint may be one that the node has punched.
+    package func isPunching(_ endpoint: Endpoint) -> Bool { meetings?.isPunching(endpoint) ?? false }
+
+    package var hasTunnels: Bool { !tunnels.all.isEmpty }
+
+    /// Removes and returns the effects to carry out, in order.
+    package mutating func takeEffects(now: Instant) -> [ReachEffect] {
+        if hasTunnels { tunnels.settle(&out, now: now) }
+        return out.drain()
+    }
+
+    package mutating func deadlineReached(_ node: Node, now: Instant) {
+        advanceChecks(node, now: now)
+        let isReachable = isReachable
+        meetings?.deadlineReached(node.book, isReachable: isReachable, random: &random, &out, now: now)
+        relay?.deadlineReached(&out, now: now)
+        for tunnel in tunnels.all { tunnel.deadlineReached(now: now) }
+    }
+
+    package func carryOut(_ order: TunnelOrder, on id: ConnectionID, now: Instant) {
+        tunnels.all.first { $0.id == id }?.carryOut(order, now: now)
+    }
+
+    package mutating func handle(_ event: ReachCapability.Event, _ node: Node, now: Instant) {
+        switch event {
+        case .joined(let peer):
+            if let way = way(of: peer) {
+                ways[peer.connection] = way
+                out.append(.event(.met(peer.id, way)))
+            }
+            // Nothing is relayed twice.
+            guard !peer.connection.isRelayed else { return }
+            introducer.peerJoined(peer, now: now)
+            meetings?.peerJoined(peer, &out, now: now)
+        case .received(let message, let peer):
+            if !peer.connection.isRelayed { received(message, from: peer, node, now: now) }
+        case .left(let peer):
+            ways[peer.connection] = nil
+            reservations.remove(peer)
+            introducer.peerLeft(peer)
+            meetings?.peerLeft(peer)
+            relay?.peerLeft(peer, &out)
+            for tunnel in tunnels.all where tunnel.relay == peer { tunnel.close(now: now) }
+        }
+    }
+
+    private func way(of peer: Peer) -> Way? {
+        peer.connection.isRelayed ? .relay : meetings?.isMeeting(peer.id) == true ? .holePunching : nil
+    }
+
+    private mutating func received(_ message: ReachMessage, from peer: Peer, _ node: Node, now: Instant) {
+        switch message {
+        case .wait(let waiting):
+            introducer.set(waiting, of: peer)
+            relay?.set(waiting, of: peer, &out)
+        case .find(let id):
+            guard let other = introducer.find(id, for: peer, random: &random, now: now) else { return }
+            introductions += 1
+            introduce(other, to: peer, node)
+            introduce(peer, to: other, node)
+        case .meet(let other):
+            meetings?.introduced(other, by: peer, node.book, &out, now: now)
+        case .reserved: reservations.insert(peer)
+        case .open(let id):
+            guard relay != nil, let other = introducer.find(id, for: peer, random: &random, now: now) else { return }
+            relay?.open(random.next(), from: peer, to: other, &out, now: now)
+        case .opened(let circuit, let key): opened(circuit, of: peer, to: key, node, now: now)
+        case .data(let circuit, let bytes):
+            if let tunnel = tunnels[circuit, of: peer] { return tunnel.receive(bytes, now: now) }
+            relay?.pass(bytes, on: circuit, from: peer, uploadRoom: node.uploadRoom, &out, now: now)
+        case .credit(let circuit, let count):
+            if let tunnel = tunnels[circuit, of: peer] { return tunnel.credited(count) }
+            relay?.credit(count, on: circuit, from: peer, &out)
+        case .close(let circuit):
+            if let tunnel = tunnels[circuit, of: peer] { return tunnel.close(now: now) }
+            relay?.close(circuit, by: peer, &out)
+        }
+    }
+
+    private mutating func introduce(_ other: Peer, to peer: Peer, _ node: Node) {
+        let introduction = Introduction(
+            key: other.publicKey, endpoint: other.endpoint, udpPort: node.udpPort(other) ?? other.endpoint.port,
+            relays: relay?.isReserved(for: other) == true)
+        out.append(.send(.meet(introduction), to: peer.connection))
+    }
+
+    /// Both ends begin the key exchange as initiators, so each knows that the other one has the key that the relay has named.
+    private mutating func opened(_ circuit: UInt64, of peer: Peer, to other: PublicKey, _ node: Node, now: Instant) {
+        let (key, hello, random) = (key, hello, random.fork())
+        guard meetings?.admits(other.nodeID, by: peer, node.book) == true,
+            let id = tunnels.open(
+                circuit, of: peer, to: other.nodeID, now: now,
+                { PeerConnection(initiatorTo: other, identity: key, hello: hello, random: random, now: now) })
+        else { return out.append(.send(.close(circuit: circuit), to: peer.connection)) }
+        out.append(.accept(id))
+    }
+}

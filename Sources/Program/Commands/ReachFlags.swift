@@ -1,0 +1,132 @@
+import ArgumentParser
+import DevP2P
+import Discovery
+import NodeCore
+import NodeNIO
+import Primitives
+import Reach
+
+/// The options of `starling node` about routers and proxies (docs/REACH.md).
+struct ReachFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            """
+            How others find this node behind a router. any, upnp, pmp or pcp ask the router to forward the port. \
+            stun:<host>[:<port>] asks a STUN server for the address. extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, gives \
+            it. none announces the address that ten other nodes see, and that of --addr until then.
+            """, valueName: "method"))
+    var nat = "none"
+
+    @Flag(
+        name: .customLong("no-hole-punching"),
+        help: "Don't connect to nodes that peers introduce, neither directly nor by a relay.")
+    var isWithoutHolePunching = false
+
+    @Flag(help: "Relay between peers that can't connect to each other, at most 2 GiB an hour.")
+    var relay = false
+
+    @Option(
+        help: ArgumentHelp(
+            """
+            SOCKS5 proxy for all dials and for the host names of peers, such as Tor at socks5://127.0.0.1:9050. Needs \
+            --nodiscover and --addr 127.0.0.1.
+            """, valueName: "url"))
+    var proxy: String?
+
+    @Flag(
+        name: .customLong("proxy.reveal"),
+        help: "Start with --proxy even if discovery, the listener or DNS give this machine's address away.")
+    var reveals = false
+
+    @Flag(
+        name: .customLong("private-transactions"),
+        help:
+            "Send transactions from JSON-RPC to one dialed peer first, so that others can't tell that they come from here."
+    )
+    var hasPrivateTransactions = false
+
+    /// Whether the node must not ask the name server for the node list of its network.
+    var hidesAddress: Bool { proxy != nil && !reveals }
+
+    /// Call this after the address to listen on, discovery and hearsay are set.
+    func apply(to configuration: inout NodeServiceConfiguration) throws {
+        let listening = IPAddress(configuration.bindHost)
+        configuration.node.advertisedIP = listening.flatMap { $0.isUnspecified ? nil : $0 } ?? .loopback
+        configuration.node.addresses.learned = .all
+        try setAddresses(in: &configuration)
+        let isLocal = listening?.isLoopback ?? (configuration.bindHost == "localhost")
+        if let proxy { try setProxy(proxy, isLocal: isLocal, in: &configuration) }
+        guard proxy != nil || !reveals else { throw SetupError("--proxy.reveal is for a node with --proxy") }
+        guard isLocal || proxy != nil else {
+            var options = ReachOptions()
+            (options.punchesHoles, options.relays) = (!isWithoutHolePunching, relay)
+            configuration.node.reach = options
+            return
+        }
+        guard let option = relay ? "--relay" : configuration.portMapping.map({ _ in "--nat \(nat)" }) else { return }
+        throw SetupError(
+            proxy != nil
+                ? "\(option) and --proxy exclude each other; use only one"
+                : "\(option) is for a node that others can reach, and this one listens on \(configuration.bindHost); add --addr ::"
+        )
+    }
+
+    private func setAddresses(in configuration: inout NodeServiceConfiguration) throws {
+        let methods: [String: PortMapping] = ["any": .any, "upnp": .upnp, "pmp": .pmp, "pcp": .pcp]
+        let stun = nat.hasPrefix("stun:") ? Self.server(nat.dropFirst(5), port: 3478) : nil
+        configuration.portMapping = methods[nat] ?? stun.map { .stun(host: $0.host, port: $0.port) }
+        guard nat != "none", configuration.portMapping == nil else { return }
+        let texts = nat.hasPrefix("extip:") ? HTTPOptions.list(String(nat.dropFirst(6))) : []
+        let addresses = texts.compactMap { IPAddress($0) }
+        let families = Set(addresses.map { AddressFamilies(of: $0) })
+        guard !addresses.isEmpty, addresses.count == texts.count, addresses.count == families.count else {
+            throw SetupError(
+                "--nat \(nat) is not supported; use none, any, upnp, pmp, pcp, stun:HOST, or an IPv4 address, an IPv6 address "
+                    + "or one of each, such as extip:203.0.113.7,2001:db8::7")
+        }
+        configuration.node.advertisedIP = addresses.first { $0.isV4 } ?? addresses[0]
+        configuration.node.addresses.ipv6 = addresses.count == 2 ? addresses.first { !$0.isV4 } : nil
+        configuration.node.addresses.learned.subtract(AddressFamilies(families))
+    }
+
+    private func setProxy(_ url: String, isLocal: Bool, in configuration: inout NodeServiceConfiguration) throws {
+        let scheme = ["socks5://", "socks5h://"].first(where: url.hasPrefix)
+        // The URL may have a password, so it isn't repeated.
+        guard !url.contains("@") else {
+            throw SetupError(
+                "--proxy: names and passwords aren't supported; let the proxy admit this machine by its address")
+        }
+        guard let (host, port) = scheme.flatMap({ Self.server(url.dropFirst($0.count), port: 1080) }) else {
+            throw SetupError("--proxy \(url): write socks5://HOST:PORT, such as socks5://127.0.0.1:9050")
+        }
+        configuration.proxy = SOCKSProxy(host: host, port: port)
+        // A round trip through Tor may take seconds.
+        (configuration.connectionLimits.handshake, configuration.connectionLimits.hello) = (.seconds(20), .seconds(20))
+        let node = configuration.node
+        let leaks: [(isOpen: Bool, what: String, remedy: String)] = [
+            (node.discoveryEnabled, "discovery", "add --nodiscover"),
+            (!isLocal, "the listener", "add --addr 127.0.0.1"),
+            (!node.hearsay.nodeLists.isEmpty, "DNS", "remove --dns"),
+            (node.hearsay.localNetwork, "multicast", "remove --lan"),
+            (nat != "none", "the node's record", "remove --nat"),
+        ].filter(\.isOpen)
+        guard leaks.isEmpty || reveals else {
+            throw SetupError(
+                "--proxy doesn't hide this machine's address from \(leaks.map(\.what).joined(separator: " and ")): "
+                    + "\(leaks.map(\.remedy).joined(separator: ", ")); or allow that with --proxy.reveal")
+        }
+    }
+
+    /// Reads `host`, `host:port`, `[ipv6]:port` or an IPv6 address.
+    private static func server(_ text: Substring, port usual: UInt16) -> (host: String, port: UInt16)? {
+        let text = String(text.hasSuffix("/") ? text.dropLast() : text)
+        if let endpoint = Endpoint(text) { return endpoint.port == 0 ? nil : (endpoint.ip.description, endpoint.port) }
+        if let ip = IPAddress(text) { return (ip.description, usual) }
+        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count <= 2, (1...253).contains(parts[0].utf8.count),
+            parts[0].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }),
+            let port = parts.count == 2 ? UInt16(parts[1]) : usual, port > 0
+        else { return nil }
+        return (String(parts[0]), port)
+    }
+}

@@ -1,0 +1,56 @@
+import DevP2P
+package import Links
+import NodeCore
+import Primitives
+import Reach
+import SansIO
+
+// The ports of NATs, and what nodes do to get through them.
+extension Simulation {
+    /// The port of a symmetric NAT for the first node; each further node has the next one.
+    private static let firstMappedPort = 32_768
+
+    /// Puts a node behind a NAT of some kind, or takes it out.
+    package func setNAT(_ kind: NATKind?, of node: SimulatedNode) { network.setNAT(kind, of: node.index) }
+
+    /// The node at an endpoint, and whether the sender can see it at that port.
+    func target(_ endpoint: Endpoint, from sender: SimulatedNode) -> (index: Int, isAimed: Bool)? {
+        if network.hasNAT, let index = nodeByAddress[endpoint.ip], network.isBehindSymmetricNAT(index) {
+            return (index, endpoint.port == Self.mappedPort(for: sender))
+        }
+        return nodeByEndpoint[endpoint].map { ($0, true) }
+    }
+
+    /// Where another node sees what a node sends from one of its ports.
+    func source(_ node: SimulatedNode, port: UInt16, at other: SimulatedNode) -> Endpoint {
+        Endpoint(
+            ip: node.endpoint.ip, port: network.isBehindSymmetricNAT(node.index) ? Self.mappedPort(for: other) : port)
+    }
+
+    private static func mappedPort(for node: SimulatedNode) -> UInt16 {
+        UInt16(firstMappedPort + node.index % firstMappedPort)
+    }
+
+    /// - Parameter attempt: the number of SYNs so far.
+    func carry(_ order: ReachOrder, attempt: Int, of node: SimulatedNode) {
+        switch order {
+        case .dialBack(let endpoint):
+            guard let (index, isAimed) = target(endpoint, from: node),
+                let arrival = network.dial(from: node.index, to: index, .syn(isAimed: isAimed), now: now)
+            else { return }
+            schedule(.dialedBack(from: node.endpoint.ip), at: arrival, nodes[index].remote())
+        case .punch(let endpoint, let key):
+            guard let (index, isAimed) = target(endpoint, from: node), nodes[index].isRunning else { return }
+            // The punches of both are one connection, because they have the same ports.
+            let pair = [min(index, node.index), max(index, node.index)]
+            guard punched[pair].map({ now - $0 > Reach.punchTime }) ?? true else { return }
+            let ports = PacketPorts.syn(isFromListener: true, isAimed: isAimed)
+            guard let arrival = network.dial(from: node.index, to: index, ports, now: now) else {
+                guard attempt < 2 else { return }
+                return schedule(.repeated(order, attempt: attempt + 1), at: now + .seconds(1 << attempt), node.remote())
+            }
+            punched[pair] = now
+            connect(node.accept(), of: node, to: nodes[index], key: key, arrival: arrival)
+        }
+    }
+}
