@@ -27,7 +27,7 @@ int starling_datagram_open(bool ipv6, const char *host, uint16_t port, const cha
     socklen_t length = sizeof own;
     if ((!source || attach(descriptor, family, source, 0, true)) && attach(descriptor, family, host, port, false)
         && getsockname(descriptor, (struct sockaddr *)&own, &length) == 0
-        && getnameinfo((struct sockaddr *)&own, length, local, STARLING_ADDRESS_TEXT, NULL, 0, NI_NUMERICHOST) == 0) {
+        && getnameinfo((struct sockaddr *)&own, length, local, ROUTER_ADDRESS_TEXT, NULL, 0, NI_NUMERICHOST) == 0) {
         return descriptor;
     }
     close(descriptor);
@@ -52,7 +52,7 @@ static long read_route(bool ipv6, const char *line, char *gateway) {
     unsigned target, next, metric;
     if (!ipv6) {
         if (sscanf(line, "%*s %x %x %*x %*d %*d %u", &target, &next, &metric) != 3 || target != 0 || next == 0) return -1;
-        inet_ntop(AF_INET, &next, gateway, STARLING_ADDRESS_TEXT);
+        inet_ntop(AF_INET, &next, gateway, ROUTER_ADDRESS_TEXT);
         return metric;
     }
     if (sscanf(line, "%*s %x %*s %*x %32s %x %*x %*x %*x %16s", &target, hex, &metric, device) != 4 || target != 0
@@ -68,7 +68,7 @@ static long read_route(bool ipv6, const char *line, char *gateway) {
 bool starling_default_gateway(bool ipv6, char *gateway) {
     FILE *table = fopen(ipv6 ? "/proc/net/ipv6_route" : "/proc/net/route", "re");
     if (!table) return false;
-    char line[256], candidate[STARLING_ADDRESS_TEXT];
+    char line[256], candidate[ROUTER_ADDRESS_TEXT];
     long least = -1;
     while (fgets(line, sizeof line, table)) {
         long metric = read_route(ipv6, line, candidate);

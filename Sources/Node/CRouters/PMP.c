@@ -37,7 +37,7 @@ static int ask(int protocol, uint16_t port, uint16_t outer, uint32_t seconds, re
     int (*ask_mapping)(client *, int, uint16_t, uint16_t, uint32_t) = symbol("sendnewportmappingrequest");
     int (*receive)(client *, response *) = symbol("readnatpmpresponseorretry");
     int (*end)(client *) = symbol("closenatpmp");
-    if (!begin || !ask_address || !ask_mapping || !receive || !end) return STARLING_ROUTER_NO_LIBRARY;
+    if (!begin || !ask_address || !ask_mapping || !receive || !end) return ROUTER_NO_LIBRARY;
     client state = {.socket = -1};
     int code = begin(&state, 0, 0);
     if (code == 0 && (protocol ? ask_mapping(&state, protocol, port, outer, seconds) : ask_address(&state)) > 0) {
@@ -50,7 +50,7 @@ static int ask(int protocol, uint16_t port, uint16_t outer, uint32_t seconds, re
         code = TRY_AGAIN;
     }
     if (state.socket >= 0) end(&state);
-    return code == 0 ? 0 : answer->code > 0 ? answer->code : STARLING_ROUTER_SILENT;
+    return code == 0 ? 0 : answer->code > 0 ? answer->code : ROUTER_SILENT;
 }
 
 int starling_pmp_address(uint32_t *address) {

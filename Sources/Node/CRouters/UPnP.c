@@ -31,7 +31,7 @@ static void *symbol(const char *name) {
 typedef const char *text;
 
 // The library's own failures are below zero.
-static int result(int code) { return code < 0 ? STARLING_ROUTER_SILENT : code; }
+static int result(int code) { return code < 0 ? ROUTER_SILENT : code; }
 
 #define NUMBER(name, value) \
     char name[12];          \
@@ -42,17 +42,17 @@ int starling_upnp_find(bool ipv6, starling_upnp **found, char *local) {
     // The last two parameters came with version 18; earlier ones don't look at them.
     int (*choose)(void *, void *, void *, char *, int, char *, int) = symbol("UPNP_GetValidIGD");
     void (*release)(void *) = symbol("freeUPNPDevlist");
-    if (!discover || !choose || !release) return STARLING_ROUTER_NO_LIBRARY;
+    if (!discover || !choose || !release) return ROUTER_NO_LIBRARY;
     int error = 0;
     void *devices = discover(2000, NULL, "", 0, ipv6, 2, &error);
     starling_upnp *router = devices ? calloc(1, sizeof *router) : NULL;
-    char outer[STARLING_ADDRESS_TEXT];
-    if (router) choose(devices, &router->urls, &router->data, local, STARLING_ADDRESS_TEXT, outer, sizeof outer);
+    char outer[ROUTER_ADDRESS_TEXT];
+    if (router) choose(devices, &router->urls, &router->data, local, ROUTER_ADDRESS_TEXT, outer, sizeof outer);
     if (devices) release(devices);
-    if (!router) return STARLING_ROUTER_SILENT;
+    if (!router) return ROUTER_SILENT;
     if (!(ipv6 ? router->urls.firewall && *router->data.firewall.type : router->urls.control && *router->data.first.type)) {
         starling_upnp_free(router);
-        return STARLING_ROUTER_SILENT;
+        return ROUTER_SILENT;
     }
     *found = router;
     return 0;
@@ -66,12 +66,12 @@ void starling_upnp_free(starling_upnp *router) {
 
 int starling_upnp_address(const starling_upnp *router, char *address) {
     int (*call)(text, text, char *) = symbol("UPNP_GetExternalIPAddress");
-    return call ? result(call(router->urls.control, router->data.first.type, address)) : STARLING_ROUTER_NO_LIBRARY;
+    return call ? result(call(router->urls.control, router->data.first.type, address)) : ROUTER_NO_LIBRARY;
 }
 
 int starling_upnp_map(const starling_upnp *router, bool tcp, const char *local, uint16_t port, uint16_t outer, uint32_t seconds) {
     int (*call)(text, text, text, text, text, text, text, text, text) = symbol("UPNP_AddPortMapping");
-    if (!call) return STARLING_ROUTER_NO_LIBRARY;
+    if (!call) return ROUTER_NO_LIBRARY;
     NUMBER(inside, port);
     NUMBER(outside, outer);
     NUMBER(lease, seconds);
@@ -81,14 +81,14 @@ int starling_upnp_map(const starling_upnp *router, bool tcp, const char *local, 
 
 int starling_upnp_unmap(const starling_upnp *router, bool tcp, uint16_t outer) {
     int (*call)(text, text, text, text, text) = symbol("UPNP_DeletePortMapping");
-    if (!call) return STARLING_ROUTER_NO_LIBRARY;
+    if (!call) return ROUTER_NO_LIBRARY;
     NUMBER(outside, outer);
     return result(call(router->urls.control, router->data.first.type, outside, tcp ? "TCP" : "UDP", NULL));
 }
 
 int starling_upnp_open(const starling_upnp *router, bool tcp, const char *local, uint16_t port, uint32_t seconds, uint16_t *pinhole) {
     int (*call)(text, text, text, text, text, text, text, text, char *) = symbol("UPNP_AddPinhole");
-    if (!call) return STARLING_ROUTER_NO_LIBRARY;
+    if (!call) return ROUTER_NO_LIBRARY;
     NUMBER(inside, port);
     NUMBER(lease, seconds);
     char id[16] = "";
@@ -99,7 +99,7 @@ int starling_upnp_open(const starling_upnp *router, bool tcp, const char *local,
 
 int starling_upnp_close(const starling_upnp *router, uint16_t pinhole) {
     int (*call)(text, text, text) = symbol("UPNP_DeletePinhole");
-    if (!call) return STARLING_ROUTER_NO_LIBRARY;
+    if (!call) return ROUTER_NO_LIBRARY;
     NUMBER(id, pinhole);
     return result(call(router->urls.firewall, router->data.firewall.type, id));
 }

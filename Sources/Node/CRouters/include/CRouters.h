@@ -9,11 +9,11 @@
 #include <stdint.h>
 
 // Results below zero. One above zero is the router's own code for a refusal.
-#define STARLING_ROUTER_SILENT -1
-#define STARLING_ROUTER_NO_LIBRARY -2
+#define ROUTER_SILENT -1
+#define ROUTER_NO_LIBRARY -2
 
 // The room for an address as text.
-#define STARLING_ADDRESS_TEXT 64
+#define ROUTER_ADDRESS_TEXT 64
 
 // MARK: UPnP
 

@@ -54,7 +54,7 @@ enum RouterError: Error, Hashable {
 
     /// Throws what a result of `CRouters` means, unless it is 0.
     static func check(_ code: Int32, package: String) throws(RouterError) {
-        if code == STARLING_ROUTER_NO_LIBRARY { throw .lacks(package) }
+        if code == ROUTER_NO_LIBRARY { throw .lacks(package) }
         if code != 0 { throw code > 0 ? .refused(code: code) : .silent }
     }
 
@@ -73,9 +73,9 @@ enum RouterError: Error, Hashable {
 func addressText<Failure: Error>(_ write: (UnsafeMutablePointer<CChar>) throws(Failure) -> Void) throws(Failure)
     -> String
 {
-    let buffer = UnsafeMutablePointer<CChar>.allocate(capacity: Int(STARLING_ADDRESS_TEXT))
+    let buffer = UnsafeMutablePointer<CChar>.allocate(capacity: Int(ROUTER_ADDRESS_TEXT))
     defer { buffer.deallocate() }
-    buffer.initialize(repeating: 0, count: Int(STARLING_ADDRESS_TEXT))
+    buffer.initialize(repeating: 0, count: Int(ROUTER_ADDRESS_TEXT))
     try write(buffer)
     return String(cString: buffer)
 }
