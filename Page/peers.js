@@ -15,7 +15,8 @@ const offences = (peer) => (peer.reputation?.offences ?? []).map((part) => `${pa
 
 /** What stands out of a peer, in words. */
 function standing(peer) {
-  const words = [peer.network.inbound ? "it dialed" : "dialed by this node"];
+  const way = { "hole-punching": "by hole punching", relay: "through a relay" }[peer.way];
+  const words = [way ?? (peer.network.inbound ? "it dialed" : "dialed by this node")];
   if (peer.network.trusted) words.push("trusted");
   if (peer.network.static) words.push("kept");
   if (peer.reputation?.ignored) words.push("ignored");

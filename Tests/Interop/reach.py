@@ -208,6 +208,8 @@ def proxy(network: Network) -> None:
         node = home.host.node("hidden", "--proxy", f"socks5://{gate.v4}:1080", *hiding)
         wait_for(lambda: node.peer_count() == 2, "two peers through microsocks", 20)
         assert all(peer.peer(node)["network"]["remoteAddress"].startswith(gate.v4) for peer in peers)
+        time.sleep(6)
+        assert "warning" not in node.text()
         node.stop()
 
     count, others = captured(network, home, 1080, through_microsocks)

@@ -54,7 +54,9 @@ public struct StandstillWatch: Sendable {
         facts.usesDNS = service.configuration.node.hearsay != HearsayOptions()
         facts.obstacles = node.obstacles
         facts.onlyDiscovery = service.configuration.onlyDiscovery
-        facts.addresses.own = node.contact.ip
+        // Behind a proxy the address is hidden on purpose, and port mapping has warnings of its own.
+        let isUpToOperator = service.configuration.proxy == nil && service.configuration.portMapping == nil
+        facts.addresses.own = isUpToOperator ? node.contact.ip : nil
         facts.addresses.others = node.knownAddresses
         let head = chain.status.head
         if signers?.head != head.hash {
