@@ -128,6 +128,16 @@ import Testing
         }
         #expect(run() == run())
     }
+
+    @Test func aFullShareHasRoomForTheNonceThatItWaitsFor() throws {
+        let wallet = Wallet(1)
+        var pool = TransactionPool.standard { $0.maxPerSender = 4 }
+        for nonce in UInt64(2)...5 { #expect(pool.attempt(wallet, wallet.transfer(nonce)) == nil) }
+        #expect(pool.attempt(wallet, wallet.transfer(1)) == .senderLimitReached(limit: 4))
+        #expect(try pool.add(wallet.candidate(wallet.transfer(0)), now: .start).evicted == [wallet.transfer(5).hash])
+        #expect(try pool.add(wallet.candidate(wallet.transfer(1)), now: .start).promoted.count == 3)
+        #expect(pool.attempt(wallet, wallet.transfer(4)) == .senderLimitReached(limit: 4))
+    }
 }
 
 extension UInt256 {

@@ -33,7 +33,7 @@ struct TypeSizeTests {
         "Simulation": (650, "the whole world of a simulated network"),
         "TopicMesh": (850, "a handler for each message, and the heartbeat"),
         "TransactionGossip": (525, "announcements, requests and answers of one pool"),
-        "TransactionPool": (600, "every rule about what is kept touches the same indices"),
+        "TransactionPool": (625, "every rule about what is kept touches the same indices"),
         "UInt256": (550, "the arithmetic of one number"),
     ]
 

@@ -95,6 +95,23 @@ struct BatchRuleTests {
         #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == count)
     }
 
+    @Test("transactions of an abandoned block come back although their sender has filled its share since")
+    func reorganizationWithAFullShare() throws {
+        let genesis = try Forge.genesis()
+        let (first, rival) = (
+            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
+        )
+        var stage = try Stage(genesis)
+        try stage.join(1, sharing: [Stage.eth68])
+        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        let share = PoolLimits().maxPerSender
+        stage.handle(Replies().batch(try (3..<UInt64(3 + share)).map { try Forge.transfer($0) }))
+        for (block, head) in zip(rival.blocks, rival.heads) {
+            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
+        }
+        #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == 3 + share)
+    }
+
     @Test(
         "a pool with too many senders to read them all after a block learns of the accounts that the block has changed")
     func manySenders() throws {

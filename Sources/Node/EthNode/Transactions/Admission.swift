@@ -23,6 +23,8 @@ struct Admission: Sendable {
         /// Nil for the account that has signed it.
         let sender: Address?
         let origin: Origin
+        /// Whether a block had it that has left the chain.
+        var wasInBlock = false
 
         init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
             self.transaction = transaction

@@ -182,7 +182,7 @@ struct Transactions: Sendable {
         var ready: [Hash32] = []
         for (entry, verdict) in result.checked {
             do throws(PoolError) {
-                let added = try add(verdict, from: entry.origin, now: node.now)
+                let added = try add(verdict, of: entry, now: node.now)
                 ready += added
                 if case .user = entry.origin { gossip.withhold(entry.transaction.hash, pool: pool) }
                 // What comes back after a reorganization was there before.
@@ -206,13 +206,13 @@ struct Transactions: Sendable {
 
     /// Adds a transaction to the pool. Returns the hashes of those to be announced.
     private mutating func add(
-        _ verdict: AdmissionVerdict, from origin: Admission.Origin, now: Instant
+        _ verdict: AdmissionVerdict, of entry: Admission.Entry, now: Instant
     ) throws(PoolError) -> [Hash32] {
         switch verdict {
         case .refused(let error): throw error
-        case .candidate(let candidate): return try pool.add(candidate, now: now).promoted
+        case .candidate(let candidate): return try pool.add(candidate, wasInBlock: entry.wasInBlock, now: now).promoted
         case .unchecked(let transaction, let sender):
-            let peer: Peer? = if case .peer(let peer) = origin { peer } else { nil }
+            let peer: Peer? = if case .peer(let peer) = entry.origin { peer } else { nil }
             try pool.relay(transaction, sender: sender, from: peer, now: now)
             return [transaction.hash]
         }
@@ -252,8 +252,10 @@ struct Transactions: Sendable {
         }
         let dropped = result.outcome.droppedTransactions
         for (transaction, sender) in zip(dropped, recent.senders(of: dropped)) {
-            _ = admission.enqueue(
-                .init(transaction: PooledTransaction(transaction), sender: sender, origin: .reorganization))
+            var entry = Admission.Entry(
+                transaction: PooledTransaction(transaction), sender: sender, origin: .reorganization)
+            entry.wasInBlock = true
+            _ = admission.enqueue(entry)
         }
         recent.add(included.compactMap { hash in pool[hash].map { (hash, $0.sender) } })
         let update = pool.newHead(

@@ -22,12 +22,26 @@ extension TransactionPool {
     ///
     /// - Complexity: O(log n), and O(sender's transactions) if its nonce isn't the sender's next one.
     public mutating func add(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
+        try add(candidate, wasInBlock: false, now: now)
+    }
+
+    /// As the other `add`.
+    ///
+    /// - Parameter wasInBlock: whether it comes back from an abandoned block. Its sender may have filled its share since, with
+    ///   transactions that are worthless without this one, so the share doesn't count.
+    package mutating func add(
+        _ candidate: PoolCandidate, wasInBlock: Bool, now: Instant
+    ) throws(PoolError) -> PoolAddition {
         guard !contains(candidate.transaction.hash) else { throw .alreadyKnown }
         try check(candidate.transaction)
         let cost = try checkAccount(candidate)
         try checkDelegation(candidate)
-        try checkReplacement(candidate)
-        let evicted = try makeRoom(for: candidate, cost: cost)
+        let displaces = !wasInBlock && fillsGapOfFullShare(candidate)
+        try checkReplacement(candidate, isWithinShare: wasInBlock || displaces)
+        var evicted = try makeRoom(for: candidate, cost: cost)
+        if displaces, fillsGapOfFullShare(candidate), let last = removeLast(of: candidate.sender) {
+            evicted.append(last.hash)
+        }
         let readyBefore = queue(of: candidate.sender)?.readyCount ?? 0
         let replaced = insert(candidate, cost: cost, now: now)
         let ready = queue(of: candidate.sender)?.ready ?? []
@@ -92,11 +106,21 @@ extension TransactionPool {
         }
     }
 
-    private func checkReplacement(_ candidate: PoolCandidate) throws(PoolError) {
+    /// Whether the sender has no room left, and its queued transactions wait for this one. Then its last one gives way; otherwise
+    /// the sender could send nothing until they expire.
+    private func fillsGapOfFullShare(_ candidate: PoolCandidate) -> Bool {
+        guard let queue = queue(of: candidate.sender), queue.count >= limits.maxPerSender else { return false }
+        let transaction = candidate.transaction
+        return transaction.nonce == queue.nextNonce && queue[nonce: transaction.nonce] == nil
+            && queue.transactions.last.map { $0.nonce > transaction.nonce } == true
+            && queue.bytes + transaction.size <= limits.maxBytesPerSender
+    }
+
+    private func checkReplacement(_ candidate: PoolCandidate, isWithinShare: Bool) throws(PoolError) {
         guard let queue = queue(of: candidate.sender) else { return }
         let transaction = candidate.transaction
         guard let old = queue[nonce: transaction.nonce]?.transaction else {
-            try checkSenderLimits(queue, transaction)
+            try checkSenderLimits(queue, transaction, isWithinShare: isWithinShare)
             return
         }
         let bump = old.type == .blob || transaction.type == .blob ? limits.blobPriceBump : limits.priceBump
@@ -113,10 +137,11 @@ extension TransactionPool {
         }
     }
 
-    private func checkSenderLimits(_ queue: SenderQueue, _ transaction: Transaction) throws(PoolError) {
-        guard queue.count < limits.maxPerSender, queue.bytes + transaction.size <= limits.maxBytesPerSender else {
-            throw .senderLimitReached(limit: limits.maxPerSender)
-        }
+    private func checkSenderLimits(_ queue: SenderQueue, _ transaction: Transaction, isWithinShare: Bool)
+        throws(PoolError)
+    {
+        let hasRoom = queue.count < limits.maxPerSender && queue.bytes + transaction.size <= limits.maxBytesPerSender
+        guard hasRoom || isWithinShare else { throw .senderLimitReached(limit: limits.maxPerSender) }
         if transaction.type == .blob, queue.blobBytes > 0 {
             let limit = limits.maxBlobTransactionsPerSender
             guard queue.transactions.count(where: { $0.blobBytes > 0 }) < limit else {
