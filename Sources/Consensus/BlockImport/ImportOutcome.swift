@@ -26,8 +26,8 @@ public struct ImportOutcome: Sendable {
     /// executed block on the old head.
     package var changedAccounts: [Address: Account]?
 
-    /// The maximum number of `droppedTransactions`. A pool couldn't hold more anyway.
-    public static let maxDroppedTransactions = 16_384
+    /// The maximum number of `droppedTransactions`. Each one beyond it is lost, and its sender's later ones wait for it.
+    public static let maxDroppedTransactions = 65_536
 
     /// Creates the outcome of an import without blocks.
     public init() {}

@@ -1,4 +1,5 @@
 import Chain
+import Consensus
 import DevP2P
 import EthWire
 import Primitives
@@ -53,8 +54,11 @@ struct Admission: Sendable {
     /// A share has room for the largest message.
     private static let remoteLimits = ShareLimits(
         count: EthLimits.maxTransactions, bytes: EthLimits.maxMessageBytes, totalCount: 65_536, totalBytes: 64 << 20)
+    private static let userCount = 16_384
+    /// There is room for all that an import gives back.
     private static let localLimits = ShareLimits(
-        count: 16_384, bytes: 32 << 20, totalCount: 32_768, totalBytes: 64 << 20)
+        count: ImportOutcome.maxDroppedTransactions, bytes: 32 << 20,
+        totalCount: ImportOutcome.maxDroppedTransactions + userCount, totalBytes: 64 << 20)
 
     private var local = SharedQueue<Local, Entry>(localLimits)
     private var remote = SharedQueue<Remote, Entry>(remoteLimits)
@@ -69,7 +73,7 @@ struct Admission: Sendable {
     mutating func enqueue(_ entry: Entry) -> Bool {
         let bytes = entry.transaction.size
         return switch entry.origin {
-        case .user: local.append(entry, bytes: bytes, of: .user)
+        case .user: local.count(of: .user) < Self.userCount && local.append(entry, bytes: bytes, of: .user)
         case .reorganization: local.append(entry, bytes: bytes, of: .reorganization)
         case .peer(let peer): remote.append(entry, bytes: bytes, of: .peer(peer.connection))
         }
@@ -78,7 +82,7 @@ struct Admission: Sendable {
     /// Whether the user's transactions may be appended together. Batches fill at most half of the share, so that they never cause
     /// the refusal of a single transaction.
     func hasRoom(forBatch batch: [PooledTransaction]) -> Bool {
-        local.count + batch.count <= Self.localLimits.count / 2
+        local.count + batch.count <= Self.userCount / 2
             && batch.reduce(local.bytes) { $0 + $1.size } <= Self.localLimits.bytes / 2
     }
 

@@ -30,6 +30,8 @@ struct SharedQueue<Party: Hashable & Sendable, Element: Sendable>: Sendable {
 
     func hasElements(of party: Party) -> Bool { shares[party] != nil }
 
+    func count(of party: Party) -> Int { shares[party]?.count ?? 0 }
+
     /// Appends an element. Returns false, and changes nothing, if there is no room.
     mutating func append(_ element: Element, bytes size: Int, of party: Party) -> Bool {
         var share = shares[party] ?? BoundedQueue(maxCount: limits.count, maxBytes: limits.bytes)
