@@ -114,6 +114,16 @@ struct AdmissionTests {
         #expect(admission.peerLeft(peer).count == 300)
     }
 
+    @Test("more come back from abandoned blocks than the user may queue")
+    func returns() throws {
+        var admission = Admission()
+        let transaction = PooledTransaction(transfer(0, try key(3)))
+        func taken(_ origin: Admission.Origin) -> Int {
+            (0..<70_000).count { _ in admission.enqueue(.init(transaction: transaction, origin: origin)) }
+        }
+        #expect(taken(.user(ticket: 1)) == 16_384 && taken(.reorganization) == 65_536)
+    }
+
     @Test("the node's own come first, up to half of a batch")
     func ownFirst() throws {
         var admission = Admission()

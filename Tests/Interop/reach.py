@@ -119,7 +119,7 @@ def checks(network: Network) -> None:
     wait_for(lambda: any("UNREPLIED" not in line for line in sites[0].router.run(flows).splitlines()), "UDP goes through", 10)
     network.ok("their discovery goes through both NATs")
     hidden[0].stop()
-    subprocess.run([network.starling, "replay", record], capture_output=True, check=True)
+    subprocess.run([network.starling, "replay", record, "--nodekey", f"{hidden[0].folder}/nodekey"], capture_output=True, check=True)
     network.ok("the record of one of them replays")
 
 
