@@ -90,6 +90,13 @@ struct MeetingTests {
         #expect(bench.receive(meet(8), from: first).orders == [.punch(peer(8).endpoint, key(8).publicKey)])
     }
 
+    @Test func aReachableNodeStopsWaiting() throws {
+        var bench = try Bench(peers: [first])
+        _ = bench.reach.accepted(from: second.endpoint, bench.node, now: start)
+        #expect(bench.wait(2).messages(to: first) == [.wait(.nobody)])
+        #expect(bench.receive(meet(9), from: first).isEmpty)
+    }
+
     @Test func aRelayIsTheLastWay() throws {
         var bench = try Bench(peers: [first])
         #expect((bench.receive(meet(9, relays: true), from: first) + bench.wait(3)).messages(to: first).isEmpty)

@@ -126,6 +126,27 @@ struct RelayTests {
         #expect(seen.count > 3_200_000 && seen.prefix(100_000).firstRange(of: payloads[0][100..<132]) == nil)
     }
 
+    @Test func eightPeersComeThroughRelaysAndFourThroughOne() throws {
+        var bench = try Bench(peers: [first, second, third])
+        let accepted = [first, second, third].enumerated().map { index, relay in
+            (10..<20).flatMap {
+                bench.receive(.opened(circuit: UInt64($0), key(100 * index + $0).publicKey), from: relay)
+            }
+            .count { if case .accept = $0 { true } else { false } }
+        }
+        #expect(accepted == [4, 4, 0])
+    }
+
+    @Test func nothingIsRelayedTwice() throws {
+        let relayed = Peer(
+            connection: ConnectionID(relayed: 1), id: third.id, publicKey: third.publicKey, isInbound: true,
+            clientID: "",
+            endpoint: third.endpoint)
+        var bench = try Bench(relays: true, peers: [relayed, second])
+        bench.receive(.wait(.named), from: second)
+        #expect((bench.receive(.open(second.id), from: relayed) + bench.receive(.wait(.named), from: relayed)).isEmpty)
+    }
+
     @Test func aRelayThatSendsWithoutCreditLosesTheCircuit() throws {
         var bench = try Bench(1, peers: [peer(0)])
         bench.receive(.opened(circuit: 1, second.publicKey), from: peer(0))

@@ -1,3 +1,4 @@
+import DevP2P
 import Discovery
 import EthNode
 import Links
@@ -88,6 +89,7 @@ struct NATTests {
         #expect(try simulation.nodes.map { try status($0).isReachable } == [true, true, true, false, false])
         for (node, other) in [(first, second), (second, first)] {
             #expect(Array(try status(node).ways.values) == [.holePunching])
+            #expect(node.core.peerStatuses.contains { $0.peer.id == other.core.status.record.id && $0.peer.isInbound })
             #expect(node.core.discoveryTable?[other.core.status.record.id]?.isLive == true)
         }
     }
