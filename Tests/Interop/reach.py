@@ -113,7 +113,7 @@ def checks(network: Network) -> None:
     assert json.loads(hidden[0].get("/health"))["reach"]["reachable"] is False
     assert 'starling_reachable{family="ipv4"} 0' in hidden[0].get("/metrics")
     assert 'starling_reachable{family="ipv4"} 1' in public[1].get("/metrics")
-    wait_for(lambda: all(node.peer_count() == 5 for node in hidden), "the hidden nodes have each other", 60)
+    wait_for(lambda: all(one.peer(other) for one, other in itertools.permutations(hidden, 2)), "the hidden nodes have each other")
     network.ok("three nodes behind NATs have found each other: " + hidden[0].says("is connected by"))
     flows = f"conntrack -L -p udp -d {sites[1].v4} 2>/dev/null"
     wait_for(lambda: any("UNREPLIED" not in line for line in sites[0].router.run(flows).splitlines()), "UDP goes through", 10)

@@ -17,7 +17,8 @@ struct CheckTests {
         for number in 1...3 {
             var draft = NodeRecordDraft()
             draft.setAddress(address(number))
-            for port in [NodeRecord.Key.tcp, NodeRecord.Key.udp] { draft.set(port, integer: 30303) }
+            draft.set(NodeRecord.Key.tcp, integer: 30303)
+            draft.set(NodeRecord.Key.udp, integer: 40303)
             draft.set(Reach.talkProtocol, integer: 1)
             bench.reach.found(try #require(NodeContact(draft.signed(seq: 1, by: key(number)))), now: start)
         }
@@ -59,6 +60,7 @@ struct CheckTests {
         var bench = try asking()
         promise(by: [1, 2, 3], to: &bench)
         #expect(!arrives(from: 1, port: 30303, at: &bench), "that is a node that wants to be a peer")
+        #expect(!arrives(from: 1, port: 40303, at: &bench), "the same behind a NAT")
         #expect(arrives(from: 1, at: &bench))
         _ = bench.wait(4)
         #expect(bench.reach.status.sentence == "others can reach this node at 34.99.0.1:30303")

@@ -82,9 +82,12 @@ struct ReachCheck: Sendable {
     /// Notes an accepted connection.
     ///
     /// - Parameter announced: where this node says that it is.
-    /// - Returns: whether it is a dial back, and no node that wants to be a peer. These dial from their listening ports.
+    /// - Returns: whether it is a dial back, and no node that wants to be a peer. These dial from their listening ports, which
+    ///   a NAT may show as it does in discovery.
     mutating func accepted(from source: Endpoint, announced: Endpoint?, _ facts: Facts, now: Instant) -> Bool {
-        if let index = questions.firstIndex(where: { $0.helper.ip == source.ip && $0.helper.tcpPort != source.port }),
+        if let index = questions.firstIndex(where: {
+            $0.helper.ip == source.ip && ![$0.helper.tcpPort, $0.helper.udpPort].contains(source.port)
+        }),
             !questions[index].hasArrived
         {
             questions[index].hasArrived = true
