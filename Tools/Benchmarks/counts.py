@@ -67,11 +67,17 @@ CONTRACT = (
 
 # Nothing of the caller's environment reaches the program. Symbols are bound at the start, not by the path that needs them first.
 # RDRAND and RDSEED are what OpenSSL could still see of the real processor.
-ENVIRONMENT = {"SWIFT_DETERMINISTIC_HASHING": "1", "LD_BIND_NOW": "1", "OPENSSL_ia32cap": "~0x4000000000000000:~0x40000"}
+# Without fast bins, a path doesn't merge the memory that others have freed.
+ENVIRONMENT = {
+    "SWIFT_DETERMINISTIC_HASHING": "1",
+    "LD_BIND_NOW": "1",
+    "OPENSSL_ia32cap": "~0x4000000000000000:~0x40000",
+    "GLIBC_TUNABLES": "glibc.malloc.mxfast=0",
+}
 
-# Two searches of Swift's runtime aren't counted, because unrelated code changes them: that among all conformances of the program
-# when one is first needed, and the probes in its tables of types, which are hashed by address.
-UNCOUNTED = ["swift_conformsToProtocolMaybeInstantiateSuperclasses(*, bool)", "*HashMapElementWrapper<*::find<*"]
+# Three searches aren't counted, because unrelated code changes them: that of Swift's runtime among all conformances of the program
+# when one is first needed, the probes in its tables of types, which are hashed by address, and the allocator's among free memory.
+UNCOUNTED = ["swift_conformsToProtocolMaybeInstantiateSuperclasses(*, bool)", "*HashMapElementWrapper<*::find<*", "_int_malloc"]
 OPTIONS = [*(f"--toggle-collect={function}" for function in UNCOUNTED), "--collect-atstart=yes", "--vgdb=no"]
 
 # Instructions by caller and callee.
