@@ -2,6 +2,7 @@ package import Chain
 public import DevP2P
 public import Gossip
 public import NodeCore
+package import Primitives
 import SansIO
 public import Storage
 public import Sync
@@ -126,6 +127,11 @@ extension EthNode {
     ///
     /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
     public var transactionPool: TransactionPool { transactions.pool }
+
+    /// Whether a transaction is in the pool, or is the user's and waits for room there.
+    package func keepsTransaction(_ hash: Hash32) -> Bool {
+        transactions.pool.contains(hash) || transactions.displaced.contains(hash)
+    }
 
     /// The transactions of the pool that the next block may have, and more, because some may fail.
     package var candidates: [PoolEntry] {

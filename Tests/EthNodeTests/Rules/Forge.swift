@@ -34,7 +34,8 @@ struct Forge {
     ///   - vanity: with another one come other blocks.
     ///   - count: of transfers in the first block.
     init(
-        _ genesis: Genesis, blocks count: Int, from seconds: Int = 500, vanity: String = "forge", transfers: Int = 0
+        _ genesis: Genesis, blocks count: Int, from seconds: Int = 500, vanity: String = "forge", transfers: Int = 0,
+        including others: [Transaction] = []
     ) throws {
         let key = try Self.signer()
         var configuration = ChainNodeConfiguration(
@@ -46,8 +47,8 @@ struct Forge {
         let node = try NodeCore(
             configuration, store: MemoryStore(), random: NodeRandom(seed: 3), now: start)
         var wire = try HandWire([node], keys: [key], now: start)
-        for nonce in 0..<transfers {
-            try wire.submit(try Self.transfer(UInt64(nonce)), ticket: UInt64(nonce), at: 0)
+        for (index, transaction) in try ((0..<UInt64(transfers)).map { try Self.transfer($0) } + others).enumerated() {
+            try wire.submit(transaction, ticket: UInt64(index), at: 0)
         }
         while wire.nodes[0].ethNode.status.head.number < UInt64(count) { try wire.run(for: .milliseconds(50)) }
         let store = wire.nodes[0].ethNode.chainStore

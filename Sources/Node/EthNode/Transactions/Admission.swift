@@ -17,6 +17,15 @@ struct Admission: Sendable {
         case user(ticket: UInt64, index: Int = 0)
         /// The transaction was in a block that left the canonical chain, or its sender's account wasn't known before.
         case reorganization
+        /// The user's, and the pool had no room for it.
+        case displaced
+
+        var isUser: Bool {
+            switch self {
+            case .user, .displaced: true
+            case .peer, .reorganization: false
+            }
+        }
     }
 
     struct Entry: Sendable {
@@ -73,7 +82,7 @@ struct Admission: Sendable {
     mutating func enqueue(_ entry: Entry) -> Bool {
         let bytes = entry.transaction.size
         return switch entry.origin {
-        case .user: local.count(of: .user) < Self.userCount && local.append(entry, bytes: bytes, of: .user)
+        case .user, .displaced: local.count(of: .user) < Self.userCount && local.append(entry, bytes: bytes, of: .user)
         case .reorganization: local.append(entry, bytes: bytes, of: .reorganization)
         case .peer(let peer): remote.append(entry, bytes: bytes, of: .peer(peer.connection))
         }

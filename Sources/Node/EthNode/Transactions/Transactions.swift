@@ -19,6 +19,7 @@ struct Transactions: Sendable {
     var admission = Admission()
     /// The users who wait for results.
     private var submissions = Submissions()
+    private(set) var displaced = DisplacedTransactions()
     private var origins = TransactionOrigins()
     private var recent = RecentSenders()
     private(set) var readyLog = ReadyLog()
@@ -106,6 +107,7 @@ struct Transactions: Sendable {
     /// Removes all transactions.
     mutating func clear(_ node: inout ChainContext) {
         pool = TransactionPool(head: poolHead(node), limits: pool.limits)
+        displaced = DisplacedTransactions()
         node.showTransactions(pool)
     }
 
@@ -184,12 +186,12 @@ struct Transactions: Sendable {
             do throws(PoolError) {
                 let added = try add(verdict, of: entry, now: node.now)
                 ready += added
-                if case .user = entry.origin { gossip.withhold(entry.transaction.hash, pool: pool) }
+                if entry.origin.isUser { gossip.withhold(entry.transaction.hash, pool: pool) }
                 // What comes back after a reorganization was there before.
                 if case .reorganization = entry.origin {} else { readyLog.append(added) }
                 settle(entry, .success(entry.transaction.hash), &node)
             } catch {
-                settle(entry, .failure(error), &node)
+                settle(entry, .failure(error), sender: verdict.sender, &node)
             }
         }
         if result.head != nil {
@@ -210,7 +212,11 @@ struct Transactions: Sendable {
     ) throws(PoolError) -> [Hash32] {
         switch verdict {
         case .refused(let error): throw error
-        case .candidate(let candidate): return try pool.add(candidate, wasInBlock: entry.wasInBlock, now: now).promoted
+        case .candidate(let candidate):
+            let addition = try pool.add(candidate, wasInBlock: entry.wasInBlock, now: now)
+            if entry.origin.isUser { displaced.noteUser(candidate.sender, now: now) }
+            displaced.keep(addition.evictedEntries, now: now)
+            return addition.promoted
         case .unchecked(let transaction, let sender):
             let peer: Peer? = if case .peer(let peer) = entry.origin { peer } else { nil }
             try pool.relay(transaction, sender: sender, from: peer, now: now)
@@ -219,8 +225,11 @@ struct Transactions: Sendable {
     }
 
     /// Reports the result for a transaction to the peer or user that sent it.
+    ///
+    /// - Parameter sender: the one that its check has recovered.
     private mutating func settle(
-        _ entry: Admission.Entry, _ result: Result<Hash32, PoolError>, _ node: inout ChainContext
+        _ entry: Admission.Entry, _ result: Result<Hash32, PoolError>, sender: Address? = nil,
+        _ node: inout ChainContext
     ) {
         let hash = entry.transaction.hash
         switch entry.origin {
@@ -234,7 +243,12 @@ struct Transactions: Sendable {
             }
         case .user(let ticket, let index):
             if let reply = submissions.note(result, at: index, of: ticket) { node.ask(.reply(reply)) }
-        case .reorganization: break
+        case .reorganization, .displaced:
+            // A tip below the pool's minimum has the same error as one that is too low for a full pool.
+            guard case .failure(let error) = result, error.isForRoom, let sender = sender ?? entry.sender,
+                (try? pool.check(entry.transaction.transaction)) != nil
+            else { return }
+            displaced.keep(entry.transaction, sender: sender, wasInBlock: entry.wasInBlock, now: node.now)
         }
     }
 
@@ -255,12 +269,12 @@ struct Transactions: Sendable {
             var entry = Admission.Entry(
                 transaction: PooledTransaction(transaction), sender: sender, origin: .reorganization)
             entry.wasInBlock = true
-            _ = admission.enqueue(entry)
+            if !admission.enqueue(entry) { settle(entry, .failure(.queueFull), &node) }
         }
         recent.add(included.compactMap { hash in pool[hash].map { (hash, $0.sender) } })
-        let update = pool.newHead(
-            poolHead(node), included: included, accounts: result.accounts, expectsReturns: admission.hasReturns,
-            now: node.now)
+        let update = pool.advance(to: poolHead(node), included: included, accounts: result.accounts, now: node.now)
+        if !admission.hasReturns { displaced.keep(pool.evictExcessQueued(), now: node.now) }
+        for entry in displaced.take(for: pool, now: node.now) { enqueue(entry, &node) }
         gossip.added(update.promoted, pool: pool, now: node.now)
         readyLog.append(update.promoted)
         beginAdmission(&node)
@@ -270,7 +284,7 @@ struct Transactions: Sendable {
     mutating func headConfirmed(_ node: inout ChainContext) {
         guard confirmedHead != node.head.hash else { return }
         confirmedHead = node.head.hash
-        _ = pool.newHead(poolHead(node), included: [], accounts: [:], now: node.now)
+        _ = pool.advance(to: poolHead(node), included: [], accounts: [:], now: node.now)
     }
 
     /// The transactions of the pool that a `ChainJob` needs: for a new block more than it can hold, because some may

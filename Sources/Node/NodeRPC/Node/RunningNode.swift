@@ -61,7 +61,7 @@ public struct RunningNode: Sendable {
         let service = service
         return { hashes in
             // If the node can't be asked, all of them count as pooled, so that none is lost.
-            let kept = try? await service.chain { chain in hashes.filter(chain.transactionPool.contains) }
+            let kept = try? await service.chain { chain in hashes.filter(chain.keepsTransaction) }
             return Set(kept ?? hashes)
         }
     }

@@ -67,6 +67,16 @@ public enum PoolError: Error, Hashable, Sendable {
         }
     }
 
+    /// Whether the pool or its queue of checks lacks room, so that the transaction may be accepted after a block.
+    package var isForRoom: Bool {
+        switch self {
+        case .underpriced, .futureReplacesPending, .blockedWhenFull, .senderShareReached, .poolFull, .queueFull,
+            .senderLimitReached:
+            true
+        default: false
+        }
+    }
+
     /// Whether the sender's account rules the transaction out, independent of the rest of the pool: no pool at the same
     /// head accepts it. A pool at another head may, so a single such transaction is no offence.
     public var isUnpayable: Bool {

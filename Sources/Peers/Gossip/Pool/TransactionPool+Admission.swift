@@ -14,7 +14,8 @@ public struct PoolAddition: Sendable {
     /// The transaction with the same nonce that it replaced.
     public let replaced: Hash32?
     /// The transactions that were evicted to make room.
-    public let evicted: [Hash32]
+    public var evicted: [Hash32] { evictedEntries.map(\.hash) }
+    package let evictedEntries: [PoolEntry]
 }
 
 extension TransactionPool {
@@ -40,7 +41,7 @@ extension TransactionPool {
         try checkReplacement(candidate, isWithinShare: wasInBlock || displaces)
         var evicted = try makeRoom(for: candidate, cost: cost)
         if displaces, fillsGapOfFullShare(candidate), let last = removeLast(of: candidate.sender) {
-            evicted.append(last.hash)
+            evicted.append(last)
         }
         let readyBefore = queue(of: candidate.sender)?.readyCount ?? 0
         let replaced = insert(candidate, cost: cost, now: now)
@@ -53,7 +54,7 @@ extension TransactionPool {
         }
         return PoolAddition(
             hash: candidate.transaction.hash, isReady: isReady, promoted: promoted, replaced: replaced?.hash,
-            evicted: evicted)
+            evictedEntries: evicted)
     }
 
     /// Checks what can be checked without the state: cheap enough to do before a job recovers the sender.
@@ -162,7 +163,7 @@ extension TransactionPool {
     }
 
     /// Evicts lower-ranking transactions until the new one fits. If it can't fit, nothing changes.
-    private mutating func makeRoom(for candidate: PoolCandidate, cost: UInt256) throws(PoolError) -> [Hash32] {
+    private mutating func makeRoom(for candidate: PoolCandidate, cost: UInt256) throws(PoolError) -> [PoolEntry] {
         let transaction = candidate.transaction
         let old = queue(of: candidate.sender)?[nonce: transaction.nonce]
         let newcomer = rank(of: candidate, cost: cost)
@@ -182,7 +183,7 @@ extension TransactionPool {
             }
             evicted.append((removed, account))
         }
-        return evicted.map(\.transaction.hash)
+        return evicted.map(\.transaction)
     }
 
     /// The rank that the new transaction would have.

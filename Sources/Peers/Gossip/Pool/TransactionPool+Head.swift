@@ -23,15 +23,15 @@ extension TransactionPool {
     public mutating func newHead(
         _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolUpdate {
-        newHead(head, included: included, accounts: accounts, expectsReturns: false, now: now)
+        var update = advance(to: head, included: included, accounts: accounts, now: now)
+        update.dropped += evictExcessQueued().map(\.hash)
+        return update
     }
 
-    /// As the other `newHead`.
-    ///
-    /// - Parameter expectsReturns: whether transactions of abandoned blocks are about to be added again. Their senders' later ones
-    ///   are queued until then, and none is dropped for the limit on queued transactions.
-    package mutating func newHead(
-        _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], expectsReturns: Bool, now: Instant
+    /// As `newHead`, but none is dropped for the limit on queued transactions; `evictExcessQueued` does that. While transactions of
+    /// abandoned blocks are on their way back, all later ones of their senders are queued.
+    package mutating func advance(
+        to head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolUpdate {
         let isLimitLower = head.gasLimit < self.head.gasLimit
         move(to: head)
@@ -58,11 +58,16 @@ extension TransactionPool {
         }
         expire(before: now, into: &update)
         dropBlocked(now: now, into: &update)
-        while !expectsReturns, queuedCount > limits.maxQueued, let victim = victim(of: .queued) {
-            guard let removed = removeLast(of: victim.sender) else { break }
-            update.dropped.append(removed.hash)
-        }
         return update
+    }
+
+    /// Removes and returns the queued transactions beyond their limit.
+    package mutating func evictExcessQueued() -> [PoolEntry] {
+        var evicted: [PoolEntry] = []
+        while queuedCount > limits.maxQueued, let last = victim(of: .queued).flatMap({ removeLast(of: $0.sender) }) {
+            evicted.append(last)
+        }
+        return evicted
     }
 
     private mutating func refresh(

@@ -1,0 +1,118 @@
+import Chain
+import DevP2P
+import EthCrypto
+import EthWire
+import Gossip
+import NodeCore
+import Primitives
+import RLP
+import SansIO
+import Storage
+import Testing
+
+@testable import EthNode
+
+/// The user sends from the signer's account; a peer brings the transactions of others, which pay more.
+@Suite("Rules: the user's transactions in a full pool")
+struct FullPoolRuleTests {
+    private let others: [PrivateKey]
+    private var genesis: Genesis
+
+    init() throws {
+        others = try (10..<14).map(Stage.key)
+        genesis = try Forge.genesis()
+        let funds = GenesisAccount(balance: 1_000_000_000_000_000_000)
+        genesis.setAlloc(
+            try (others + [Forge.signer()]).map { GenesisAllocation(address: $0.publicKey.address, account: funds) })
+    }
+
+    private var dear: [Transaction] {
+        others.map {
+            LegacyTransaction(nonce: 0, gasPrice: 20_000_000_000, gasLimit: 21_000, to: Address(), value: 1)
+                .signed(by: $0, chainID: 7)
+        }
+    }
+
+    /// A node whose pool has four slots.
+    private func stage() throws -> Stage {
+        var stage = try Stage(genesis) { $0.chain.pool.maxCount = 4 }
+        try stage.join(1, sharing: [Stage.eth68])
+        return stage
+    }
+
+    private func nonce(_ stage: Stage) throws -> UInt64? {
+        stage.node.ethNode.transactionPool.nextNonce(of: try Forge.signer().publicKey.address)
+    }
+
+    @Test("evicted ones enter the pool again when a block has made room, unless a peer has brought them")
+    func evicted() throws {
+        let own = try (0..<3).map { try Forge.transfer($0) }
+        for isUser in [true, false] {
+            var stage = try stage()
+            for (index, transaction) in own.enumerated() where isUser {
+                stage.submit(transaction, ticket: UInt64(index))
+            }
+            stage.say(.transactions(EncodedList(own + dear)), by: 1)
+            #expect(try nonce(stage) == nil)
+            #expect(own.map { stage.node.ethNode.keepsTransaction($0.hash) } == [isUser, isUser, isUser])
+            let forge = try Forge(genesis, blocks: 1, including: dear)
+            stage.say(.newBlock(forge.blocks[0], totalDifficulty: 3), by: 1)
+            #expect(try stage.head == 1 && nonce(stage) == (isUser ? 3 : nil))
+        }
+    }
+
+    @Test("those of an abandoned block wait for room, and come back in the order of their nonces")
+    func abandoned() throws {
+        let first = try Forge(genesis, blocks: 1, transfers: 3)
+        let rival = try Forge(genesis, blocks: 2, vanity: "rival")
+        var stage = try stage()
+        for nonce: UInt64 in 0..<3 { stage.submit(try Forge.transfer(nonce), ticket: nonce) }
+        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        stage.say(.transactions(EncodedList(dear)), by: 1)
+        for (block, head) in zip(rival.blocks, rival.heads) {
+            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
+        }
+        #expect(try stage.head == 2 && nonce(stage) == nil)
+        let last = try Forge(genesis, blocks: 4, vanity: "last", including: Array(dear[..<2]))
+        for (block, head) in zip(last.blocks, last.heads) {
+            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
+        }
+        #expect(try stage.head == 4 && nonce(stage) == 2)
+        #expect(stage.node.ethNode.keepsTransaction(try Forge.transfer(2).hash))
+    }
+
+    @Test("one whose nonce the user has taken for another transaction is forgotten")
+    func superseded() throws {
+        var stage = try stage()
+        let old = try Forge.transfer(0)
+        stage.submit(old, ticket: 0)
+        stage.say(.transactions(EncodedList(dear)), by: 1)
+        let new = LegacyTransaction(nonce: 0, gasPrice: 30_000_000_000, gasLimit: 21_000, to: Address(), value: 2)
+            .signed(by: try Forge.signer(), chainID: 7)
+        stage.submit(new, ticket: 1)
+        stage.say(.newBlock(try Forge(genesis, blocks: 1).blocks[0], totalDifficulty: 3), by: 1)
+        #expect([old, new].map { stage.node.ethNode.keepsTransaction($0.hash) } == [false, true])
+    }
+
+    @Test("an account has a share of the room, and nothing waits for ever")
+    func bounds() throws {
+        var displaced = DisplacedTransactions()
+        let senders = others.map(\.publicKey.address)
+        func keep(_ count: UInt64, of sender: Int) {
+            displaced.noteUser(senders[sender], now: Stage.start)
+            for nonce in 0..<count {
+                let transaction = LegacyTransaction(
+                    nonce: nonce, gasPrice: 1, gasLimit: 21_000, to: senders[sender], value: 1,
+                    data: [UInt8](repeating: 0, count: 1 << 20)
+                ).signed(by: others[sender], chainID: 7)
+                displaced.keep(PooledTransaction(transaction), sender: senders[sender], now: Stage.start)
+            }
+        }
+        keep(20, of: 0)
+        keep(1, of: 1)
+        #expect(displaced.count == 15 + 1)
+        let pool = try stage().node.ethNode.transactionPool
+        #expect(displaced.take(for: pool, now: Stage.start).map(\.transaction.transaction.nonce).sorted() == [0, 0, 1])
+        #expect(displaced.take(for: pool, now: Stage.start + .seconds(3 * 3600 + 1)).isEmpty && displaced.count == 0)
+    }
+}
