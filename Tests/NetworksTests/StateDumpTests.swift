@@ -30,6 +30,28 @@ struct StateDumpTests {
             counts.accounts == dump.accounts.count && counts.slots == dump.accounts.reduce(0) { $0 + $1.slots.count })
     }
 
+    /// The root is the one that go-ethereum has written for these accounts.
+    @Test func anAccountOnEachLine() throws {
+        let root = "c2db9d10ab3935654a0c2de3881598f5cf180a2ab57c49691cef9120e8669dc2"
+        let slot = String(repeating: "0", count: 63) + "1"
+        let text = """
+            {"root":"0x\(root)"}
+            {"balance":"5","nonce":2,"address":"0x0000000000000000000000000000000000000011"}\r
+            {"balance":"0","nonce":0,"code":"0x6001","storage":{"0x\(slot)":"0102"},\
+            "key":"0xe36c0f154a365e086c687050cee74bddde9997a1dedeb0e55217368c0ab6baa4"}
+
+            """
+        var loader = StateLoader(into: nil)
+        for entry in try StateDump(Array(text.utf8), file: "dump.json").accounts {
+            try loader.add(entry.account, at: entry.hash, code: entry.code, slots: entry.slots)
+        }
+        #expect(loader.finish().0.hex == root)
+        let error = #expect(throws: GenesisFileError.self) {
+            try StateDump(Array(text.utf8.dropLast(9)), file: "dump.json")
+        }
+        #expect(error?.description.hasPrefix("dump.json, line 3") == true)
+    }
+
     @Test func mistakesHaveAPosition() {
         for (text, expected) in [
             ("{}", "accounts is missing"), (#"{"accounts":{"0x1":{}}}"#, "under an address"),

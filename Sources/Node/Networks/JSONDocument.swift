@@ -7,14 +7,31 @@ struct JSONDocument {
 
     private var scanner: JSONScanner
 
-    static func read(_ text: [UInt8]) throws(JSONFault) -> JSONNode {
+    init(_ text: [UInt8]) {
         // Skips the byte order mark that some editors write.
-        let start = text.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0
-        var document = JSONDocument(scanner: JSONScanner(text, from: start))
-        let node = try document.value(depth: 0)
-        document.scanner.skipSpace()
-        guard document.scanner.next == nil else { throw .syntax(document.scanner.expected("the end of the file")) }
+        scanner = JSONScanner(text, from: text.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
+    }
+
+    /// The only value of a text.
+    static func read(_ text: [UInt8]) throws(JSONFault) -> JSONNode {
+        var document = JSONDocument(text)
+        let node = try document.next()
+        try document.end()
         return node
+    }
+
+    /// Whether all values have been read.
+    var isAtEnd: Bool { scanner.next == nil }
+
+    /// The next of the values that follow each other in a text.
+    mutating func next() throws(JSONFault) -> JSONNode {
+        defer { scanner.skipSpace() }
+        return try value(depth: 0)
+    }
+
+    /// Throws unless all values have been read.
+    func end() throws(JSONFault) {
+        guard isAtEnd else { throw .syntax(scanner.expected("the end of the file")) }
     }
 
     private mutating func scan<Word>(

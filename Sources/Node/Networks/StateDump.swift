@@ -3,7 +3,8 @@ import EthCrypto
 public import Primitives
 import RLP
 
-/// All accounts of a state, as `geth dump` writes them (core/state/dump.go).
+/// All accounts of a state, as `geth dump` writes them (core/state/dump.go): the root and then an account on each line, or with
+/// `--iterative=false` one object.
 public struct StateDump: Sendable {
     /// An account with what belongs to it.
     public struct Entry: Sendable {
@@ -25,11 +26,22 @@ public struct StateDump: Sendable {
     /// - Parameter file: the name of the file in errors.
     public init(_ json: [UInt8], file: String) throws(GenesisFileError) {
         let source = GenesisSource(file: file, text: json)
-        let node: JSONNode
-        do throws(JSONFault) { node = try JSONDocument.read(json) } catch { throw source.error(error) }
+        var document = JSONDocument(json)
+        func next() throws(GenesisFileError) -> GenesisField {
+            do throws(JSONFault) { return GenesisField(source, document: try document.next()) } catch {
+                throw source.error(error)
+            }
+        }
         var accounts: [Entry] = []
-        for (name, field) in try GenesisField(source, document: node).member("accounts").members() {
-            accounts.append(try Self.entry(name, field))
+        let whole = try next().member("accounts")
+        if whole.isPresent || document.isAtEnd {
+            do throws(JSONFault) { try document.end() } catch { throw source.error(error) }
+            for (name, field) in try whole.members() { accounts.append(try Self.entry(name, field)) }
+        }
+        while !document.isAtEnd {
+            let field = try next()
+            let address = try field.member("address").optional { (text) throws(GenesisFileError) in try text.string() }
+            accounts.append(try Self.entry(address.flatMap { $0 } ?? "", field))
         }
         self.accounts = accounts.sorted { $0.hash < $1.hash }
     }
