@@ -6,7 +6,7 @@ import Sync
 /// The results of the jobs of a chain.
 enum EthJobResult: Sendable {
     case chain(ChainJobResult)
-    case admission(AdmissionResult)
+    case admission(AdmissionResult, part: Int)
     case cells(EthMessage, to: Peer)
     case blockCheck(BlockCheckResult)
     case headerCheck(HeaderCheckResult)

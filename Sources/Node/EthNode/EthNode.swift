@@ -204,7 +204,7 @@ public struct EthNode: CapabilityHosting {
         if case .admission = result {} else { node.concernsBlocks = true }
         switch result {
         case .chain(let result): chainJobCompleted(result)
-        case .admission(let result): transactions.checked(result, &node)
+        case .admission(let result, let part): transactions.checked(result, part: part, &node)
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
         case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)

@@ -46,7 +46,7 @@ struct BatchRuleTests {
         return try Transaction(encoded: writer.bytes)
     }
 
-    @Test("a batch is one job, with the results that its transactions have one after the other")
+    @Test("a small batch is one job, with the results that its transactions have one after the other")
     func asOneByOne() throws {
         let transfers = try (0..<12).map { try Forge.transfer($0) }
         let odd = [
@@ -62,6 +62,23 @@ struct BatchRuleTests {
         #expect(expected.compactMap { try? $0.get() } == transfers.map(\.hash))
         #expect(expected[6] == .failure(.invalid(.invalidSignature)))
         #expect(together.jobs == ["check transactions"])
+    }
+
+    @Test("two jobs share a large batch of the user, whichever ends first, and not that of a peer")
+    func twoJobs() throws {
+        let transfers = try (0..<100).map { try Forge.transfer($0) }
+        var (stage, replies) = (try Stage(Forge.genesis()) { $0.chain.pool.maxQueuedPerSender = 1 }, Replies())
+        stage.holdsJobs = true
+        stage.handle(replies.batch(transfers))
+        #expect(stage.jobs == ["check transactions", "check transactions"])
+        try stage.completeLast()
+        try stage.completeAll()
+        #expect(replies.values == [transfers.map { .success($0.hash) }])
+        var other = try Stage(Forge.genesis())
+        try other.join(1, sharing: [Stage.eth68])
+        other.clear()
+        other.say(.transactions(EncodedList(transfers)), by: 1)
+        #expect(other.jobs == ["check transactions"])
     }
 
     @Test("batches leave room for single transactions, and get no results from a node that stops")

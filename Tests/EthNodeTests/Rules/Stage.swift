@@ -231,6 +231,13 @@ struct Stage {
         finish(id, job)
     }
 
+    /// Completes the held job that was begun last.
+    mutating func completeLast() throws {
+        let (id, job) = try #require(held.last)
+        held.removeLast()
+        finish(id, job)
+    }
+
     /// Completes what is held, and lets later jobs run at once.
     mutating func completeAll() throws {
         holdsJobs = false

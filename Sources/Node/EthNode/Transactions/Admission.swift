@@ -59,7 +59,7 @@ struct Admission: Sendable {
     }
 
     /// The batch size of go-ethereum.
-    private static let batchSize = 128
+    static let batchSize = 128
     /// A share has room for the largest message.
     private static let remoteLimits = ShareLimits(
         count: EthLimits.maxTransactions, bytes: EthLimits.maxMessageBytes, totalCount: 65_536, totalBytes: 64 << 20)

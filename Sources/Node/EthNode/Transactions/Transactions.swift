@@ -17,6 +17,8 @@ struct Transactions: Sendable {
     var gossip: TransactionGossip
     /// The transactions that wait for their check.
     var admission = Admission()
+    /// Those of the jobs that check the current batch, in its order.
+    private var results: [AdmissionResult?] = []
     /// The users who wait for results.
     private var submissions = Submissions()
     private(set) var displaced = DisplacedTransactions()
@@ -164,18 +166,34 @@ struct Transactions: Sendable {
         check(batch.map { ($0, $0.sender) }, &node)
     }
 
-    private func check(_ entries: [(entry: Admission.Entry, sender: Address?)], _ node: inout ChainContext) {
+    /// Two jobs share a large batch of the user, who waits for it. Peers never get more than one thread.
+    private mutating func check(_ entries: [(entry: Admission.Entry, sender: Address?)], _ node: inout ChainContext) {
         let (configuration, head) = (node.configuration, node.head)
         let isCurrent = confirmedHead == head.hash || configuration.isCurrent(head, unixTime: node.unixTime.unixSeconds)
-        let job = AdmissionJob(
-            store: node.store, config: configuration.genesis.config, head: head, rules: pool.head,
-            accounts: isCurrent ? configuration.accounts : nil, executor: configuration.executor,
-            verifier: configuration.blobVerifier, entries: entries)
-        node.run("check transactions") { .admission(job.run()) }
+        let isShared = entries.count { $0.entry.origin.isUser && $0.sender == nil } > Admission.batchSize / 2
+        let middle = isShared ? entries.count / 2 : entries.count
+        let parts = [entries[..<middle], entries[middle...]].filter { !$0.isEmpty }
+        results = parts.map { _ in nil }
+        for (index, part) in parts.enumerated() {
+            let job = AdmissionJob(
+                store: node.store, config: configuration.genesis.config, head: head, rules: pool.head,
+                accounts: isCurrent ? configuration.accounts : nil, executor: configuration.executor,
+                verifier: configuration.blobVerifier, entries: Array(part))
+            node.run("check transactions") { .admission(job.run(), part: index) }
+        }
     }
 
-    /// A batch was checked. What is right enters the pool, and peers are told.
-    mutating func checked(_ result: AdmissionResult, _ node: inout ChainContext) {
+    /// A job has checked its part of a batch.
+    mutating func checked(_ result: AdmissionResult, part: Int, _ node: inout ChainContext) {
+        results[part] = result
+        let all = results.compactMap { $0 }
+        guard all.count == results.count else { return }
+        results = []
+        checked(AdmissionResult(head: all.compactMap(\.head).first, checked: all.flatMap(\.checked)), &node)
+    }
+
+    /// What is right of a batch enters the pool, and peers are told.
+    private mutating func checked(_ result: AdmissionResult, _ node: inout ChainContext) {
         guard result.head.map({ $0 == node.head.hash }) ?? true else {
             // The accounts are those of an older head, so they must be read again. The recovered senders stay valid.
             return check(result.checked.map { ($0.entry, $0.verdict.sender) }, &node)
