@@ -129,6 +129,27 @@ struct BatchRuleTests {
         #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == 3 + share)
     }
 
+    @Test("transactions of an abandoned block come back although their sender has sent again during the reorganization")
+    func senderDuringAReorganization() throws {
+        let genesis = try Forge.genesis()
+        let (first, rival) = (
+            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
+        )
+        var stage = try Stage(genesis)
+        try stage.join(1, sharing: [Stage.eth68])
+        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        stage.say(.newBlock(rival.blocks[0], totalDifficulty: rival.heads[0].totalDifficulty), by: 1)
+        try #require(stage.node.ethNode.status.head.hash == first.blocks[0].hash)
+        stage.holdsJobs = true
+        stage.say(.newBlock(rival.blocks[1], totalDifficulty: rival.heads[1].totalDifficulty), by: 1)
+        try stage.complete("check a block")
+        stage.submit(try Forge.transfer(3), ticket: 0)
+        try stage.complete("check transactions")
+        try #require(stage.head == 1)
+        try stage.completeAll()
+        #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == 4)
+    }
+
     @Test(
         "a pool with too many senders to read them all after a block learns of the accounts that the block has changed")
     func manySenders() throws {

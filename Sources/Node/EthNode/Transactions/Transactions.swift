@@ -231,7 +231,7 @@ struct Transactions: Sendable {
         switch verdict {
         case .refused(let error): throw error
         case .candidate(let candidate):
-            let addition = try pool.add(candidate, wasInBlock: entry.wasInBlock, now: now)
+            let addition = try entry.wasInBlock ? addAgain(candidate, now: now) : pool.add(candidate, now: now)
             if entry.origin.isUser { displaced.noteUser(candidate.sender, now: now) }
             displaced.keep(addition.evictedEntries, now: now)
             return addition.promoted
@@ -239,6 +239,20 @@ struct Transactions: Sendable {
             let peer: Peer? = if case .peer(let peer) = entry.origin { peer } else { nil }
             try pool.relay(transaction, sender: sender, from: peer, now: now)
             return [transaction.hash]
+        }
+    }
+
+    /// Adds a transaction of an abandoned block.
+    ///
+    /// A reorganization reads the accounts of the senders that the pool had when it began. Of a sender that has come since, the
+    /// pool still has the account after the abandoned block; the candidate has the right one.
+    private mutating func addAgain(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
+        do throws(PoolError) {
+            return try pool.add(candidate, wasInBlock: true, now: now)
+        } catch {
+            guard case .nonceTooLow(let next, _) = error, next > candidate.account.nonce else { throw error }
+            _ = pool.advance(to: pool.head, included: [], accounts: [candidate.sender: candidate.account], now: now)
+            return try pool.add(candidate, wasInBlock: true, now: now)
         }
     }
 
