@@ -17,7 +17,7 @@ struct Transactions: Sendable {
     var gossip: TransactionGossip
     /// The transactions that wait for their check.
     var admission = Admission()
-    /// Those of the jobs that check the current batch, in its order.
+    /// The results of the jobs that check the current batch, in its order.
     private var results: [AdmissionResult?] = []
     /// The users who wait for results.
     private var submissions = Submissions()
