@@ -74,8 +74,7 @@ struct BatchRuleTests {
         try stage.completeLast()
         try stage.completeAll()
         #expect(replies.values == [transfers.map { .success($0.hash) }])
-        var other = try Stage(Forge.genesis())
-        try other.join(1, sharing: [Stage.eth68])
+        var other = try Self.stageWithAPeer()
         other.clear()
         other.say(.transactions(EncodedList(transfers)), by: 1)
         #expect(other.jobs == ["check transactions"])
@@ -94,50 +93,46 @@ struct BatchRuleTests {
         #expect(replies.values == [nil, nil])
     }
 
+    /// A block with three transfers, and a longer branch without them.
+    private static func branches() throws -> (first: Forge, rival: Forge) {
+        let genesis = try Forge.genesis()
+        return (try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival"))
+    }
+
+    private static func stageWithAPeer() throws -> Stage {
+        var stage = try Stage(Forge.genesis())
+        try stage.join(1, sharing: [Stage.eth68])
+        return stage
+    }
+
     @Test("a reorganization costs the pool no transaction, however many wait for those that return")
     func reorganization() throws {
-        let genesis = try Forge.genesis()
-        let (first, rival) = (
-            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
-        )
-        var stage = try Stage(genesis)
-        try stage.join(1, sharing: [Stage.eth68])
+        let (first, rival) = try Self.branches()
+        var stage = try Self.stageWithAPeer()
         let count = PoolLimits().maxQueued + 10
         stage.handle(Replies().batch(try (0..<UInt64(count)).map { try Forge.transfer($0) }))
-        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        stage.push(first, by: 1)
         #expect(stage.node.ethNode.status.pendingCount == count - 3)
-        for (block, head) in zip(rival.blocks, rival.heads) {
-            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
-        }
+        stage.push(rival, by: 1)
         #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == count)
     }
 
     @Test("transactions of an abandoned block come back although their sender has filled its share since")
     func reorganizationWithAFullShare() throws {
-        let genesis = try Forge.genesis()
-        let (first, rival) = (
-            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
-        )
-        var stage = try Stage(genesis)
-        try stage.join(1, sharing: [Stage.eth68])
-        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        let (first, rival) = try Self.branches()
+        var stage = try Self.stageWithAPeer()
+        stage.push(first, by: 1)
         let share = PoolLimits().maxPerSender
         stage.handle(Replies().batch(try (3..<UInt64(3 + share)).map { try Forge.transfer($0) }))
-        for (block, head) in zip(rival.blocks, rival.heads) {
-            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
-        }
+        stage.push(rival, by: 1)
         #expect(stage.head == 2 && stage.node.ethNode.status.pendingCount == 3 + share)
     }
 
     @Test("transactions of an abandoned block come back although their sender has sent again during the reorganization")
     func senderDuringAReorganization() throws {
-        let genesis = try Forge.genesis()
-        let (first, rival) = (
-            try Forge(genesis, blocks: 1, transfers: 3), try Forge(genesis, blocks: 2, vanity: "rival")
-        )
-        var stage = try Stage(genesis)
-        try stage.join(1, sharing: [Stage.eth68])
-        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        let (first, rival) = try Self.branches()
+        var stage = try Self.stageWithAPeer()
+        stage.push(first, by: 1)
         stage.say(.newBlock(rival.blocks[0], totalDifficulty: rival.heads[0].totalDifficulty), by: 1)
         try #require(stage.node.ethNode.status.head.hash == first.blocks[0].hash)
         stage.holdsJobs = true

@@ -7,7 +7,6 @@ import NodeCore
 import Primitives
 import RLP
 import SansIO
-import Storage
 import Testing
 
 @testable import EthNode
@@ -56,7 +55,7 @@ struct FullPoolRuleTests {
             #expect(try nonce(stage) == nil)
             #expect(own.map { stage.node.ethNode.keepsTransaction($0.hash) } == [isUser, isUser, isUser])
             let forge = try Forge(genesis, blocks: 1, including: dear)
-            stage.say(.newBlock(forge.blocks[0], totalDifficulty: 3), by: 1)
+            stage.push(forge, by: 1)
             #expect(try stage.head == 1 && nonce(stage) == (isUser ? 3 : nil))
         }
     }
@@ -67,16 +66,12 @@ struct FullPoolRuleTests {
         let rival = try Forge(genesis, blocks: 2, vanity: "rival")
         var stage = try stage()
         for nonce: UInt64 in 0..<3 { stage.submit(try Forge.transfer(nonce), ticket: nonce) }
-        stage.say(.newBlock(first.blocks[0], totalDifficulty: 3), by: 1)
+        stage.push(first, by: 1)
         stage.say(.transactions(EncodedList(dear)), by: 1)
-        for (block, head) in zip(rival.blocks, rival.heads) {
-            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
-        }
+        stage.push(rival, by: 1)
         #expect(try stage.head == 2 && nonce(stage) == nil)
         let last = try Forge(genesis, blocks: 4, vanity: "last", including: Array(dear[..<2]))
-        for (block, head) in zip(last.blocks, last.heads) {
-            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
-        }
+        stage.push(last, by: 1)
         #expect(try stage.head == 4 && nonce(stage) == 2)
         #expect(stage.node.ethNode.keepsTransaction(try Forge.transfer(2).hash))
     }
@@ -90,7 +85,7 @@ struct FullPoolRuleTests {
         let new = LegacyTransaction(nonce: 0, gasPrice: 30_000_000_000, gasLimit: 21_000, to: Address(), value: 2)
             .signed(by: try Forge.signer(), chainID: 7)
         stage.submit(new, ticket: 1)
-        stage.say(.newBlock(try Forge(genesis, blocks: 1).blocks[0], totalDifficulty: 3), by: 1)
+        stage.push(try Forge(genesis, blocks: 1), by: 1)
         #expect([old, new].map { stage.node.ethNode.keepsTransaction($0.hash) } == [false, true])
     }
 
