@@ -140,8 +140,8 @@ struct AdmissionTests {
             var counts = [0, 0, 0]
             for entry in admission.begin() ?? [] {
                 switch entry.origin {
-                case .user, .displaced: counts[0] += 1
-                case .reorganization: counts[1] += 1
+                case .user, .journal: counts[0] += 1
+                case .reorganization, .unchecked: counts[1] += 1
                 case .peer: counts[2] += 1
                 }
             }

@@ -107,10 +107,6 @@ import Testing
         addition = try add(3)
         #expect(addition.promoted == transactions[3...4].map(\.hash))
         #expect(pool.readyHashes == [2, 1, 0, 4, 3].map { transactions[$0].hash }, "in the order of arrival")
-        for limit in 0...6 { #expect(pool.newestReadyHashes(limit) == Array(pool.readyHashes.suffix(limit))) }
-        #expect(pool[transactions[4].hash]?.transaction == transactions[4])
-        #expect(pool.transactions(of: wallet.address).ready.map(\.nonce) == [0, 1, 2, 3, 4])
-        #expect(pool.bytes == transactions.reduce(0) { $0 + $1.size })
     }
 
     /// Each row: tip and fee of a second transaction with the nonce, in hundredths of the first one's, and whether it

@@ -109,6 +109,28 @@ import Testing
         #expect(pool.attempt(wallet, wallet.transfer(1)) == nil)
     }
 
+    /// Anyone can repeat an authorization from the chain.
+    @Test func anAuthorizationThatCannotApplyRestrictsNobody() throws {
+        func sponsored(_ sponsor: Wallet, nonce: UInt64, chainID: UInt64 = Wallet.chainID) -> PoolCandidate {
+            let authorization = Authorization(
+                chainID: UInt256(chainID), address: Address(), nonce: nonce, signedBy: wallet.key)
+            let transaction = SetCodeTransaction(
+                chainID: Wallet.chainID, nonce: 0, maxPriorityFeePerGas: gwei, maxFeePerGas: 10 * gwei,
+                gasLimit: 100_000,
+                to: Address(), authorizations: [authorization]
+            ).signed(by: sponsor.key)
+            return PoolCandidate(
+                PooledTransaction(transaction), sender: sponsor.address, account: PoolAccount(nonce: 0, balance: ether),
+                authorizations: PoolAuthorization.all(of: transaction, chainID: Wallet.chainID))
+        }
+        var pool = TransactionPool.standard()
+        _ = try pool.add(sponsored(Wallet(2), nonce: 4), now: .start)
+        _ = try pool.add(sponsored(Wallet(3), nonce: 5, chainID: 1), now: .start)
+        for nonce in UInt64(5)..<8 { #expect(pool.attempt(wallet, wallet.transfer(nonce), nonce: 5) == nil) }
+        _ = try pool.add(sponsored(Wallet(4), nonce: 4), now: .start)
+        #expect(throws: PoolError.authorityReserved) { try pool.add(sponsored(Wallet(5), nonce: 5), now: .start) }
+    }
+
     // MARK: Unknown accounts
 
     private func relay(

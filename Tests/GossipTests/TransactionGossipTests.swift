@@ -239,19 +239,22 @@ struct Sent {
     @Test func onlyTheInvalidIsAnOffence() {
         var rounds = GossipRounds()
         rounds.join(peers)
-        let rows: [(PoolError, Bool)] = [
-            (.invalid(.invalidSignature), true), (.nonceTooLow(next: 1, found: 0), false),
-            (.underpriced(minTip: 1), false), (.invalid(.notEnabled(transactionType: 4)), false),
+        let rows: [(PoolError, isOffence: Bool, isTemporary: Bool)] = [
+            (.invalid(.invalidSignature), true, false), (.nonceTooLow(next: 1, found: 0), false, false),
+            (.invalid(.gasLimitAboveCap), false, false), (.underpriced(minTip: 1), false, true),
+            (.invalid(.notEnabled(transactionType: 4)), false, true), (.senderLimitReached(limit: 64), false, true),
+            (.insufficientFunds(balance: 0, cost: 1, earlier: 0), false, true),
         ]
-        for (index, (error, isOffence)) in rows.enumerated() {
+        for (index, (error, isOffence, isTemporary)) in rows.enumerated() {
             let transaction = wallet.transfer(UInt64(index))
             rounds.receive(.transactions(EncodedList([transaction])), from: peers[0])
             #expect(rounds.actions().validate.count == 1)
             rounds.gossip.validated(transaction.hash, error: error, from: peers[0], now: rounds.now)
             #expect(rounds.actions().offences == (isOffence ? [1: [.invalidTransaction]] : [:]))
-            // It isn't looked at again within five minutes.
+            // After a permanent refusal it isn't looked at again within five minutes.
             rounds.receive(.transactions(EncodedList([transaction])), from: peers[1])
-            #expect(rounds.actions().validate.isEmpty)
+            #expect(rounds.actions().validate.isEmpty != isTemporary)
+            if isTemporary { continue }
             rounds.now = rounds.now + .seconds(301)
             rounds.receive(.transactions(EncodedList([transaction])), from: peers[1])
             #expect(rounds.actions().validate.count == 1)

@@ -69,7 +69,8 @@ import Testing
         rounds.receive(.transactions(EncodedList(Array(transactions[5..<10]))), from: peers[1])
         rounds.receive(announcement(Array(transactions[15...])), from: peers[0])
         rounds.wait(.milliseconds(500))
-        #expect(rounds.actions().requests.map(\.hashes) == [transactions[15..<25].map(\.hash)])
+        rounds.wait(.milliseconds(250))
+        #expect(rounds.actions().requests.map(\.hashes) == [transactions[10..<20].map(\.hash)], "the backlog first")
     }
 
     @Test func whatAPeerAnnouncesInExcessIsIgnoredAsAWhole() {
@@ -101,42 +102,19 @@ import Testing
         #expect(requests.first { $0.peer == 4 }?.hashes == transactions.prefix(10).map(\.hash), "an equal part")
     }
 
-    @Test func answersThatLackWhatTheirSenderAnnouncedCost() throws {
+    /// The transactions may have been mined, replaced or evicted meanwhile, so this is no offence.
+    @Test func aPeerThatLacksWhatItAnnouncedIsAskedLast() throws {
         var rounds = rounds { $0.maxLacking = 6 }
-        var number: UInt64 = 0
-        func announceAndAnswer(_ transactions: [Transaction] = []) throws -> [Offence] {
-            number += 1
-            rounds.receive(junk(number * 10..<number * 10 + 3), from: peers[0])
-            if !transactions.isEmpty { rounds.receive(announcement(transactions), from: peers[0]) }
+        rounds.receive(junk(0..<7), from: peers[0])
+        rounds.wait(.milliseconds(500))
+        rounds.receive(answer(try #require(rounds.actions().requests.first).id, []), from: peers[0])
+        #expect(rounds.actions().offences.isEmpty)
+        for nonce in UInt64(0)..<12 {
+            for peer in peers.prefix(2) { rounds.receive(announcement([wallet.transfer(nonce)]), from: peer) }
             rounds.wait(.milliseconds(500))
             let request = try #require(rounds.actions().requests.first)
-            rounds.receive(answer(request.id, transactions), from: peers[0])
-            return rounds.actions().offences[1] ?? []
-        }
-        // A block, or a replacement, may have been quicker.
-        #expect(try announceAndAnswer() == [] && announceAndAnswer() == [])
-        for _ in 0..<3 { #expect(try announceAndAnswer() == [.uselessResponse], "6 may lack, not 9") }
-        // What is delivered makes up for it, however long it has gone on: 8, then 2, 5, 8.
-        #expect(try announceAndAnswer((0..<2).map { wallet.transfer($0) }) == [.uselessResponse])
-        #expect(try announceAndAnswer((2..<10).map { wallet.transfer($0) }) == [])
-        #expect(try announceAndAnswer() == [])
-        #expect(try announceAndAnswer() == [.uselessResponse])
-    }
-
-    @Test func whatCameFromElsewhereIsNotLacking() throws {
-        var rounds = rounds { $0.maxLacking = 0 }
-        for nonce in UInt64(0)..<6 {
-            let transaction = wallet.transfer(nonce)
-            rounds.receive(announcement([transaction]), from: peers[0])
-            rounds.wait(.milliseconds(500))
-            let request = try #require(rounds.actions().requests.first)
-            if nonce % 2 == 0 {
-                rounds.gossip.included([transaction.hash], now: rounds.now)
-            } else {
-                rounds.receive(.transactions(EncodedList([transaction])), from: peers[1])
-            }
-            rounds.receive(answer(request.id, []), from: peers[0])
-            #expect(rounds.actions().offences.isEmpty)
+            try #require(request.peer == 2)
+            rounds.receive(answer(request.id, [wallet.transfer(nonce)]), from: peers[1])
         }
     }
 

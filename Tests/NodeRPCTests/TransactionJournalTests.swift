@@ -2,6 +2,7 @@ import Chain
 import EthNode
 import Execution
 import Foundation
+import Gossip
 import Logging
 import NodeCore
 import NodeNIO
@@ -84,6 +85,31 @@ struct TransactionJournalTests {
         #expect(await journal.transactions() == Array(all[..<3]))
     }
 
+    @Test("a replaced or dropped transaction isn't revived, unless it is sent again, and its status survives restarts")
+    func outcomes() async throws {
+        let path = Self.path()
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let statuses: [TransactionStatus] = [
+            .dropped(reason: "a reason"), .replaced(by: all[4].hash), .replaced(by: nil),
+        ]
+        var local = LocalTransactions()
+        for (pooled, status) in zip(all, statuses + statuses[..<1]) {
+            local.finish(pooled.transaction, sender: nil, as: status)
+        }
+        let first = Self.journal(path)
+        await first.append(all, pooled: none)
+        await first.append(try #require(local.takeReport()), pooled: none)
+        await first.append([all[3]], pooled: none)
+        for _ in 0..<2 {
+            let journal = Self.journal(path)
+            #expect(await journal.transactions() == [all[4], all[3]])
+            for (pooled, status) in zip(all, statuses + [nil, nil]) {
+                #expect(await journal.outcome(of: pooled.hash) == status)
+            }
+            await journal.rotate { Set($0) }
+        }
+    }
+
     @Test("a disk that refuses costs no transaction")
     func unwritable() async throws {
         let journal = Self.journal("/nowhere/transactions")
@@ -117,7 +143,9 @@ struct TransactionJournalTests {
         endPause.finish()
     }
 
-    @Test("after a restart the pool has what wasn't mined, and the file nothing else", .timeLimit(.minutes(1)))
+    @Test(
+        "after a restart the pool has what wasn't mined, and the file keeps the rest until it is final",
+        .timeLimit(.minutes(1)))
     func restart() async throws {
         let path = Self.path()
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -141,7 +169,7 @@ struct TransactionJournalTests {
             }
         }
         _ = try await RunningNode(service, journal: Self.journal(path))
-        #expect(await Self.journal(path).transactions() == [all[3]])
+        #expect(await Self.journal(path).transactions() == [all[1], all[3], all[0]])
         await service.stop()
     }
 }

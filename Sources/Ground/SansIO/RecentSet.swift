@@ -35,6 +35,14 @@ public struct RecentSet<Element: Hashable & Sendable>: Sendable {
         return true
     }
 
+    /// Removes elements.
+    ///
+    /// - Complexity: O(count).
+    package mutating func subtract(_ elements: Set<Element>) {
+        members.subtract(elements)
+        order.removeAll { elements.contains($0.element) }
+    }
+
     /// Removes elements older than the lifetime.
     @inlinable
     public mutating func expire(_ now: Instant) {

@@ -2,7 +2,7 @@ package import Chain
 public import DevP2P
 public import Gossip
 public import NodeCore
-package import Primitives
+import Primitives
 import SansIO
 public import Storage
 public import Sync
@@ -59,6 +59,8 @@ public struct ChainSnapshot: Sendable {
     package var behind: DownloadProgress?
     /// What is being downloaded, one entry for each kind of data.
     public package(set) var phases: [SyncPhase] = []
+    /// What is parked, deferred, stalled and dropped.
+    package var transactions: TransactionActivity = TransactionActivity()
     /// The facts of the chain for `Standstill`. `StandstillWatch` adds those of the rest of the node.
     package var standstill = Standstill.Facts()
 
@@ -106,6 +108,7 @@ extension EthNode {
         snapshot.behind = seemingProgress
         snapshot.phases = following.report.phases(now: node.now)
         snapshot.unknownFork = node.hosts.eth.capability.forkWatch.unknownFork
+        snapshot.transactions = TransactionActivity(transactions)
         snapshot.standstill = standstillFacts(unixTime: node.unixTime.unixSeconds)
         return snapshot
     }
@@ -127,11 +130,6 @@ extension EthNode {
     ///
     /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
     public var transactionPool: TransactionPool { transactions.pool }
-
-    /// Whether a transaction is in the pool, or is the user's and waits for room there.
-    package func keepsTransaction(_ hash: Hash32) -> Bool {
-        transactions.pool.contains(hash) || transactions.displaced.contains(hash)
-    }
 
     /// The transactions of the pool that the next block may have, and more, because some may fail.
     package var candidates: [PoolEntry] {

@@ -45,6 +45,9 @@ public struct EthConfiguration: HostConfiguration {
     public var pool = PoolLimits()
     /// Whether the transactions of the node's user go to one dialed peer first, so that others don't learn where they come from.
     package var hasPrivateTransactions = false
+    /// Whether the blocks that the consensus builds may have blob transactions. Nobody keeps their blobs, so this is for
+    /// development chains and test networks. All nodes of a network must agree on it.
+    package var buildsWithBlobs: Bool = false
 
     public init(
         genesis: Genesis, networkID: UInt64, consensus: any ConsensusDriver, executor: (any BlockExecutor)?
@@ -54,6 +57,9 @@ public struct EthConfiguration: HostConfiguration {
         self.consensus = consensus
         self.executor = executor
     }
+
+    /// Whether the chain can include blob transactions at all: otherwise only a consensus client has such blocks built.
+    var includesBlobs: Bool { buildsWithBlobs || trust != nil || consensus is Follow }
 
     /// The rules for headers.
     public var rules: any ConsensusRules { consensus.rules }

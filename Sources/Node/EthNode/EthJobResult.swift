@@ -7,6 +7,7 @@ import Sync
 enum EthJobResult: Sendable {
     case chain(ChainJobResult)
     case admission(AdmissionResult, part: Int)
+    case superseded(SupersededLookup)
     case cells(EthMessage, to: Peer)
     case blockCheck(BlockCheckResult)
     case headerCheck(HeaderCheckResult)

@@ -52,9 +52,11 @@ extension EthNode {
         let job = ChainJob(
             store: node.store, genesis: configuration.genesis, networkID: configuration.networkID, rules: node.rules,
             forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
-            targetGasLimit: configuration.targetGasLimit, head: chain.head,
-            transactions: transactions.needed(for: work, head: chain.head), executions: chain.executions,
-            keptState: chain.keptState, senders: transactions.pool.unsortedSenders, now: node.unixTime)
+            targetGasLimit: configuration.targetGasLimit, takesBlobs: configuration.buildsWithBlobs, head: chain.head,
+            transactions: transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool),
+            executions: chain.executions,
+            keptState: chain.keptState, senders: transactions.senders,
+            unreadSenders: transactions.local.parked.unreadAddresses, now: node.unixTime)
         node.run(work.name) { .chain(job.run(work)) }
     }
 

@@ -29,7 +29,8 @@ extension EthNode {
         case .joined(let peer, let status, let said):
             intake.join(peer.connection, now: node.now)
             downloads.peerJoined(peer, status, snap: node.hosts.snap.peer(peer.connection), now: node.now)
-            transactions.peerJoined(peer, &node)
+            let head: ChainPosition? = downloads.blocks.head(of: peer).map(ChainPosition.init)
+            transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
             // The peer assumes that the head is still the block in our Status, and hasn't been sent any newer one.
             if said != chain.head.hash { relay.tellHead(to: [peer], &node) }
         case .left(let peer):
@@ -44,7 +45,7 @@ extension EthNode {
         if !message.isTransactionGossip { node.concernsBlocks = true }
         switch message {
         case .transactions, .newPooledTransactionHashes, .getPooledTransactions, .pooledTransactions, .getCells, .cells:
-            transactions.received(message, from: peer, isSyncing: isSyncing, &node)
+            _ = transactions.gossip.received(message, from: peer, pool: transactions.pool, now: node.now)
         case .newBlock(let block, let totalDifficulty):
             guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer) }
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
@@ -52,8 +53,11 @@ extension EthNode {
         case .newBlockHashes(let blocks):
             guard let newest = blocks.max(by: { $0.number < $1.number }) else { return }
             let head = PeerHead(hash: newest.hash, number: newest.number)
-            downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: true, now: node.now)
-        case .blockRangeUpdate(let range): downloads.rangeChanged(of: peer, to: range, now: node.now)
+            headChanged(of: peer, to: head, isOnlyHash: true)
+        case .blockRangeUpdate(let range):
+            downloads.rangeChanged(of: peer, to: range, now: node.now)
+            transactions.gossip.headChanged(
+                of: peer, to: downloads.blocks.head(of: peer).map(ChainPosition.init), now: node.now)
         case .blockHeaders, .blockBodies, .receipts, .blockAccessLists:
             downloads.received(message, from: peer, now: node.now)
         // The session responds to these itself, or refuses them.
@@ -76,7 +80,7 @@ extension EthNode {
             let pool = transactions.pool
             node.withBlocks { $0.assemble(hash, from: pool, &$1) }
         case .announced(let hash, let number, let peer):
-            downloads.blocks.headChanged(of: peer, to: PeerHead(hash: hash, number: number), now: node.now)
+            headChanged(of: peer, to: PeerHead(hash: hash, number: number))
         case .block(let block, let totalDifficulty, let peer):
             node.emit(.blockArrived(hash: block.hash, number: block.number, at: node.now, sealedHere: false))
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
@@ -84,10 +88,15 @@ extension EthNode {
         }
     }
 
+    private mutating func headChanged(of peer: Peer, to head: PeerHead, isOnlyHash: Bool = false) {
+        downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: isOnlyHash, now: node.now)
+        transactions.gossip.headChanged(of: peer, to: ChainPosition(head), now: node.now)
+    }
+
     /// A peer has sent a block, which is the head of its chain as far as it says.
     private mutating func pushed(_ block: PushedBlock, _ head: PeerHead) {
         noteTimestamp(of: block.header, from: block.source.peer)
-        downloads.blocks.headChanged(of: block.source.peer, to: head, now: node.now)
+        headChanged(of: block.source.peer, to: head)
         intake.received(block, chain, &node)
     }
 
@@ -112,7 +121,7 @@ extension EthNode {
         case .announced(let block, let totalDifficulty, let peer):
             // If it doesn't come, the downloader gets it.
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
-            downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: true, now: node.now)
+            headChanged(of: peer, to: head, isOnlyHash: true)
             guard BlockIntake.isNear(block.number, head: chain.head.number), block.hash != chain.head.hash,
                 node.hosts.blocks.capability.arrival(of: block.hash)?.received == nil
             else { return }

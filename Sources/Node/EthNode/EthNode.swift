@@ -62,7 +62,7 @@ public struct EthNode: CapabilityHosting {
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
             transactions = Transactions(
-                configuration, head: head, localID: localID, random: random.fork(), unixTime: now.unixSeconds)
+                configuration, head: head, localID: localID, random: random.fork(), now: now)
             node = ChainContext(
                 configuration, store, hosts, HostContext(now: now, random: random, store: store.store))
         } catch {
@@ -114,15 +114,18 @@ public struct EthNode: CapabilityHosting {
         // Gossip announces what doesn't fit.
         node.hosts.blocks.capability.uploadRoom = node.kernel.uploadRoom
         transactions.gossip.uploadRoom = node.kernel.uploadRoom
+        transactions.gossip.congested = node.kernel.congested
         take(call)
         let isSettled = settle()
         if node.concernsBlocks {
             reportProgress()
+            transactions.setSyncing(isSyncing, node)
             following.measure(downloads, chain, &node)
             blocksDeadline = nextBlocksDeadline
             node.concernsBlocks = !isSettled
         }
-        deadline = isSettled ? .earliest(node.hosts.roster.deadline, transactions.deadline, blocksDeadline) : node.now
+        deadline =
+            isSettled ? .earliest(node.hosts.roster.deadline, transactions.gossip.deadline, blocksDeadline) : node.now
     }
 
     private mutating func take(_ call: HostCall) {
@@ -182,7 +185,7 @@ public struct EthNode: CapabilityHosting {
     private mutating func deadlineReached() {
         let areBlocksDue = blocksDeadline ?? .distantFuture <= node.now
         if areBlocksDue { downloads.deadlineReached(now: node.now) }
-        transactions.deadlineReached(&node)
+        transactions.gossip.deadlineReached(pool: transactions.pool, now: node.now)
         for host in node.hosts.members.indices where node.hosts.roster.isDue(host, now: node.now) {
             node.call(host, .deadlineReached)
         }
@@ -204,7 +207,8 @@ public struct EthNode: CapabilityHosting {
         if case .admission = result {} else { node.concernsBlocks = true }
         switch result {
         case .chain(let result): chainJobCompleted(result)
-        case .admission(let result, let part): transactions.checked(result, part: part, &node)
+        case .admission(let result, let part): transactions.checked(result, index: part, &node)
+        case .superseded(let lookup): lookup.apply(to: &transactions.local, pool: transactions.pool)
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
         case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)

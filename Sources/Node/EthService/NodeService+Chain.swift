@@ -42,6 +42,16 @@ extension NodeService {
         return results
     }
 
+    /// Hands the node the local transactions that it had accepted before a restart. It returns when all are checked.
+    package func restore(_ transactions: [PooledTransaction]) async throws(NodeServiceError) {
+        for part in SubmissionBatch.parts(of: transactions) {
+            // The queue of checks may be busy with a reorganization.
+            while try await ask(EthNode.builtIn[0], { SubmissionBatch(part, isRestored: true, $0) }) == nil {
+                guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .notRunning }
+            }
+        }
+    }
+
     /// Sends a command that submits a transaction, and waits for the answer.
     func submitted(
         _ command: (ReplyTo<Result<Hash32, PoolError>?>) -> some Sendable

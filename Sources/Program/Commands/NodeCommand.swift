@@ -230,4 +230,9 @@ struct SealingOptions: ParsableArguments {
         name: .customLong("miner.gaslimit"),
         help: ArgumentHelp("Target gas limit of sealed blocks.", valueName: "gas"))
     var gasLimit: UInt64 = 30_000_000
+
+    @Flag(
+        name: .customLong("miner.blobs"),
+        help: "Accept and mine blob transactions without a consensus client. For test networks; set it on every node.")
+    var buildsWithBlobs: Bool = false
 }

@@ -86,6 +86,7 @@ struct NodeSetup {
         (chain.pool, chain.hasPrivateTransactions) = (command.pool.limits, command.reach.hasPrivateTransactions)
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
         chain.targetGasLimit = command.sealing.gasLimit
+        chain.buildsWithBlobs = command.sealing.buildsWithBlobs
         self.chain = chain
         var configuration = NodeServiceConfiguration(node: node)
         try Self.setSockets(command, network, in: &configuration)

@@ -53,7 +53,7 @@ struct FullPoolRuleTests {
             }
             stage.say(.transactions(EncodedList(own + dear)), by: 1)
             #expect(try nonce(stage) == nil)
-            #expect(own.map { stage.node.ethNode.keepsTransaction($0.hash) } == [isUser, isUser, isUser])
+            #expect(own.map { PoolView(of: stage.node.ethNode).keeps($0.hash) } == [isUser, isUser, isUser])
             let forge = try Forge(genesis, blocks: 1, including: dear)
             stage.push(forge, by: 1)
             #expect(try stage.head == 1 && nonce(stage) == (isUser ? 3 : nil))
@@ -73,7 +73,7 @@ struct FullPoolRuleTests {
         let last = try Forge(genesis, blocks: 4, vanity: "last", including: Array(dear[..<2]))
         stage.push(last, by: 1)
         #expect(try stage.head == 4 && nonce(stage) == 2)
-        #expect(stage.node.ethNode.keepsTransaction(try Forge.transfer(2).hash))
+        #expect(PoolView(of: stage.node.ethNode).keeps(try Forge.transfer(2).hash))
     }
 
     @Test("one whose nonce the user has taken for another transaction is forgotten")
@@ -86,28 +86,45 @@ struct FullPoolRuleTests {
             .signed(by: try Forge.signer(), chainID: 7)
         stage.submit(new, ticket: 1)
         stage.push(try Forge(genesis, blocks: 1), by: 1)
-        #expect([old, new].map { stage.node.ethNode.keepsTransaction($0.hash) } == [false, true])
+        #expect([old, new].map { PoolView(of: stage.node.ethNode).keeps($0.hash) } == [false, true])
     }
 
-    @Test("an account has a share of the room, and nothing waits for ever")
-    func bounds() throws {
-        var displaced = DisplacedTransactions()
-        let senders = others.map(\.publicKey.address)
-        func keep(_ count: UInt64, of sender: Int) {
-            displaced.noteUser(senders[sender], now: Stage.start)
-            for nonce in 0..<count {
-                let transaction = LegacyTransaction(
-                    nonce: nonce, gasPrice: 1, gasLimit: 21_000, to: senders[sender], value: 1,
-                    data: [UInt8](repeating: 0, count: 1 << 20)
-                ).signed(by: others[sender], chainID: 7)
-                displaced.keep(PooledTransaction(transaction), sender: senders[sender], now: Stage.start)
-            }
+    @Test("a peer's evicted transactions are fetched again when a block has made room")
+    func fetchedAgain() throws {
+        var stage = try stage()
+        let evicted = try (0..<2).map { try Forge.transfer($0) }
+        stage.say(.transactions(EncodedList(evicted + dear)), by: 1)
+        stage.run(for: .seconds(2))
+        #expect(!stage.ids(to: 1).contains(.getPooledTransactions))
+        stage.push(try Forge(genesis, blocks: 1, including: dear), by: 1)
+        stage.run(for: .milliseconds(300))
+        let requested = stage.eth(to: 1).flatMap {
+            if case .getPooledTransactions(_, let hashes) = $0 { hashes } else { [Hash32]() }
         }
-        keep(20, of: 0)
-        keep(1, of: 1)
-        #expect(displaced.count == 15 + 1)
-        let pool = try stage().node.ethNode.transactionPool
-        #expect(displaced.take(for: pool, now: Stage.start).map(\.transaction.transaction.nonce).sorted() == [0, 0, 1])
-        #expect(displaced.take(for: pool, now: Stage.start + .seconds(3 * 3600 + 1)).isEmpty && displaced.count == 0)
+        #expect(requested == evicted.map(\.hash))
+    }
+
+    @Test("after a restart, those that the pool refuses are parked, and mined ones are kept for a reorganization")
+    func restored() throws {
+        var stage = try stage()
+        stage.push(try Forge(genesis, blocks: 1, transfers: 1), by: 1)
+        stage.say(.transactions(EncodedList(dear)), by: 1)
+        let own = try (0..<3).map { try Forge.transfer($0) }
+        let batch = SubmissionBatch(own.map { PooledTransaction($0) }, isRestored: true, ReplyTo { _ in })
+        stage.handle(.command(EthNode.builtIn[0], batch))
+        let view = PoolView(of: stage.node.ethNode)
+        #expect(own.map(\.hash).allSatisfy(view.keeps) && view.parked.count == 2)
+        #expect(try view.nextNonce(of: Forge.signer().publicKey.address) == 3)
+    }
+
+    @Test("one whose nonce a block uses for another transaction is reported as replaced by that")
+    func replacedInABlock() throws {
+        var stage = try stage()
+        let own = LegacyTransaction(nonce: 0, gasPrice: 30_000_000_000, gasLimit: 21_000, to: Address(), value: 2)
+            .signed(by: try Forge.signer(), chainID: 7)
+        stage.submit(own, ticket: 0)
+        stage.push(try Forge(genesis, blocks: 1, transfers: 1), by: 1)
+        let reported = stage.events.compactMap { $0.event(of: LocalTransactionReport.self) }.flatMap(\.outcomes)
+        #expect(try reported.map(\.status) == [.replaced(by: Forge.transfer(0).hash)])
     }
 }

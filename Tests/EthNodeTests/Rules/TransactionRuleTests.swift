@@ -3,7 +3,10 @@ import DevP2P
 import EthCrypto
 import EthNode
 import EthWire
+import Execution
 import Gossip
+import KeyValue
+import Networks
 import NodeCore
 import Primitives
 import SansIO
@@ -76,5 +79,42 @@ struct TransactionRuleTests {
         try stage.completeAll()
         #expect(throws: PoolError.self) { try stage.answers[1]?.get() }
         #expect(stage.answers.count == 1 && stage.node.ethNode.status.pendingCount == 0)
+    }
+
+    @Test("transactions that the chain has are no offence, even if the node has restarted since their block")
+    func minedBeforeARestart() throws {
+        let (genesis, store) = (try Forge.genesis(), MemoryStore())
+        let forge = try Forge(genesis, blocks: 1, transfers: 1_100)
+        var first = try Stage(genesis, store: store)
+        try first.join(1, sharing: [Stage.eth68])
+        first.push(forge, by: 1)
+        var stage = try Stage(genesis, store: store)
+        try stage.join(1, sharing: [Stage.eth69], head: forge.heads[0])
+        stage.say(.transactions(EncodedList(forge.blocks[0].transactions)), by: 1)
+        #expect(stage.head == 1 && forge.blocks[0].transactions.count == 1_100 && stage.offences(of: 1).isEmpty)
+    }
+
+    @Test("reading from a peer pauses while half of its share waits for validation")
+    func backpressure() throws {
+        var stage = try Stage(Forge.genesis())
+        try stage.join(1, sharing: [Stage.eth69])
+        stage.holdsJobs = true
+        stage.say(.transactions(EncodedList(try (0..<2_501).map { try Forge.transfer($0) })), by: 1)
+        #expect(stage.paused == [Stage.connection(1)])
+        try stage.completeAll()
+        #expect(stage.paused.isEmpty && stage.node.ethNode.status.pendingCount == 2_501)
+    }
+
+    @Test("a blob transaction is rejected on a chain whose blocks never have one")
+    func blobsOnClique() throws {
+        var genesis = try Forge.genesis()
+        genesis.begin(with: .cancun)
+        var stage = try Stage(genesis) { $0.chain.executor = EVMExecutor() }
+        let blob = BlobTransaction(
+            chainID: 7, nonce: 0, maxPriorityFeePerGas: 1, maxFeePerGas: 10_000_000_000, gasLimit: 21_000,
+            to: Address(),
+            maxFeePerBlobGas: 1, blobHashes: [BlobSidecar.versionedHash(of: [0])])
+        stage.submit(blob.signed(by: try Forge.signer()), ticket: 0)
+        #expect(stage.answers[0] == .failure(.notExecutable(.unsupportedType(.blob))))
     }
 }

@@ -20,6 +20,8 @@ struct ChainJob: Sendable {
     let forkChoice: ForkChoice
     let executor: (any BlockExecutor)?
     let targetGasLimit: UInt64
+    /// Whether new blocks may have blob transactions.
+    let takesBlobs: Bool
     let head: ChainHead
     /// The transactions of the pool that are needed: for a new block the best ones, for other blocks those that they
     /// include, because their senders are known.
@@ -30,6 +32,8 @@ struct ChainJob: Sendable {
     let keptState: KeptState?
     /// The senders whose accounts the pool needs after a new head, in no defined order.
     let senders: [Address]
+    /// Those of them whose accounts must be read even if the new block hasn't changed them.
+    let unreadSenders: [Address]
     let now: Instant
 
     private var config: ChainConfig { genesis.config }
@@ -144,6 +148,7 @@ struct ChainJob: Sendable {
             guard let executor else { throw .execution(.notExecuting) }
             var builder = BlockBuilder(
                 chain: store, config: config, executor: executor, targetGasLimit: targetGasLimit)
+            builder.takesBlobs = takesBlobs
             builder.transactionTime = max(.seconds(1), .seconds(Int64(clamping: rules.period ?? 0)) / 2)
             let parent: ChainHead?
             do throws(StorageError) {
@@ -175,7 +180,7 @@ struct ChainJob: Sendable {
         }
         guard var state = try? WorldState(after: head.hash, in: store) else { return }
         let acceptsContracts = (executor as? EVMExecutor)?.acceptsContracts ?? false
-        for sender in senders.sorted() where result.accounts[sender] == nil {
+        for sender in (senders + unreadSenders).sorted() where result.accounts[sender] == nil {
             guard let account = try? state.poolAccount(sender, acceptsContracts: acceptsContracts) else { continue }
             result.accounts[sender] = account
         }

@@ -16,6 +16,7 @@ extension EthConfiguration {
         // Snapshots may be older than any branch of other chains.
         chain.stateHistory = .max
         chain.accounts = WorldState.accountsAndContracts
+        chain.buildsWithBlobs = true
         return chain
     }
 }

@@ -36,8 +36,10 @@ struct EthSessions: Capability {
     private struct Serving: Sendable {
         var isUnderway = false
         var waiting = BoundedQueue<Request>(maxCount: EthSessions.maxWaiting)
-        /// Whether reading from the peer is paused.
+        /// Whether so many requests wait that reading from the peer is paused.
         var isBusy = false
+        /// Whether reading is paused because its transactions wait for validation.
+        var hasBackpressure: Bool = false
     }
 
     private struct Request: Sendable {
@@ -159,9 +161,18 @@ struct EthSessions: Capability {
         }
         if serving.isBusy, serving.waiting.count < Self.idleBelow {
             serving.isBusy = false
-            node.resume(peer)
+            if !serving.hasBackpressure { node.resume(peer) }
         }
         sessions[peer.connection] = .open(serving)
+    }
+
+    /// Pauses reading from a peer whose transactions arrive faster than they are validated, or ends that pause.
+    mutating func setBackpressure(_ isOn: Bool, on peer: Peer, _ node: inout CapabilityContext<Self>) {
+        guard case .open(var serving) = sessions[peer.connection] else { return }
+        serving.hasBackpressure = isOn
+        sessions[peer.connection] = .open(serving)
+        guard !serving.isBusy else { return }
+        if isOn { node.pause(peer) } else { node.resume(peer) }
     }
 
     private mutating func check(
@@ -200,7 +211,7 @@ struct EthSessions: Capability {
             }
             if !serving.isBusy, serving.waiting.count >= Self.busyAbove {
                 serving.isBusy = true
-                node.pause(peer)
+                if !serving.hasBackpressure { node.pause(peer) }
             }
         } else {
             serving.isUnderway = answer(request, to: peer, &node)

@@ -23,6 +23,7 @@ extension EthNode {
         facts.period = node.rules.period
         facts.sealer = configuration.consensus.producer
         facts.storeFailure = node.store.store.failure
+        facts.stalledTransactions = TransactionActivity(transactions).stallWarning
         return facts
     }
 }

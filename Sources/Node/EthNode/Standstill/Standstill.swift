@@ -35,6 +35,8 @@ public struct Standstill: Sendable {
         public var unknownFork: UnknownFork?
         /// A block that this node was told to follow, or that leads to such a block, and that no peer knows.
         package var unknownBlock: Hash32?
+        /// The warning about local transactions that blocks keep leaving out; nil if there are none.
+        package var stalledTransactions: String?
         /// The only version of discovery that this node speaks, such as `discv5`; nil if it speaks all, or none.
         public var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
@@ -65,7 +67,8 @@ public struct Standstill: Sendable {
     }
 
     private enum Cause: CaseIterable {
-        case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, narrowAddress
+        case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, narrowAddress,
+            stalledTransactions
     }
 
     private struct State {
@@ -112,7 +115,7 @@ public struct Standstill: Sendable {
         case .noPeers: Self.patience
         // The first peer may have it.
         case .unknownBlock: .seconds(30)
-        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .narrowAddress: .zero
+        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .narrowAddress, .stalledTransactions: .zero
         }
     }
 
@@ -126,6 +129,7 @@ public struct Standstill: Sendable {
         case .futureHead: futureHead(facts)
         case .noBlocks: noBlocks(facts, now: now)
         case .narrowAddress: narrowAddress(facts)
+        case .stalledTransactions: facts.stalledTransactions
         }
     }
 

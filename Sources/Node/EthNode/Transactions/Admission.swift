@@ -15,15 +15,29 @@ struct Admission: Sendable {
         case peer(Peer)
         /// The node's own user, who waits for a reply, and the place among the transactions that came together.
         case user(ticket: UInt64, index: Int = 0)
-        /// The transaction was in a block that left the canonical chain, or its sender's account wasn't known before.
+        /// A local transaction from before a restart, with the same reply.
+        case journal(ticket: UInt64, index: Int)
+        /// The transaction was in a block that left the canonical chain.
         case reorganization
-        /// The user's, and the pool had no room for it.
-        case displaced
+        /// The transaction was relayed unchecked, and its sender's account is known now.
+        case unchecked
+
+        var peer: Peer? { if case .peer(let peer) = self { peer } else { nil } }
+
+        var isJournal: Bool { if case .journal = self { true } else { false } }
 
         var isUser: Bool {
             switch self {
-            case .user, .displaced: true
-            case .peer, .reorganization: false
+            case .user, .journal: true
+            case .peer, .reorganization, .unchecked: false
+            }
+        }
+
+        /// Whether the node hasn't accepted the transaction before.
+        var isNew: Bool {
+            switch self {
+            case .peer, .user: true
+            case .journal, .reorganization, .unchecked: false
             }
         }
     }
@@ -33,8 +47,6 @@ struct Admission: Sendable {
         /// Nil for the account that has signed it.
         let sender: Address?
         let origin: Origin
-        /// Whether a block had it that has left the chain.
-        var wasInBlock = false
 
         init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
             self.transaction = transaction
@@ -82,8 +94,8 @@ struct Admission: Sendable {
     mutating func enqueue(_ entry: Entry) -> Bool {
         let bytes = entry.transaction.size
         return switch entry.origin {
-        case .user, .displaced: local.count(of: .user) < Self.userCount && local.append(entry, bytes: bytes, of: .user)
-        case .reorganization: local.append(entry, bytes: bytes, of: .reorganization)
+        case .user, .journal: local.count(of: .user) < Self.userCount && local.append(entry, bytes: bytes, of: .user)
+        case .reorganization, .unchecked: local.append(entry, bytes: bytes, of: .reorganization)
         case .peer(let peer): remote.append(entry, bytes: bytes, of: .peer(peer.connection))
         }
     }

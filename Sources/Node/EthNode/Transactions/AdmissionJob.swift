@@ -24,25 +24,37 @@ struct AdmissionJob: Sendable {
         let lookup = accounts?(head, store)
         // Without the state there is no `lookup` either, and the executor isn't asked.
         var state = (try? WorldState(after: head.hash, in: store)) ?? WorldState()
-        let checked = entries.map { entry, sender in
-            let verdict: AdmissionVerdict
+        let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
+            // Most transactions of a journal are mined, and this saves their recovery.
+            if entry.origin.isJournal, let mined = mined(entry.transaction) { return (entry, mined) }
+            var sender: Address? = sender
             do throws(PoolError) {
-                verdict = try check(entry.transaction, sender: sender, lookup, &state)
+                let verdict: AdmissionVerdict = try check(entry.transaction, sender: &sender, lookup, &state)
+                guard entry.origin.peer != nil, case .candidate(let candidate) = verdict,
+                    candidate.transaction.nonce < candidate.account.nonce
+                else { return (entry, verdict) }
+                return (entry, mined(entry.transaction) ?? verdict)
             } catch {
-                verdict = .refused(error)
+                return (entry, .refused(error, sender: sender))
             }
-            return (entry, verdict)
         }
         return AdmissionResult(head: lookup == nil ? nil : head.hash, checked: checked)
     }
 
+    /// The verdict for a transaction that is in the canonical chain; nil for others.
+    private func mined(_ transaction: PooledTransaction) -> AdmissionVerdict? {
+        (try? store.transactionLocation(transaction.hash)).map { .mined(block: $0.number) }
+    }
+
+    /// - Parameter known: the sender, which is recovered if it is nil.
     private func check(
-        _ pooled: PooledTransaction, sender known: Address?, _ lookup: AccountLookup?, _ state: inout WorldState
+        _ pooled: PooledTransaction, sender known: inout Address?, _ lookup: AccountLookup?, _ state: inout WorldState
     ) throws(PoolError) -> AdmissionVerdict {
         let transaction = pooled.transaction
         let sender: Address
         do throws(ChainError) {
             if let known { sender = known } else { sender = try transaction.sender() }
+            known = sender
             // Without the sender, `TransactionPool.check` has compared the gas limit with a lower bound.
             if rules.fork >= .amsterdam {
                 try transaction.check(at: rules.fork, chainID: rules.chainID, sender: sender)
@@ -58,18 +70,17 @@ struct AdmissionJob: Sendable {
             return .candidate(PoolCandidate(pooled, sender: sender, account: account))
         }
         if let error = refusal(of: RecoveredTransaction(transaction, sender: sender), &state) { throw error }
-        let authorities = Set(transaction.authorizations.compactMap { try? $0.authority() }).sorted()
+        let authorizations: [PoolAuthorization] = PoolAuthorization.all(of: transaction, chainID: rules.chainID)
         return .candidate(
-            PoolCandidate(try verified(pooled), sender: sender, account: account, authorities: authorities))
+            PoolCandidate(try verified(pooled), sender: sender, account: account, authorizations: authorizations))
     }
 
     /// Checks the sidecar of a blob transaction, and returns the transaction with its blobs in the right order.
     private func verified(_ pooled: PooledTransaction) throws(PoolError) -> PooledTransaction {
         guard pooled.transaction.type == .blob else { return pooled }
         guard let sidecar = pooled.sidecar else { throw .blobsUnverified("it came without them") }
+        try rules.check(sidecar)
         do throws(ChainError) {
-            // go-ethereum takes only version 1, on all chains.
-            guard sidecar.version > 0 || rules.fork < .osaka else { throw .invalidSidecar }
             try sidecar.check(hashes: pooled.transaction.blobHashes)
         } catch {
             throw .invalid(error)
@@ -130,14 +141,17 @@ enum AdmissionVerdict: Sendable {
     case candidate(PoolCandidate)
     /// It breaks no rule, but the sender's account isn't known.
     case unchecked(PooledTransaction, sender: Address)
-    case refused(PoolError)
+    /// It is in the canonical chain.
+    case mined(block: UInt64)
+    case refused(PoolError, sender: Address?)
 
-    /// The recovered sender; nil for a refused transaction.
+    /// The sender, if it was recovered.
     var sender: Address? {
         switch self {
         case .candidate(let candidate): candidate.sender
         case .unchecked(_, let sender): sender
-        case .refused: nil
+        case .refused(_, let sender): sender
+        case .mined: nil
         }
     }
 }

@@ -1,6 +1,10 @@
 import Chain
+import Consensus
 import DequeModule
+import Execution
+import Gossip
 import Primitives
+import Storage
 
 /// The senders of the transactions that the last blocks have taken out of the pool.
 ///
@@ -27,5 +31,28 @@ struct RecentSenders: Sendable {
         let known = Dictionary(heads.joined().lazy.map { ($0.hash, $0.sender) }) { first, _ in first }
         // On a development chain, nobody may have signed it. That counts only for the one who submitted it.
         return transactions.map { $0.unsignedSender == nil ? known[$0.hash] : nil }
+    }
+
+    /// The transactions with known senders that a `ChainJob` needs: for a new block more than it can hold, because some
+    /// may fail; for other blocks those that they include.
+    func needed(for work: ChainQueue.Work, head: ChainHead, pool: TransactionPool) -> [RecoveredTransaction] {
+        switch work {
+        case .request(.build, _):
+            pool.candidates(baseFee: pool.head.baseFee, gasLimit: head.header.gasLimit)
+                .map { RecoveredTransaction($0.transaction, sender: $0.sender) }
+        case .request(.judge(let block), _), .request(.commit(let block), _): known(in: block, head: head, pool)
+        case .request(.insert(let handed), _): known(in: handed.block, head: head, pool)
+        case .pushed(let checked): known(in: checked.block, head: head, pool)
+        case .request, .download, .trusted, .state, .openState, .change: []
+        }
+    }
+
+    /// The transactions of a block whose senders are known.
+    private func known(in block: Block, head: ChainHead, _ pool: TransactionPool) -> [RecoveredTransaction] {
+        let all: [Transaction] = block.transactions
+        let earlier: [Address?]? = block.header.parentHash == head.hash ? nil : senders(of: all)
+        return all.indices.compactMap { index in
+            (earlier?[index] ?? pool[all[index].hash]?.sender).map { RecoveredTransaction(all[index], sender: $0) }
+        }
     }
 }

@@ -9,11 +9,28 @@ package struct SubmissionBatch: Sendable {
     package typealias Results = [Result<Hash32, PoolError>]
 
     package let transactions: [PooledTransaction]
+    /// Whether the node accepted them before a restart. Then it keeps track of those that the pool refuses, too.
+    package let isRestored: Bool
     /// Gets a result for each transaction. It gets nil if the node stops before, or if too many transactions wait for their check:
     /// then none was submitted, and single ones still have room.
     let receiver: ReplyTo<Results?>
 
-    package init(_ transactions: [PooledTransaction], _ receiver: ReplyTo<Results?>) {
-        (self.transactions, self.receiver) = (transactions, receiver)
+    package init(_ transactions: [PooledTransaction], isRestored: Bool = false, _ receiver: ReplyTo<Results?>) {
+        (self.transactions, self.isRestored, self.receiver) = (transactions, isRestored, receiver)
+    }
+
+    /// Divides transactions into parts that the queue of checks has room for, one at a time.
+    package static func parts(of transactions: [PooledTransaction]) -> [[PooledTransaction]] {
+        var parts: [[PooledTransaction]] = []
+        var bytes: Int = 0
+        for transaction in transactions {
+            if parts.last.map({ $0.count >= 1_024 || bytes >= 4 << 20 }) ?? true {
+                parts.append([])
+                bytes = 0
+            }
+            parts[parts.count - 1].append(transaction)
+            bytes += transaction.size
+        }
+        return parts
     }
 }

@@ -26,14 +26,15 @@ struct Submissions: Sendable {
         return lastTicket
     }
 
-    /// Notes the result of one transaction. Returns the reply to its user if it was the last one.
-    mutating func note(_ result: Result<Hash32, PoolError>, at index: Int, of ticket: UInt64) -> Reply? {
-        guard var user = waiting.removeValue(forKey: ticket) else { return nil }
+    /// Notes the result of one transaction, and replies to its user if it was the last one.
+    mutating func reply(
+        _ result: Result<Hash32, PoolError>, at index: Int, of ticket: UInt64, _ node: inout ChainContext
+    ) {
+        guard var user = waiting.removeValue(forKey: ticket) else { return }
         user.results[index] = result
         user.missing -= 1
-        guard user.missing > 0 else { return user.reply(user.results.compactMap { $0 }) }
+        guard user.missing > 0 else { return node.ask(.reply(user.reply(user.results.compactMap { $0 }))) }
         waiting[ticket] = user
-        return nil
     }
 
     /// Removes all users. Returns their replies, without results, in the order of their tickets.

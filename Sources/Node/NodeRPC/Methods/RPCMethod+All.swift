@@ -170,9 +170,10 @@ extension RPCMethod {
 
         - `GET /` shows the node and its chain in a browser, with peers and addresses only if `admin_peers` and `admin_nodeInfo` are
           enabled. What it shows is in the address, so it can be sent to others. Without scripts it is the node at a glance.
-        - `GET /health` has status 200 if the node has peers, a recent head and room on its disk, otherwise 503, and the `reasons` as
-          JSON. `?min_peers=3&max_head_age=30` (seconds) sets the thresholds. By default they are one peer, or none for a node that
-          seals, and ten block periods, at least a minute; with period 0, any age will do.
+        - `GET /health` has status 200 if the node has peers, a recent head, free disk space and no stalled local transaction
+          (docs/TRANSACTIONS.md). Otherwise it has 503, and the `reasons` as JSON. `?min_peers=3&max_head_age=30&max_stalled=10` sets
+          the thresholds. By default they are one peer, or none for a node that seals, and an age in seconds of ten block periods, at
+          least a minute; with period 0, any age will do.
         - `GET /metrics`, with `--metrics`, is in Prometheus' text format; `/debug/metrics/prometheus` is the same. docs/MONITORING.md says
           how to have it on a port of its own, and what is in it.
 

@@ -1,8 +1,10 @@
+import Chain
 import EthNode
 import Gossip
 import NodeCore
 import NodeNIO
 import PeerBook
+import Primitives
 import SansIO
 import Storage
 
@@ -34,6 +36,18 @@ extension RPCMethod {
                 "reach": .optional(node.reach) { .reach($0) },
                 "problems": .array(NodeHealth(node, chain, profile, now: context.now()).reasons.map { .string($0) }),
             ]
+        },
+        RPCMethod(
+            "starling_transactionStatus", ["hash"],
+            "What has become of a transaction. `status` is pending, queued, parked, mined, replaced, dropped or unknown; "
+                + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/TRANSACTIONS.md)."
+        ) { (context, arguments) async throws(RPCError) in
+            let hash: Hash32 = try arguments.hash(0)
+            // The pool first: a transaction leaves it when it is already in the chain.
+            let unmined: TransactionStatus? = await context.node.status(of: hash)
+            return try await context.read { (chain) throws(RPCError) in
+                .transactionStatus(try chain.transaction(hash).map { .mined(block: $0.block.number) } ?? unmined)
+            }
         },
         RPCMethod(
             "starling_capabilities", [],

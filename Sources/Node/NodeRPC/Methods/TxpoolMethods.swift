@@ -8,14 +8,19 @@ extension RPCMethod {
     private static let maxPoolTransactions = 4096
 
     static let txpool: [RPCMethod] = [
-        RPCMethod("txpool_status", [], "The numbers of executable and of queued transactions in the pool.") {
-            (context, _) async throws(RPCError) in
-            let status = try await context.snapshot().chain.status
-            return ["pending": .quantity(status.pendingCount), "queued": .quantity(status.queuedCount)]
+        RPCMethod(
+            "txpool_status", [],
+            "The numbers of pending and of queued transactions, and of `parked` ones if there are any."
+        ) { (context, _) async throws(RPCError) in
+            let chain: ChainSnapshot = try await context.snapshot().chain
+            let counts: [(String, Int)] =
+                [("pending", chain.status.pendingCount), ("queued", chain.status.queuedCount)]
+                + (chain.transactions.parkedCount > 0 ? [("parked", chain.transactions.parkedCount)] : [])
+            return .object(counts.map { JSON.Member($0, .quantity($1)) })
         },
         RPCMethod(
             "txpool_content", [],
-            "The transactions in the pool by sender and nonce, at most 4096 executable and 4096 queued ones.",
+            "The pending, queued and parked transactions by sender and nonce, at most 4096 of each kind.",
             .write { (context, _) async throws(RPCError) in
                 try await text(context) { .transaction($0, in: nil, sender: $1, config: context.node.profile.config) }
             }),
@@ -29,7 +34,7 @@ extension RPCMethod {
                         JSON.Member(String($0.nonce), .transaction($0, in: nil, sender: sender, config: config))
                     })
             }
-            return ["pending": part(pool.pending), "queued": part(pool.queued)]
+            return pool.json(part)
         },
         RPCMethod(
             "txpool_inspect", [], "As txpool_content, with one line of text for each transaction.",
@@ -60,6 +65,6 @@ extension RPCMethod {
                     return JSON.Member(entry.sender.checksummed, .object(transactions))
                 })
         }
-        return ["pending": part(pool.pending), "queued": part(pool.queued)]
+        return pool.json(part)
     }
 }

@@ -38,6 +38,30 @@ extension NodeMetrics {
             [([], activity.delaySinceHeard)])
     }
 
+    func addTransactions(_ text: inout ExpositionText) {
+        let activity: TransactionActivity = chain.transactions
+        text.add(
+            .gauge, "starling_pool_parked_transactions", "Local transactions that wait outside the pool.",
+            [.init(activity.parkedCount)])
+        text.add(
+            .gauge, "starling_pool_deferred_transactions",
+            "Transactions of peers that will be fetched again when the pool can take them.",
+            [.init(activity.deferredCount)])
+        text.add(
+            .gauge, "starling_pool_stalled_transactions",
+            "Executable transactions that blocks with spare capacity keep leaving out; the first of each sender.",
+            [
+                .init(activity.stalledLocals.count, [("origin", "local")]),
+                .init(activity.stalledCount - activity.stalledLocals.count, [("origin", "peer")]),
+            ])
+        text.add(
+            .counter, "starling_pool_dropped_local_transactions_total", "Local transactions that the node has dropped.",
+            [.init(activity.droppedCount)])
+        text.add(
+            .counter, "starling_pool_rebroadcast_transactions_total",
+            "Transactions that were sent again because blocks left them out.", [.init(activity.rebroadcastCount)])
+    }
+
     private func addPhases(_ text: inout ExpositionText) {
         func add(_ name: String, _ help: String, _ value: (SyncPhase) -> Double?) {
             let samples = chain.phases.compactMap { phase in

@@ -60,6 +60,7 @@ struct NodeMetrics: Sendable {
                 .init(status.pendingCount, [("state", "pending")]),
                 .init(status.queuedCount, [("state", "queued")]),
             ])
+        addTransactions(&text)
     }
 
     private func addPeers(_ text: inout ExpositionText) {

@@ -1,6 +1,7 @@
 package import Chain
 package import EthNode
 package import Execution
+package import Gossip
 package import NodeCore
 package import NodeRecord
 package import Primitives
@@ -34,13 +35,16 @@ package protocol NodeAccess: Sendable {
     /// Adds transactions, with the results that `submit` would have for one after the other.
     func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>]
 
-    /// A transaction in the pool; nil if it isn't there.
+    /// A pooled or parked transaction; nil if it is neither.
     func pooledTransaction(_ hash: Hash32) async -> Transaction?
+
+    /// The status of a transaction that isn't in the chain; nil if it is unknown.
+    func status(of hash: Hash32) async -> TransactionStatus?
 
     /// Blobs of transactions in the pool, by versioned hash. The version is that of their sidecars.
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob]
 
-    /// The nonce after the account's last executable transaction in the pool; nil if the pool has none of the account.
+    /// The nonce after the account's last executable transaction, pooled or parked; nil if the node has none of the account.
     func nextNonce(of address: Address) async -> UInt64?
 
     /// The transactions in the pool, at most `limit` executable and `limit` queued ones.
@@ -82,6 +86,7 @@ package protocol NodeAccess: Sendable {
 extension NodeAccess {
     package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
     package func badBlocks() async -> [Block] { [] }
+    package func status(of hash: Hash32) async -> TransactionStatus? { nil }
     package func setHead(_ hash: Hash32) async throws(RPCError) { throw .failed("this chain can't be set back") }
     package func trust(_ id: NodeID, _ isTrusted: Bool) async throws(RPCError) {
         throw .failed("this node has no peers")

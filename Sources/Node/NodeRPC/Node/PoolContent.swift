@@ -1,4 +1,5 @@
 package import Chain
+import EthNode
 import Gossip
 package import Primitives
 
@@ -19,6 +20,8 @@ package struct PoolContent: Sendable {
     package var pending: [Entry]
     /// Transactions that wait for another one.
     package var queued: [Entry]
+    /// Local transactions that wait outside the pool.
+    package var parked: [Entry] = []
 
     package init(pending: [Entry], queued: [Entry]) {
         self.pending = pending
@@ -28,31 +31,36 @@ package struct PoolContent: Sendable {
 
 extension PoolContent {
     /// The content of a pool by sender, at most `limit` transactions of each kind.
-    init(_ pool: TransactionPool, limit: Int) {
-        self.init(pending: [], queued: [])
-        var (pendingLeft, queuedLeft) = (limit, limit)
-        for sender in pool.senders where pendingLeft > 0 || queuedLeft > 0 {
-            let (ready, queued) = pool.transactions(of: sender)
-            Self.add(ready, of: sender, to: &pending, left: &pendingLeft)
-            Self.add(queued, of: sender, to: &self.queued, left: &queuedLeft)
-        }
+    init(_ view: PoolView, limit: Int) {
+        self.init(view, senders: Set(view.pool.unsortedSenders + view.parked.addresses).sorted(), limit: limit)
     }
 
     /// The transactions of one account.
-    init(_ pool: TransactionPool, of sender: Address) {
+    init(_ view: PoolView, of sender: Address) { self.init(view, senders: [sender], limit: .max) }
+
+    private init(_ view: PoolView, senders: [Address], limit: Int) {
         self.init(pending: [], queued: [])
-        let (ready, queued) = pool.transactions(of: sender)
-        var left = Int.max
-        Self.add(ready, of: sender, to: &pending, left: &left)
-        Self.add(queued, of: sender, to: &self.queued, left: &left)
+        var left: (pending: Int, queued: Int, parked: Int) = (limit, limit, min(limit, view.parked.count))
+        for sender in senders where left != (0, 0, 0) {
+            let (ready, queued) = view.pool.transactions(of: sender)
+            Self.add(ready.lazy.map(\.transaction), of: sender, to: &pending, left: &left.pending)
+            Self.add(queued.lazy.map(\.transaction), of: sender, to: &self.queued, left: &left.queued)
+            Self.add(view.parked.transactions(of: sender), of: sender, to: &parked, left: &left.parked)
+        }
     }
 
     private static func add(
-        _ transactions: [PoolEntry], of sender: Address, to entries: inout [Entry], left: inout Int
+        _ transactions: some Collection<Transaction>, of sender: Address, to entries: inout [Entry], left: inout Int
     ) {
-        let taken = transactions.prefix(left)
+        let taken: [Transaction] = Array(transactions.prefix(left))
         guard !taken.isEmpty else { return }
         left -= taken.count
-        entries.append(Entry(sender: sender, transactions: taken.map(\.transaction)))
+        entries.append(Entry(sender: sender, transactions: taken))
+    }
+
+    /// The JSON object with a member for each kind. `parked` is left out if it is empty, because go-ethereum has none.
+    func json(_ part: ([Entry]) -> JSON) -> JSON {
+        let members: [JSON.Member] = [JSON.Member("pending", part(pending)), JSON.Member("queued", part(queued))]
+        return .object(members + (parked.isEmpty ? [] : [JSON.Member("parked", part(parked))]))
     }
 }

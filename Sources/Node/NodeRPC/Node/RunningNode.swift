@@ -1,9 +1,10 @@
 package import Chain
 import Consensus
+import DevP2P
 package import EthNode
 import EthService
 package import Execution
-import Gossip
+package import Gossip
 package import NodeCore
 public import NodeNIO
 package import NodeRecord
@@ -23,7 +24,7 @@ public struct RunningNode: Sendable {
     ///   - service: has been started.
     ///   - databaseFolder: the folder of the database, whose size is a metric; nil if the chain is in memory.
     ///   - journal: keeps the transactions that clients send over a restart. Those in it are added to the pool again
-    ///     now; what the pool refuses, for example because it was mined meanwhile, is removed from the journal.
+    ///     now. Those that the pool refuses for now are parked.
     /// - Throws: `NodeServiceError.notRunning`; `noSuchCapability` if the node has no chain; a `StorageError` if the
     ///   chain can't be read.
     public init(_ service: NodeService, databaseFolder: String? = nil, journal: TransactionJournal? = nil) async throws
@@ -44,10 +45,11 @@ public struct RunningNode: Sendable {
         profile.author = { (try? rules.author(of: $0)) ?? $0.beneficiary }
         self.profile = profile
         guard let journal else { return }
-        let kept = await journal.transactions()
-        for start in stride(from: 0, to: kept.count, by: 1_024) {
-            _ = await service.submit(all: Array(kept[start...].prefix(1_024)))
+        let reports: AsyncStream<LocalTransactionReport> = service.events(of: LocalTransactionReport.self)
+        Task { [pooled] in
+            for await report in reports { await journal.append(report, pooled: pooled) }
         }
+        try await service.restore(await journal.transactions())
         await journal.rotate(pooled)
     }
 
@@ -61,7 +63,7 @@ public struct RunningNode: Sendable {
         let service = service
         return { hashes in
             // If the node can't be asked, all of them count as pooled, so that none is lost.
-            let kept = try? await service.chain { chain in hashes.filter(chain.keepsTransaction) }
+            let kept = try? await service.chain { hashes.filter(PoolView(of: $0).keeps) }
             return Set(kept ?? hashes)
         }
     }
@@ -81,7 +83,20 @@ extension RunningNode: NodeAccess {
         // A development chain may seal a block for each.
         guard development == nil else { return await submit(each: transactions) }
         let results = await service.submit(all: transactions)
-        let accepted = zip(transactions, results).compactMap { (try? $1.get()) == nil ? nil : $0 }
+        var (accepted, known): ([PooledTransaction], [Hash32]) = ([], [])
+        for (transaction, result) in zip(transactions, results) {
+            switch result {
+            case .success: accepted.append(transaction)
+            case .failure(.rejected(.alreadyKnown)): known.append(transaction.hash)
+            case .failure: break
+            }
+        }
+        // These may have come from peers. The pool's copy is taken, because its blobs are verified.
+        if !known.isEmpty {
+            accepted +=
+                (try? await service.chain { [known] chain in known.compactMap { chain.transactionPool[$0]?.pooled } })
+                ?? []
+        }
         // Before the client gets the hashes: from then on it relies on the transactions.
         await journal?.append(accepted, pooled: pooled)
         // The pool's texts are go-ethereum's.
@@ -89,7 +104,12 @@ extension RunningNode: NodeAccess {
     }
 
     package func pooledTransaction(_ hash: Hash32) async -> Transaction? {
-        (try? await service.chain { $0.transactionPool[hash]?.transaction }) ?? nil
+        (try? await service.chain { PoolView(of: $0).transaction(hash) }) ?? nil
+    }
+
+    package func status(of hash: Hash32) async -> TransactionStatus? {
+        if let status = try? await service.chain({ PoolView(of: $0).status(of: hash) }) { return status }
+        return await journal?.outcome(of: hash)
     }
 
     package func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {
@@ -97,11 +117,11 @@ extension RunningNode: NodeAccess {
     }
 
     package func nextNonce(of address: Address) async -> UInt64? {
-        (try? await service.chain { $0.transactionPool.nextNonce(of: address) }) ?? nil
+        (try? await service.chain { PoolView(of: $0).nextNonce(of: address) }) ?? nil
     }
 
     package func pool(limit: Int) async -> PoolContent {
-        let content = try? await service.chain { PoolContent($0.transactionPool, limit: limit) }
+        let content = try? await service.chain { PoolContent(PoolView(of: $0), limit: limit) }
         return content ?? PoolContent(pending: [], queued: [])
     }
 
@@ -123,7 +143,7 @@ extension RunningNode: NodeAccess {
     }
 
     package func pool(of sender: Address) async -> PoolContent {
-        let content = try? await service.chain { PoolContent($0.transactionPool, of: sender) }
+        let content = try? await service.chain { PoolContent(PoolView(of: $0), of: sender) }
         return content ?? PoolContent(pending: [], queued: [])
     }
 

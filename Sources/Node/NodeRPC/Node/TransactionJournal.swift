@@ -1,28 +1,30 @@
 package import Chain
 import Files
 import Foundation
+package import Gossip
 public import Logging
 import NIOPosix
 package import Primitives
 
-/// A file with the transactions that clients of JSON-RPC have sent. Those that aren't in a block when the node stops
-/// are added to the pool again when it starts: peers may have dropped them, and the client relies on them.
+/// A file with the local transactions, which clients of JSON-RPC have sent. They are added to the pool again when the
+/// node starts: peers may have dropped them, and the client relies on them.
 ///
-/// Each line is a transaction in hexadecimal. The lines of a batch are written with one system call, so a node that is
-/// killed leaves complete lines; an incomplete one is ignored. The file is rewritten without the transactions that have left the
-/// pool: after the start, and each time that it has grown by half of its maximum size.
+/// The file is append-only (`JournalFormat`). The lines of a batch are written with one system call, so a node that is
+/// killed leaves complete lines; an incomplete one is ignored. The file is rewritten without the transactions that the
+/// node no longer keeps: after the start, and each time that it has doubled and grown by 8 MiB.
 ///
 /// The file is synced to the disk once a second at most, and clients don't wait for that. So a power cut loses the
 /// transactions of about the last second.
 public actor TransactionJournal {
-    /// Returns those of the hashes whose transactions are in the pool.
+    /// Returns those of the hashes whose transactions the node keeps.
     package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
 
     private let path: String
     private let maxBytes: Int
     private let logger: Logger
-    /// The lines of the file, so that a rewrite needn't decode them; nil until the file was read.
-    private var lines: [Line]?
+    /// The lines of transactions, so that a rewrite needn't decode them; nil until the file was read.
+    private var lines: [JournalFormat.Line]?
+    private var outcomes: OutcomeHistory = OutcomeHistory()
     private var bytes = 0
     /// The size after the last rewrite.
     private var bytesKept = 0
@@ -34,20 +36,14 @@ public actor TransactionJournal {
     private let sync: Sync
     private let pause: @Sendable () async -> Void
 
-    private struct Line {
-        let hash: Hash32
-        /// Its place in the file, without the line feed.
-        let range: Range<Int>
-    }
-
     /// Syncs a file to the disk.
     typealias Sync = @Sendable (_ path: String) async throws -> Void
 
     /// - Parameters:
     ///   - path: the file, which is created when the first transaction is written.
-    ///   - maxBytes: maximum size of the file.
+    ///   - maxBytes: maximum size of the file. The default exceeds what a node with the default pool can accept.
     ///   - logger: gets a warning if a transaction can't be written.
-    public init(path: String, maxBytes: Int = 16 << 20, logger: Logger) {
+    public init(path: String, maxBytes: Int = 1 << 30, logger: Logger) {
         self.init(path: path, maxBytes: maxBytes, logger: logger, sync: Self.syncOnThread) {
             try? await Task.sleep(for: .seconds(1))
         }
@@ -55,7 +51,7 @@ public actor TransactionJournal {
 
     /// - Parameter pause: waits for the minimum time between two syncs.
     init(
-        path: String, maxBytes: Int = 16 << 20, logger: Logger, sync: @escaping Sync,
+        path: String, maxBytes: Int = 1 << 30, logger: Logger, sync: @escaping Sync,
         pause: @escaping @Sendable () async -> Void
     ) {
         self.path = path
@@ -70,8 +66,24 @@ public actor TransactionJournal {
         try await NIOThreadPool.singleton.runIfActive { try AtomicFile.sync(path) }
     }
 
-    /// The transactions in the file, in the order in which they were written.
-    package func transactions() -> [PooledTransaction] { Self.decode(content()).map(\.transaction) }
+    /// The transactions in the file that were neither replaced nor dropped, in the order in which they were written.
+    package func transactions() -> [PooledTransaction] { read().map(\.transaction) }
+
+    /// The status of a transaction that was replaced or dropped, even before the last restart.
+    package func outcome(of hash: Hash32) -> TransactionStatus? { outcomes[hash] }
+
+    /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
+    package func append(_ report: LocalTransactionReport, pooled: Pooled) async {
+        await append(report.revived.map { PooledTransaction($0) }, pooled: pooled)
+        // A client may have sent one of them again since.
+        let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
+        var text: [UInt8] = []
+        for outcome in report.outcomes where !kept.contains(outcome.hash) {
+            outcomes[outcome.hash] = outcome.status
+            text += JournalFormat.line(of: outcome.hash, outcome.status)
+        }
+        if bytes + text.count <= maxBytes { append(text, lines: []) }
+    }
 
     /// Writes transactions to the file. If that fails, or as far as the file is full, a warning is logged; the transactions stay
     /// in the pool.
@@ -80,7 +92,7 @@ public actor TransactionJournal {
     package func append(_ transactions: [PooledTransaction], pooled: Pooled) async {
         guard !transactions.isEmpty else { return }
         await makeRoom(for: transactions.reduce(0) { $0 + 2 * $1.size + 1 }, pooled)
-        var (text, added) = ([UInt8](), [Line]())
+        var (text, added): ([UInt8], [JournalFormat.Line]) = ([], [])
         for transaction in transactions {
             let start = bytes + text.count
             guard start + 2 * transaction.size < maxBytes else {
@@ -88,9 +100,14 @@ public actor TransactionJournal {
                 continue
             }
             text += Hex.encode(transaction.encoded).utf8
-            added.append(Line(hash: transaction.hash, range: start..<bytes + text.count))
-            text.append(Self.lineFeed)
+            added.append(JournalFormat.Line(hash: transaction.hash, range: start..<bytes + text.count))
+            text.append(JournalFormat.lineFeed)
+            if !outcomes.isEmpty { outcomes[transaction.hash] = nil }
         }
+        append(text, lines: added)
+    }
+
+    private func append(_ text: [UInt8], lines added: [JournalFormat.Line]) {
         guard !text.isEmpty else { return }
         do {
             let expected = bytes + text.count
@@ -121,7 +138,7 @@ public actor TransactionJournal {
     }
 
     private func makeRoom(for size: Int, _ pooled: Pooled) async {
-        guard bytes + size > min(maxBytes, bytesKept + maxBytes / 2) else { return }
+        guard bytes + size > min(maxBytes, bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20))) else { return }
         if bytes + size > maxBytes, let lines, !lines.isEmpty {
             // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
@@ -130,17 +147,21 @@ public actor TransactionJournal {
         await rotate(pooled)
     }
 
-    /// Rewrites the file without the transactions that have left the pool.
+    /// Rewrites the file without the transactions that the node no longer keeps.
     package func rotate(_ pooled: Pooled) async {
-        let before = (lines ?? Self.decode(content()).map(\.line)).map(\.hash)
-        let gone = Set(before).subtracting(await pooled(before))
+        let before: [Hash32] = (lines ?? read().map(\.line)).map(\.hash)
+        var omitted: Set<Hash32> = Set(before).subtracting(await pooled(before))
         // Others may have been written while `pooled` ran.
-        let old = content()
-        var (text, kept) = ([UInt8](), [Line]())
-        for line in (old.count == bytes ? lines : nil) ?? Self.decode(old).map(\.line) where !gone.contains(line.hash) {
-            kept.append(Line(hash: line.hash, range: text.count..<text.count + line.range.count))
+        let old: [UInt8] = content()
+        let all: [JournalFormat.Line] = (old.count == bytes ? lines : nil) ?? read().map(\.line)
+        var text: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
+        var kept: [JournalFormat.Line] = []
+        // Of several lines for one transaction the last one counts, because its blob proofs may be newer.
+        for line in all.reversed().filter({ omitted.insert($0.hash).inserted }).reversed()
+        where outcomes[line.hash] == nil {
+            kept.append(JournalFormat.Line(hash: line.hash, range: text.count..<text.count + line.range.count))
             text += old[line.range]
-            text.append(Self.lineFeed)
+            text.append(JournalFormat.lineFeed)
         }
         do throws(FileError) {
             if !text.isEmpty || FileManager.default.fileExists(atPath: path) {
@@ -153,19 +174,15 @@ public actor TransactionJournal {
         bytesKept = bytes
     }
 
-    private static let lineFeed = UInt8(ascii: "\n")
-
     private func content() -> [UInt8] {
-        (try? FileHandle(forReadingAtPath: path)?.read(upToCount: maxBytes)).map { [UInt8]($0) } ?? []
+        guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else { return [] }
+        try? file.seek(toOffset: 0)
+        return (try? file.read(upToCount: min(Int(clamping: size), maxBytes))).map { [UInt8]($0) } ?? []
     }
 
-    private static func decode(_ text: [UInt8]) -> [(line: Line, transaction: PooledTransaction)] {
-        text.split(separator: lineFeed).compactMap { line in
-            guard let bytes = line.withUnsafeBufferPointer(Hex.decode),
-                let transaction = try? PooledTransaction(encoded: bytes[...])
-            else { return nil }
-            return (Line(hash: transaction.hash, range: line.indices), transaction)
-        }
+    /// Reads the transactions of the file, and adds its outcomes to `outcomes`.
+    private func read() -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
+        JournalFormat.decode(content(), outcomes: &outcomes)
     }
 
     /// Appends all of the text, or nothing.

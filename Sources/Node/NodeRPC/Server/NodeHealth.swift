@@ -6,12 +6,14 @@ import Reach
 import SansIO
 import Storage
 
-/// The answer of `GET /health`: whether the node has enough peers and a recent head.
+/// The answer of `GET /health`: whether the node has enough peers and a recent head, and its transactions get mined.
 struct NodeHealth: Sendable {
     /// What counts as healthy.
     struct Thresholds: Sendable, Equatable {
         var minPeers: Int
         var maxHeadAge: Duration
+        /// The tolerated number of senders with a stalled local transaction.
+        var maxStalled: Int = 0
 
         /// The defaults. A node that makes blocks may be the only one, so it needs no peers. The head may be ten block
         /// periods old, and always a minute. With period 0 blocks are made only for transactions, so the age says
@@ -31,6 +33,7 @@ struct NodeHealth: Sendable {
     var thresholds: Thresholds
     let peerCount: Int
     let chain: ChainStatus
+    let transactions: TransactionActivity
     /// A node that others can't reach is healthy too.
     let reach: ReachStatus?
     /// Why the database can't be written; nil if it can.
@@ -42,6 +45,7 @@ struct NodeHealth: Sendable {
         thresholds = Thresholds(profile)
         peerCount = node.status.peerCount
         self.chain = chain.status
+        transactions = chain.transactions
         reach = node.reach
         storeFailure = chain.standstill.storeFailure
         self.now = now
@@ -61,6 +65,9 @@ struct NodeHealth: Sendable {
             let limit = Int(exactly: seconds).map { "\($0)" } ?? "\(seconds)"
             reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s wanted")
         }
+        if transactions.stalledLocals.count > thresholds.maxStalled, let warning = transactions.stallWarning {
+            reasons.append(warning)
+        }
         return reasons
     }
 
@@ -70,28 +77,28 @@ struct NodeHealth: Sendable {
             "peers": .number("\(peerCount)"), "minPeers": .number("\(thresholds.minPeers)"),
             "headNumber": .number("\(chain.head.number)"), "headAgeSeconds": .double(headAge.inSeconds),
             "maxHeadAgeSeconds": .double(thresholds.maxHeadAge.inSeconds), "syncing": .bool(chain.sync != nil),
-            "reach": .optional(reach) { .reach($0) },
+            "stalledTransactions": .number("\(transactions.stalledCount)"), "reach": .optional(reach) { .reach($0) },
         ]
     }
 }
 
 extension NodeHealth.Thresholds {
-    /// Replaces the defaults by what a query asks for: `min_peers`, a number, and `max_head_age`, in seconds.
+    /// Replaces the defaults by what a query asks for: `min_peers` and `max_stalled`, numbers, and `max_head_age`, in seconds.
     mutating func apply(_ parameters: [(name: String, value: String)]) throws(NodeHealth.InvalidQuery) {
         for (name, value) in parameters {
             switch name {
-            case "min_peers":
+            case "min_peers", "max_stalled":
                 guard let count = Int(value), count >= 0 else {
-                    throw NodeHealth.InvalidQuery(text: "min_peers must be a whole number from 0 on")
+                    throw NodeHealth.InvalidQuery(text: "\(name) must be a whole number from 0 on")
                 }
-                minPeers = count
+                if name == "min_peers" { minPeers = count } else { maxStalled = count }
             case "max_head_age":
                 guard let seconds = Double(value), (0...1e9).contains(seconds) else {
                     throw NodeHealth.InvalidQuery(text: "max_head_age must be a number of seconds")
                 }
                 maxHeadAge = .nanoseconds(Int64(seconds * 1e9))
             default:
-                throw NodeHealth.InvalidQuery(text: "the parameters are min_peers and max_head_age")
+                throw NodeHealth.InvalidQuery(text: "the parameters are min_peers, max_head_age and max_stalled")
             }
         }
     }

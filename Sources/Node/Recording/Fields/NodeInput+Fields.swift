@@ -1,3 +1,4 @@
+import Chain
 import DevP2P
 import EthNode
 import NodeCore
@@ -38,7 +39,7 @@ extension NodeInput {
         case .trust(let id, let isTrusted): out.byte(13).put(id).put(isTrusted)
         case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
         case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
-        case .command(let name, let batch as SubmissionBatch): out.byte(20).put(name).put(batch)
+        case .command(let name, let batch as SubmissionBatch): out.byte(batch.isRestored ? 22 : 20).put(name).put(batch)
         case .command(_, let input as ReachInput): out.byte(21).put(input)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
@@ -72,6 +73,7 @@ extension NodeInput {
         case 19: .stop
         case 20: try .command(fields.take(), fields.take(SubmissionBatch.self))
         case 21: try .reach(fields.take())
+        case 22: try .command(fields.take(), SubmissionBatch(fields.take(), isRestored: true, ReplyTo { _ in }))
         default: throw MalformedField()
         }
     }

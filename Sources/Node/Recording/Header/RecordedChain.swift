@@ -46,6 +46,7 @@ extension RecordedChain: Field {
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
             throw .unrecordable("the verifier of blobs \(type(of: verifier))")
         }
+        if chain.buildsWithBlobs { throw .unrecordable("a test network whose blocks have blobs") }
         guard Self.parse(GenesisFile.json(chain.genesis)) == chain.genesis else {
             throw .unrecordable("a genesis that no genesis file can express")
         }

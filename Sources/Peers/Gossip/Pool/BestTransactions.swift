@@ -43,6 +43,23 @@ public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
         rest[sender] = nil
     }
 
+    /// Returns the transactions to fill a block with; see `TransactionPool.candidates`.
+    consuming func candidates(gasLimit: UInt64, spare: Int) -> [PoolEntry] {
+        let transferGas: UInt64 = 21_000
+        let limit = Int(clamping: gasLimit / transferGas).addingReportingOverflow(spare)
+        var candidates: [PoolEntry] = []
+        while candidates.count < (limit.overflow ? .max : limit.partialValue), let next = next() {
+            // Each transaction before this one uses at least as much gas as a transfer.
+            let used = UInt64(Swift.max(0, candidates.count - spare)) * transferGas
+            if used <= gasLimit, next.transaction.gasLimit <= gasLimit - used {
+                candidates.append(next)
+            } else {
+                skip(next.sender)
+            }
+        }
+        return candidates
+    }
+
     private mutating func offer(_ ready: ArraySlice<PoolEntry>) {
         guard let first = ready.first, let tip = first.transaction.effectiveTip(baseFee: baseFee) else { return }
         if let blobBaseFee, let blobFee = first.transaction.maxFeePerBlobGas, blobFee < blobBaseFee { return }

@@ -37,6 +37,11 @@ struct EvictionRank: Comparable, Sendable {
         self.sequence = sequence
     }
 
+    /// The rank of a new transaction that the next block could include.
+    init(tip: UInt256, isWithinShare: Bool) {
+        (standing, self.isWithinShare, price, sequence) = (.includable, isWithinShare, tip, .max)
+    }
+
     static func < (left: Self, right: Self) -> Bool {
         if left.isOfOtherClass(than: right) { return left.isOfLowerClass(than: right) }
         if left.price != right.price { return left.price < right.price }

@@ -29,15 +29,24 @@ public struct PoolCandidate: Sendable {
     /// The sender's account in the state of the head block.
     public let account: PoolAccount
     /// The accounts whose code the transaction sets (EIP-7702).
-    public let authorities: [Address]
+    public var authorities: [Address] { authorizations.map(\.authority) }
+    let authorizations: [PoolAuthorization]
 
     public init(
         _ pooled: PooledTransaction, sender: Address, account: PoolAccount, authorities: [Address] = []
     ) {
+        // Without its nonce, an authorization counts as never spent.
+        let authorizations: [PoolAuthorization] = authorities.map { PoolAuthorization(authority: $0, nonce: .max) }
+        self.init(pooled, sender: sender, account: account, authorizations: authorizations)
+    }
+
+    package init(
+        _ pooled: PooledTransaction, sender: Address, account: PoolAccount, authorizations: [PoolAuthorization]
+    ) {
         self.pooled = pooled
         self.sender = sender
         self.account = account
-        self.authorities = authorities
+        self.authorizations = authorizations
     }
 
     /// A candidate without blobs or authorizations.
@@ -63,8 +72,8 @@ public struct PoolEntry: Sendable {
     let cost: UInt256
     /// Whether the sender can pay for it. If not, the sender's account isn't known.
     public internal(set) var isPayable = true
-    /// The accounts whose code it sets (EIP-7702).
-    var authorities: [Address] = []
+    /// Its EIP-7702 authorizations.
+    var authorizations: [PoolAuthorization] = []
 
     /// The transaction without the sidecar.
     public var transaction: Transaction { pooled.transaction }
@@ -74,4 +83,11 @@ public struct PoolEntry: Sendable {
     public var hash: Hash32 { transaction.hash }
     /// The nonce of the transaction.
     public var nonce: UInt64 { transaction.nonce }
+}
+
+/// A transaction that has left the pool without being mined or replaced.
+package struct PoolRemoval: Sendable {
+    package let entry: PoolEntry
+    /// The sender's account at the time of the removal.
+    let account: PoolAccount
 }

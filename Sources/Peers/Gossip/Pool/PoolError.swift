@@ -26,7 +26,7 @@ public enum PoolError: Error, Hashable, Sendable {
     case blockedWhenFull(baseFee: UInt256)
     /// The pool is full, and the sender already has its share of slots.
     case senderShareReached(slots: Int)
-    /// The pool is full, and too many transactions would have to be evicted for this one.
+    /// The pool is full: too many transactions would have to be evicted for this one, or too many are parked.
     case poolFull
     /// Too many transactions wait for validation. It may be sent again.
     case queueFull
@@ -50,7 +50,8 @@ public enum PoolError: Error, Hashable, Sendable {
         switch self {
         // Others may have the same transaction with the right blobs.
         case .invalid(.notEnabled), .invalid(.invalidSidecar): false
-        case .invalid: true
+        // These rules change at hard forks, and the peer may be on the other side of one.
+        case .invalid(let error): !error.dependsOnFork
         case .alreadyKnown, .nonceTooLow, .insufficientFunds, .replacementUnderpriced, .underpriced,
             .futureReplacesPending, .blockedWhenFull, .senderShareReached, .poolFull, .queueFull, .senderLimitReached,
             .gasLimitAboveBlock, .oversized, .blobsUnderpriced, .delegatedSender, .authorityReserved, .blobsUnverified,
@@ -59,21 +60,26 @@ public enum PoolError: Error, Hashable, Sendable {
         }
     }
 
-    /// Whether the same transaction may be accepted if it comes again soon, even from the same chain and pool.
-    var isPassing: Bool {
+    /// Whether the error concerns this copy or this attempt only, so that another peer's copy may be accepted at once.
+    var allowsOtherCopy: Bool {
         switch self {
         case .alreadyKnown, .queueFull, .blobsUnverified, .falseBlobs, .falseProofs, .invalid(.invalidSidecar): true
         default: false
         }
     }
 
-    /// Whether the pool or its queue of checks lacks room, so that the transaction may be accepted after a block.
-    package var isForRoom: Bool {
+    /// Whether the transaction may be accepted later on the same chain: when there is capacity, its sender is funded, a
+    /// fork activates or a plugin responds again.
+    package var isTemporary: Bool {
         switch self {
-        case .underpriced, .futureReplacesPending, .blockedWhenFull, .senderShareReached, .poolFull, .queueFull,
-            .senderLimitReached:
+        case .insufficientFunds, .replacementUnderpriced, .delegatedSender, .authorityReserved, .underpriced,
+            .futureReplacesPending, .blockedWhenFull, .senderShareReached, .poolFull, .queueFull, .senderLimitReached,
+            .gasLimitAboveBlock, .blobsUnverified, .invalid(.notEnabled), .notExecutable(.executorFailed),
+            .notExecutable(.stateNotKept), .notExecutable(.state), .notExecutable(.storage):
             true
-        default: false
+        case .alreadyKnown, .nonceTooLow, .blobsUnderpriced, .oversized, .falseBlobs, .falseProofs, .invalid,
+            .notExecutable:
+            false
         }
     }
 
@@ -89,6 +95,16 @@ public enum PoolError: Error, Hashable, Sendable {
             .invalid,
             .notExecutable:
             false
+        }
+    }
+}
+
+extension ChainError {
+    /// Whether a transaction with this error may be valid at another fork.
+    var dependsOnFork: Bool {
+        switch self {
+        case .intrinsicGasTooLow, .floorDataGasTooLow, .gasLimitAboveCap, .initCodeTooLarge, .invalidBlobHashes: true
+        default: false
         }
     }
 }
@@ -115,7 +131,7 @@ extension PoolError: CustomStringConvertible {
                 + " of \(baseFee)"
         case .senderShareReached(let slots):
             "account limit exceeded: the pool is full, and the sender has its share of \(slots) transactions"
-        case .poolFull: "txpool is full: too many transactions would have to be evicted for this one"
+        case .poolFull: "txpool is full: the node has no capacity to keep this transaction, try again later"
         case .queueFull: "txpool is full: too many transactions wait for validation, try again"
         case .senderLimitReached(let limit): "account limit exceeded: at most \(limit) transactions"
         case .gasLimitAboveBlock(let limit): "exceeds block gas limit: \(limit)"
@@ -124,6 +140,8 @@ extension PoolError: CustomStringConvertible {
         case .falseBlobs: "invalid blob sidecar: a blob doesn't have its commitment"
         case .falseProofs: "invalid blob sidecar: a proof is wrong"
         case .invalid(let error): Self.text(error)
+        case .notExecutable(.unsupportedType(.blob)):
+            "transaction type not supported: blocks of this chain never include blob transactions"
         case .notExecutable(let error): "\(error)"
         }
     }

@@ -45,4 +45,20 @@ public struct PoolHead: Hashable, Sendable {
         self.init(
             fork: config.fork(number: .max, time: time), chainID: config.chainID, baseFee: nil, gasLimit: .max)
     }
+
+    /// Checks that a block of this fork can use the proofs of a blob sidecar: Osaka requires cell proofs (EIP-7594).
+    /// Cell proofs are accepted before Osaka too, because go-ethereum uses them on all chains.
+    package func check(_ sidecar: BlobSidecar?) throws(PoolError) {
+        if sidecar?.version == 0, fork >= .osaka { throw .invalid(.invalidSidecar) }
+    }
+
+    /// Checks a transaction that was valid at another fork against the rules of this one.
+    func checkRules(_ pooled: PooledTransaction, sender: Address) throws(PoolError) {
+        try check(pooled.sidecar)
+        do {
+            try pooled.transaction.check(at: fork, chainID: chainID, sender: sender)
+        } catch {
+            throw .invalid(error)
+        }
+    }
 }

@@ -1,3 +1,4 @@
+import Chain
 public import Primitives
 
 /// The size limits of the pool, and its requirements for a transaction.
@@ -65,5 +66,28 @@ public struct PoolLimits: Hashable, Sendable {
         // go-ethereum counts a transaction as one slot per 32 KiB.
         slotBytesPerSender = max(
             slotBytesPerSender, accountSlots.multipliedReportingOverflow(by: 32 << 10).partialValue)
+    }
+}
+
+extension PoolLimits {
+    /// Checks that a transaction raises the fees of the one with the same nonce by the price bump.
+    func checkReplacement(of old: Transaction, by new: Transaction) throws(PoolError) {
+        let bump: UInt64 = old.type == .blob || new.type == .blob ? blobPriceBump : priceBump
+        let minFee: UInt256 = Self.bumped(old.maxFeePerGas, by: bump)
+        let minTip: UInt256 = Self.bumped(old.maxPriorityFeePerGas, by: bump)
+        let minBlobFee: UInt256 = old.maxFeePerBlobGas.map { Self.bumped($0, by: bump) } ?? .zero
+        guard new.maxFeePerGas >= minFee, new.maxPriorityFeePerGas >= minTip,
+            new.maxFeePerBlobGas.map({ $0 >= minBlobFee }) ?? true
+        else {
+            throw .replacementUnderpriced(minFee: minFee, minTip: minTip, minBlobFee: minBlobFee)
+        }
+    }
+
+    /// Returns the price raised by a percentage, and by at least one wei.
+    private static func bumped(_ price: UInt256, by percent: UInt64) -> UInt256 {
+        guard let product = price.multiplied(by: UInt256(100 + percent)),
+            let raised = product.dividedBy(100)?.quotient
+        else { return .max }
+        return max(raised, price.adding(.one) ?? .max)
     }
 }

@@ -35,6 +35,16 @@ struct SenderQueue: Sendable {
         return index < count && transactions[index].nonce == nonce ? transactions[index] : nil
     }
 
+    /// Returns the transaction with a nonce, and the hash of the one before it.
+    func entryWithPredecessor(nonce: UInt64) -> (entry: PoolEntry, predecessor: Hash32?)? {
+        let index: Int = index(of: nonce)
+        guard index < count, transactions[index].nonce == nonce else { return nil }
+        return (transactions[index], index > 0 ? transactions[index - 1].hash : nil)
+    }
+
+    /// The ready transactions from a nonce on.
+    func ready(from nonce: UInt64) -> ArraySlice<PoolEntry> { ready.dropFirst(index(of: nonce)) }
+
     /// The prefix of the ready transactions before a nonce.
     func prefix(before nonce: UInt64) -> ReadyPrefix {
         let count = min(index(of: nonce), readyCount)
@@ -79,11 +89,14 @@ struct SenderQueue: Sendable {
     }
 
     /// Sets the account in the state of a new head. Removes and returns the transactions that it rules out.
-    mutating func update(account: PoolAccount, gasLimit: UInt64) -> [PoolEntry] {
+    ///
+    /// - Parameter isNewFork: whether to check the transactions against the rules of the head's fork.
+    mutating func update(account: PoolAccount, head: PoolHead, isNewFork: Bool) -> [PoolEntry] {
         self.account = account
         return removeAll { transaction in
             transaction.nonce < account.nonce || transaction.cost > account.balance
-                || transaction.transaction.gasLimit > gasLimit
+                || transaction.transaction.gasLimit > head.gasLimit
+                || isNewFork && (try? head.checkRules(transaction.pooled, sender: transaction.sender)) == nil
         }
     }
 
@@ -138,12 +151,6 @@ struct SenderQueue: Sendable {
         if nonce >= account.nonce, nonce - account.nonce <= readyCount, readyCount > 0 {
             return Int(nonce - account.nonce)
         }
-        var low = 0
-        var high = count
-        while low < high {
-            let middle = (low + high) / 2
-            if transactions[middle].nonce < nonce { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return transactions.partitioningIndex { $0.nonce >= nonce }
     }
 }

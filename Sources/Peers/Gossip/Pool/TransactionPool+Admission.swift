@@ -14,8 +14,8 @@ public struct PoolAddition: Sendable {
     /// The transaction with the same nonce that it replaced.
     public let replaced: Hash32?
     /// The transactions that were evicted to make room.
-    public var evicted: [Hash32] { evictedEntries.map(\.hash) }
-    package let evictedEntries: [PoolEntry]
+    public var evicted: [Hash32] { evictions.map(\.entry.hash) }
+    package let evictions: [PoolRemoval]
 }
 
 extension TransactionPool {
@@ -35,6 +35,7 @@ extension TransactionPool {
     ) throws(PoolError) -> PoolAddition {
         guard !contains(candidate.transaction.hash) else { throw .alreadyKnown }
         try check(candidate.transaction)
+        try head.check(candidate.pooled.sidecar)
         let cost = try checkAccount(candidate)
         try checkDelegation(candidate)
         let displaces = !wasInBlock && fillsGapOfFullShare(candidate)
@@ -54,7 +55,7 @@ extension TransactionPool {
         }
         return PoolAddition(
             hash: candidate.transaction.hash, isReady: isReady, promoted: promoted, replaced: replaced?.hash,
-            evictedEntries: evicted)
+            evictions: evicted)
     }
 
     /// Checks what can be checked without the state: cheap enough to do before a job recovers the sender.
@@ -94,16 +95,18 @@ extension TransactionPool {
     /// An account with code set by an authorization may have one transaction, which is its next one, and replacements of it:
     /// others can spend its balance at any time, and with it invalidate all of its transactions (EIP-7702; go-ethereum
     /// core/txpool/legacypool, `validateAuth`). For the same reason, no transaction sets the code of an account that has
-    /// several here.
+    /// several here. An authorization whose nonce the account has passed has no effect, and anyone can replay it, so it
+    /// doesn't count.
     private func checkDelegation(_ candidate: PoolCandidate) throws(PoolError) {
         let account = account(of: candidate)
-        if account.isDelegated || isAuthority(candidate.sender) {
+        if account.isDelegated || authorizations.canApply(to: candidate.sender, nonce: account.nonce) {
             let nonce = candidate.transaction.nonce
             let queue = queue(of: candidate.sender)
             guard queue.map({ $0[nonce: nonce] != nil }) ?? (nonce == account.nonce) else { throw .delegatedSender }
         }
-        guard candidate.authorities.allSatisfy({ queue(of: $0).map { $0.count <= 1 } ?? true }) else {
-            throw .authorityReserved
+        for authorization in candidate.authorizations {
+            guard let queue = queue(of: authorization.authority), queue.count > 1 else { continue }
+            if authorization.nonce >= queue.account.nonce { throw .authorityReserved }
         }
     }
 
@@ -124,15 +127,7 @@ extension TransactionPool {
             try checkSenderLimits(queue, transaction, isWithinShare: isWithinShare)
             return
         }
-        let bump = old.type == .blob || transaction.type == .blob ? limits.blobPriceBump : limits.priceBump
-        let minFee = bumped(old.maxFeePerGas, by: bump)
-        let minTip = bumped(old.maxPriorityFeePerGas, by: bump)
-        let minBlobFee = old.maxFeePerBlobGas.map { bumped($0, by: bump) } ?? .zero
-        guard transaction.maxFeePerGas >= minFee, transaction.maxPriorityFeePerGas >= minTip,
-            transaction.maxFeePerBlobGas.map({ $0 >= minBlobFee }) ?? true
-        else {
-            throw .replacementUnderpriced(minFee: minFee, minTip: minTip, minBlobFee: minBlobFee)
-        }
+        try limits.checkReplacement(of: old, by: transaction)
         guard queue.bytes - old.size + transaction.size <= limits.maxBytesPerSender else {
             throw .senderLimitReached(limit: limits.maxPerSender)
         }
@@ -154,16 +149,8 @@ extension TransactionPool {
         }
     }
 
-    /// The price raised by this percentage, and by at least one wei.
-    private func bumped(_ price: UInt256, by percent: UInt64) -> UInt256 {
-        guard let product = price.multiplied(by: UInt256(100 + percent)),
-            let raised = product.dividedBy(100)?.quotient
-        else { return .max }
-        return max(raised, price.adding(.one) ?? .max)
-    }
-
     /// Evicts lower-ranking transactions until the new one fits. If it can't fit, nothing changes.
-    private mutating func makeRoom(for candidate: PoolCandidate, cost: UInt256) throws(PoolError) -> [PoolEntry] {
+    private mutating func makeRoom(for candidate: PoolCandidate, cost: UInt256) throws(PoolError) -> [PoolRemoval] {
         let transaction = candidate.transaction
         let old = queue(of: candidate.sender)?[nonce: transaction.nonce]
         let newcomer = rank(of: candidate, cost: cost)
@@ -171,19 +158,19 @@ extension TransactionPool {
             slots: old == nil ? 1 : 0, bytes: transaction.size - (old?.transaction.size ?? 0),
             blobBytes: candidate.pooled.size - transaction.size - (old?.blobBytes ?? 0),
             isQueued: newcomer.standing == .queued)
-        var evicted: [(transaction: PoolEntry, account: PoolAccount)] = []
+        var evicted: [PoolRemoval] = []
         while let shortage = shortage(demand) {
             guard let victim = victim(of: shortage), newcomer.outbids(victim.rank),
                 !isSacrifice(victim.sender, of: candidate), evicted.count < limits.maxEvictions,
-                let account = self.queue(of: victim.sender)?.account, let removed = removeLast(of: victim.sender)
+                let removed = removeLast(of: victim.sender)
             else {
                 let error = evicted.count < limits.maxEvictions ? refusal(newcomer, shortage) : .poolFull
-                restore(evicted)
+                for removal in evicted.reversed() { _ = insert(removal.entry, account: removal.account) }
                 throw error
             }
-            evicted.append((removed, account))
+            evicted.append(removed)
         }
-        return evicted.map(\.transaction)
+        return evicted
     }
 
     /// The rank that the new transaction would have.
@@ -231,9 +218,5 @@ extension TransactionPool {
         }
         if victim.isWithinShare, !newcomer.isWithinShare { return .senderShareReached(slots: limits.slotsPerSender) }
         return .underpriced(minTip: victim.price.adding(.one) ?? .max)
-    }
-
-    private mutating func restore(_ evicted: [(transaction: PoolEntry, account: PoolAccount)]) {
-        for (transaction, account) in evicted.reversed() { _ = insert(transaction, account: account) }
     }
 }

@@ -1,3 +1,4 @@
+import Chain
 public import Primitives
 public import SansIO
 
@@ -11,8 +12,15 @@ public struct PoolUpdate: Hashable, Sendable {
     public var promoted: [Hash32] = []
 }
 
+/// A `PoolUpdate` with the dropped transactions themselves.
+package struct PoolChanges: Sendable {
+    package var included: [Hash32] = []
+    package var removed: [PoolRemoval] = []
+    package var promoted: [Hash32] = []
+}
+
 extension TransactionPool {
-    /// Updates the pool to a new head of the chain.
+    /// Updates the pool to a new head of the chain. At a hard fork, all transactions are checked against the new rules.
     ///
     /// After a reorganization, add the transactions of the abandoned blocks again; the pool doesn't have them.
     ///
@@ -23,19 +31,20 @@ extension TransactionPool {
     public mutating func newHead(
         _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolUpdate {
-        var update = advance(to: head, included: included, accounts: accounts, now: now)
-        update.dropped += evictExcessQueued().map(\.hash)
-        return update
+        let changes: PoolChanges = advance(to: head, included: included, accounts: accounts, now: now)
+        let dropped: [Hash32] = (changes.removed + evictExcessQueued()).map(\.entry.hash)
+        return PoolUpdate(included: changes.included, dropped: dropped, promoted: changes.promoted)
     }
 
     /// As `newHead`, but none is dropped for the limit on queued transactions; `evictExcessQueued` does that. While transactions of
     /// abandoned blocks are on their way back, all later ones of their senders are queued.
     package mutating func advance(
         to head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
-    ) -> PoolUpdate {
-        let isLimitLower = head.gasLimit < self.head.gasLimit
+    ) -> PoolChanges {
+        let isNewFork: Bool = head.fork != self.head.fork
+        let affectsAll: Bool = isNewFork || head.gasLimit < self.head.gasLimit
         move(to: head)
-        var update = PoolUpdate()
+        var update = PoolChanges()
         var accounts = accounts
         let gone = Set(included)
         for hash in included {
@@ -53,8 +62,8 @@ extension TransactionPool {
         update.included.sort()
         // Most accounts are unchanged.
         let changed = accounts.filter { sender, account in queue(of: sender).map { $0.account != account } ?? false }
-        for sender in isLimitLower ? senders : changed.keys.sorted() {
-            refresh(sender, accounts[sender], gone: gone, into: &update)
+        for sender in affectsAll ? senders : changed.keys.sorted() {
+            refresh(sender, accounts[sender], gone: gone, isNewFork: isNewFork, into: &update)
         }
         expire(before: now, into: &update)
         dropBlocked(now: now, into: &update)
@@ -62,8 +71,8 @@ extension TransactionPool {
     }
 
     /// Removes and returns the queued transactions beyond their limit.
-    package mutating func evictExcessQueued() -> [PoolEntry] {
-        var evicted: [PoolEntry] = []
+    package mutating func evictExcessQueued() -> [PoolRemoval] {
+        var evicted: [PoolRemoval] = []
         while queuedCount > limits.maxQueued, let last = victim(of: .queued).flatMap({ removeLast(of: $0.sender) }) {
             evicted.append(last)
         }
@@ -71,28 +80,28 @@ extension TransactionPool {
     }
 
     private mutating func refresh(
-        _ sender: Address, _ account: PoolAccount?, gone: Set<Hash32>, into update: inout PoolUpdate
+        _ sender: Address, _ account: PoolAccount?, gone: Set<Hash32>, isNewFork: Bool, into update: inout PoolChanges
     ) {
         // No copy of the queue is kept: its transactions are changed in place.
         guard let (old, next) = queue(of: sender).map({ ($0.account, $0.nextNonce) }) else { return }
-        let gasLimit = head.gasLimit
-        let removed = prune(sender) { $0.update(account: account ?? old, gasLimit: gasLimit) }
-        update.dropped += removed.map(\.hash).filter { !gone.contains($0) }
+        let head = head
+        let removed = prune(sender) { $0.update(account: account ?? old, head: head, isNewFork: isNewFork) }
+        update.removed += removed.filter { !gone.contains($0.entry.hash) }
         let ready = queue(of: sender)?.ready ?? []
         update.promoted += ready.filter { $0.nonce < old.nonce || $0.nonce >= next }.map(\.hash)
     }
 
-    private mutating func expire(before now: Instant, into update: inout PoolUpdate) {
+    private mutating func expire(before now: Instant, into update: inout PoolChanges) {
         guard queuedCount > 0 else { return }
         let moment = now + .nanoseconds(-limits.queuedLifetime.nanoseconds)
         for sender in queuedSenders where queue(of: sender).map({ $0.queued.contains { $0.added < moment } }) ?? false {
-            update.dropped += prune(sender) { $0.removeQueued(addedBefore: moment) }.map(\.hash)
+            update.removed += prune(sender) { $0.removeQueued(addedBefore: moment) }
         }
     }
 
     /// Drops ready transactions that could not be included for a long time: they would keep their slots without ever
     /// paying.
-    private mutating func dropBlocked(now: Instant, into update: inout PoolUpdate) {
+    private mutating func dropBlocked(now: Instant, into update: inout PoolChanges) {
         var since: [Address: Instant] = [:]
         var overdue: [Address] = []
         for sender in blockedSenders {
@@ -102,7 +111,7 @@ extension TransactionPool {
         blockedSince = since
         let head = head
         for sender in overdue.sorted() {
-            update.dropped += prune(sender) { $0.removeBlocked(at: head) }.map(\.hash)
+            update.removed += prune(sender) { $0.removeBlocked(at: head) }
         }
     }
 }

@@ -35,8 +35,8 @@ public struct TransactionPool: Sendable {
     private var queuedRanks = IndexedHeap<Address, EvictionRank>()
     /// The same, only for senders with blobs.
     private var blobRanks = IndexedHeap<Address, EvictionRank>()
-    /// For each account whose code a transaction sets: the number of such transactions (EIP-7702).
-    private var authorities: [Address: Int] = [:]
+    /// The EIP-7702 authorizations of the transactions in the pool.
+    private(set) var authorizations = PoolAuthorizations()
     /// Transactions whose senders' accounts aren't known.
     var unchecked: UncheckedTransactions
     private var nextSequence: UInt64 = 0
@@ -99,31 +99,20 @@ public struct TransactionPool: Sendable {
         for transaction in unchecked.transactions where transaction.pooled.sidecar != nil { body(transaction) }
     }
 
-    /// The hashes of the ready and the unchecked transactions in the order of arrival, to be announced to a new peer.
+    /// The hashes of the ready and the unchecked transactions in the order of arrival.
     ///
     /// - Complexity: O(n log n).
-    public var readyHashes: [Hash32] { newestReadyHashes(count + uncheckedCount) }
+    public var readyHashes: [Hash32] {
+        (queues.values.flatMap(\.ready) + unchecked.transactions).sorted { $0.sequence < $1.sequence }.map(\.hash)
+    }
 
-    /// The last `limit` of `readyHashes`.
-    ///
-    /// - Complexity: O(n), and the sorting of a small multiple of `limit`.
-    func newestReadyHashes(_ limit: Int) -> [Hash32] {
-        var newest: [(sequence: UInt64, hash: Hash32)] = []
-        var floor: UInt64 = 0
-        func trim() {
-            newest.sort { $0.sequence < $1.sequence }
-            newest.removeFirst(max(0, newest.count - limit))
-            floor = newest.first?.sequence ?? .max
-        }
-        func offer(_ entry: PoolEntry) {
-            guard entry.sequence >= floor else { return }
-            newest.append((entry.sequence, entry.hash))
-            if newest.count / 2 > limit { trim() }
-        }
-        for queue in queues.values { queue.ready.forEach(offer) }
-        unchecked.transactions.forEach(offer)
-        trim()
-        return newest.map(\.hash)
+    /// The ready transaction with the lowest nonce of each sender, in no defined order.
+    var firstReady: some Sequence<PoolEntry> { queues.values.lazy.compactMap(\.ready.first) }
+
+    /// Returns a transaction with the hash of its sender's previous one, if the pool has that.
+    func entryWithPredecessor(_ hash: Hash32) -> (entry: PoolEntry, predecessor: Hash32?)? {
+        guard let (sender, nonce) = locations[hash] else { return unchecked[hash].map { ($0, nil) } }
+        return queues[sender]?.entryWithPredecessor(nonce: nonce)
     }
 
     /// The ready transactions by descending tip, those of one sender in the order of their nonces.
@@ -144,20 +133,7 @@ public struct TransactionPool: Sendable {
     ///
     /// - Parameter spare: the number of transactions that may fail.
     public func candidates(baseFee: UInt256?, gasLimit: UInt64, spare: Int = 256) -> [PoolEntry] {
-        let transferGas: UInt64 = 21_000
-        let limit = Int(clamping: gasLimit / transferGas).addingReportingOverflow(spare)
-        var best = best(baseFee: baseFee)
-        var candidates: [PoolEntry] = []
-        while candidates.count < (limit.overflow ? .max : limit.partialValue), let next = best.next() {
-            // Each transaction before this one uses at least as much gas as a transfer.
-            let used = UInt64(max(0, candidates.count - spare)) * transferGas
-            if used <= gasLimit, next.transaction.gasLimit <= gasLimit - used {
-                candidates.append(next)
-            } else {
-                best.skip(next.sender)
-            }
-        }
-        return candidates
+        best(baseFee: baseFee).candidates(gasLimit: gasLimit, spare: spare)
     }
 }
 
@@ -167,7 +143,7 @@ extension TransactionPool {
     mutating func insert(_ candidate: PoolCandidate, cost: UInt256, now: Instant) -> PoolEntry? {
         let transaction = PoolEntry(
             pooled: candidate.pooled, sender: candidate.sender, sequence: takeSequence(), added: now, cost: cost,
-            authorities: candidate.authorities)
+            authorizations: candidate.authorizations)
         return insert(transaction, account: account(of: candidate))
     }
 
@@ -185,37 +161,30 @@ extension TransactionPool {
         }
         if let replaced { forget(replaced) }
         locations[transaction.hash] = (transaction.sender, transaction.nonce)
-        for authority in transaction.authorities { authorities[authority, default: 0] += 1 }
+        authorizations.insert(transaction.authorizations)
         return replaced
     }
 
     /// Removes and returns a sender's last transaction.
-    mutating func removeLast(of sender: Address) -> PoolEntry? {
-        var removed: PoolEntry?
-        change(sender, account: nil) { removed = $0.removeLast() }
-        if let removed { forget(removed) }
-        return removed
+    mutating func removeLast(of sender: Address) -> PoolRemoval? {
+        prune(sender) { $0.removeLast().map { [$0] } ?? [] }.first
     }
 
     /// Changes a sender's queue by `body`, which returns the transactions that it has removed.
-    mutating func prune(_ sender: Address, _ body: (inout SenderQueue) -> [PoolEntry]) -> [PoolEntry] {
-        var removed: [PoolEntry] = []
-        change(sender, account: nil) { removed = body(&$0) }
-        for transaction in removed { forget(transaction) }
+    mutating func prune(_ sender: Address, _ body: (inout SenderQueue) -> [PoolEntry]) -> [PoolRemoval] {
+        var removed: [PoolRemoval] = []
+        change(sender, account: nil) { queue in
+            removed = body(&queue).map { PoolRemoval(entry: $0, account: queue.account) }
+        }
+        for removal in removed { forget(removal.entry) }
         return removed
     }
 
     /// Updates the indices after a transaction has left its sender's queue.
     private mutating func forget(_ transaction: PoolEntry) {
         locations[transaction.hash] = nil
-        for authority in transaction.authorities {
-            let left = (authorities[authority] ?? 1) - 1
-            authorities[authority] = left > 0 ? left : nil
-        }
+        authorizations.remove(transaction.authorizations)
     }
-
-    /// Whether a transaction in the pool sets the code of an account.
-    func isAuthority(_ address: Address) -> Bool { authorities[address] != nil }
 
     func queue(of sender: Address) -> SenderQueue? { queues[sender] }
 

@@ -42,6 +42,8 @@ struct UncheckedTransactions: Sendable {
     private var entries: [Hash32: (transaction: PoolEntry, owner: Owner)] = [:]
     private var shares: [Owner: Share] = [:]
     private var bytes = 0
+    /// The local transactions that were evicted since `takeEvictedLocals`; at most `maxCount`.
+    private var evictedLocals: [PoolEntry] = []
 
     init(limits: UncheckedLimits) { self.limits = limits }
 
@@ -81,6 +83,11 @@ struct UncheckedTransactions: Sendable {
         shares[owner]?.bytes -= size
     }
 
+    mutating func takeEvictedLocals() -> [PoolEntry] {
+        defer { evictedLocals = [] }
+        return evictedLocals
+    }
+
     /// Removes and returns the oldest transactions.
     mutating func takeOldest(_ count: Int) -> [PoolEntry] {
         let oldest = entries.values.map(\.transaction).sorted { $0.sequence < $1.sequence }.prefix(count)
@@ -109,6 +116,9 @@ struct UncheckedTransactions: Sendable {
     private mutating func removeOldest(of owner: Owner) -> Bool {
         while let hash = shares[owner]?.line.popFirst() {
             guard isHeld(hash, by: owner) else { continue }
+            if owner == nil, evictedLocals.count < limits.maxCount, let entry = self[hash] {
+                evictedLocals.append(entry)
+            }
             remove(hash)
             return true
         }

@@ -1,31 +1,92 @@
 import DequeModule
 import DevP2P
+import EthWire
 import Primitives
 import SansIO
 
 /// The state that transaction gossip keeps for a peer.
 struct GossipPeer: Sendable {
+    /// An entry of the queues of outgoing transactions.
+    struct Outgoing: Sendable {
+        let hash: Hash32
+        /// Whether it is sent even if the peer knows it.
+        var isRebroadcast: Bool = false
+    }
+
+    /// A transaction that the peer has offered, and that this node couldn't fetch or validate at that time.
+    struct Offer: Sendable {
+        let entry: TransactionAnnouncements.Entry
+        /// Whether the peer has announced it; otherwise this node has made the entry.
+        let isStated: Bool
+    }
+
     let peer: Peer
     var known: KnownHashes
-    /// The transactions that wait to be sent in full.
-    var transactions: HashQueue
+    /// The head that the peer claims; nil if it hasn't said.
+    private(set) var head: ChainPosition?
+    /// Since when this head is ahead of the node's own.
+    private(set) var aheadSince: Instant?
+
+    /// The transactions that wait to be sent in full, if their size and their predecessors allow it.
+    var transactions: Deque<Outgoing> = []
     /// The transactions that wait to be announced.
-    var announcements: HashQueue
+    var announcements: Deque<Outgoing> = []
+    /// The pass over the pool that is under way for this peer.
+    var sync: PoolSync?
+    /// Whether the peer needs a further pass: it is new, or one of its queues has overflowed.
+    var needsSync: Bool = true
     var served: TokenBucket
+
     /// The allowance for announcements that are processed.
     var announced: TokenBucket
-    /// The number of its transactions that are being validated.
-    var validating = 0
+    /// The offers that wait for the fetcher, oldest first.
+    var backlog: Deque<Offer> = []
+    /// Until this time, all its offers go to the backlog.
+    var throttledUntil: Instant?
+    /// The number and size of its transactions that are being validated.
+    private(set) var validating: (count: Int, bytes: Int) = (0, 0)
+    /// Whether reading from the peer is paused until validation has caught up.
+    private var isPaused: Bool = false
     var worth = TransactionWorth()
 
     init(_ peer: Peer, limits: TransactionGossipLimits, now: Instant) {
         self.peer = peer
         known = KnownHashes(capacity: limits.knownPerPeer)
-        transactions = HashQueue(capacity: limits.queuePerPeer)
-        announcements = HashQueue(capacity: limits.queuePerPeer)
         served = TokenBucket(burst: Double(limits.servedBurst), perSecond: Double(limits.servedPerSecond), now: now)
         announced = TokenBucket(
             burst: Double(limits.announcementBurst), perSecond: Double(limits.announcementsPerSecond), now: now)
+    }
+
+    /// Whether anything waits to be sent.
+    var hasOutgoing: Bool { !transactions.isEmpty || !announcements.isEmpty || sync != nil || needsSync }
+
+    func isThrottled(now: Instant) -> Bool { throttledUntil.map { now < $0 } ?? false }
+
+    /// Stores the head that the peer claims, and compares it with the node's own.
+    mutating func compare(_ head: ChainPosition?, with own: ChainPosition?, now: Instant) {
+        self.head = head
+        let isAhead: Bool = own.flatMap { head?.isAhead(of: $0, by: 0) } ?? false
+        aheadSince = isAhead ? aheadSince ?? now : nil
+    }
+
+    /// Changes `validating`. Reading pauses at half of the peer's share, which leaves capacity for the messages that
+    /// were already read, and resumes at a quarter.
+    ///
+    /// - Returns: `isPaused` if it has changed.
+    mutating func countValidating(_ count: Int, bytes: Int, limits: TransactionGossipLimits) -> Bool? {
+        validating = (validating.count + count, validating.bytes + bytes)
+        let parts: Int = isPaused ? 4 : 2
+        let isBusy: Bool =
+            validating.count * parts > limits.validatingPerPeer || validating.bytes * parts > EthLimits.maxMessageBytes
+        guard isBusy != isPaused else { return nil }
+        isPaused = isBusy
+        return isPaused
+    }
+
+    /// Appends a transaction to one of the two queues. If that is full, a pass over the pool sends the transaction later.
+    mutating func enqueue(_ item: Outgoing, inFull: Bool, limit: Int) {
+        guard (inFull ? transactions.count : announcements.count) < limit else { return needsSync = true }
+        if inFull { transactions.append(item) } else { announcements.append(item) }
     }
 }
 
@@ -34,36 +95,30 @@ struct GossipPeer: Sendable {
 ///
 /// Honest peers send others too, for instance known ones, or ones that are underpriced here.
 struct TransactionWorth: Sendable {
-    private var useful = 0
-    private var unpayable = 0
+    enum Verdict: Sendable {
+        /// Nearly all were worthless, but the peer's head may explain that.
+        case worthless
+        /// Nearly all were worthless at the head that the peer itself claimed, and it sent them unrequested.
+        case spam
+    }
 
-    /// Counts one transaction. Returns true if fewer than one in eight of the last `window` was useful; then the count
-    /// starts anew.
+    private var useful: Int = 0
+    private var worthless: Int = 0
+    private var proved: Int = 0
+
+    /// Counts one transaction. Returns a verdict if fewer than one in eight of the last `window` was useful; then the
+    /// count starts anew.
     ///
-    /// An honest peer may be a block ahead or behind. Then a few of its transactions can't be paid for here, but hardly
-    /// seven eighths of many.
-    mutating func note(_ error: PoolError?, window: Int) -> Bool {
-        if error == nil { useful += 1 } else if error?.isUnpayable ?? false { unpayable += 1 }
-        guard useful + unpayable >= window else { return false }
+    /// - Parameter isEvidence: whether the peer pushed it while both nodes had the head at which it was validated.
+    mutating func note(_ error: PoolError?, isEvidence: Bool, window: Int) -> Verdict? {
+        switch error {
+        case nil: useful += 1
+        case let error? where error.isUnpayable: (worthless, proved) = (worthless + 1, proved + (isEvidence ? 1 : 0))
+        case .invalid?: worthless += 1
+        default: break
+        }
+        guard useful + worthless >= window else { return nil }
         defer { self = TransactionWorth() }
-        return useful < window / 8
+        return window - proved < window / 8 ? .spam : useful < window / 8 ? .worthless : nil
     }
-}
-
-/// A bounded first-in, first-out queue of hashes. When it is full, the oldest ones are dropped.
-struct HashQueue: Sendable {
-    private let capacity: Int
-    private var hashes = Deque<Hash32>()
-
-    init(capacity: Int) { self.capacity = max(1, capacity) }
-
-    var count: Int { hashes.count }
-    var isEmpty: Bool { hashes.isEmpty }
-
-    mutating func append(_ hash: Hash32) {
-        if hashes.count >= capacity { hashes.removeFirst() }
-        hashes.append(hash)
-    }
-
-    mutating func popFirst() -> Hash32? { hashes.popFirst() }
 }

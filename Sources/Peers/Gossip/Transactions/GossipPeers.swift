@@ -10,9 +10,11 @@ struct GossipPeers: Sendable {
     var isEmpty: Bool { states.isEmpty }
 
     /// The index of a peer in `states`; nil if it isn't there.
-    func index(of peer: Peer) -> Int? {
-        let index = lowerBound(peer.connection)
-        return index < connections.count && connections[index] == peer.connection ? index : nil
+    func index(of peer: Peer) -> Int? { index(of: peer.connection) }
+
+    func index(of connection: ConnectionID) -> Int? {
+        let index = lowerBound(connection)
+        return index < connections.count && connections[index] == connection ? index : nil
     }
 
     mutating func insert(_ state: GossipPeer) {
@@ -30,12 +32,6 @@ struct GossipPeers: Sendable {
     }
 
     private func lowerBound(_ connection: ConnectionID) -> Int {
-        var low = 0
-        var high = connections.count
-        while low < high {
-            let middle = (low + high) / 2
-            if connections[middle] < connection { low = middle + 1 } else { high = middle }
-        }
-        return low
+        connections.partitioningIndex { $0 >= connection }
     }
 }

@@ -11,7 +11,7 @@ import SansIO
 /// A hash first waits for half a second, because the transaction may arrive without a request. Then it is queued, and
 /// then fetched. Blob transactions never arrive without a request, so they don't wait. A hash leaves when the transaction
 /// arrives from any peer, one with blobs when these are valid, or when no announcer is left. A peer has at most one pending
-/// request. After a timeout it gets no request until it has responded.
+/// request. After a timeout it gets no request until it has responded, or a minute has passed.
 ///
 /// The cost of an announcement is proportional to its length: counts are kept up to date, and a hash is added to the
 /// lines of its announcers when it becomes queued, so that no search is needed.
@@ -38,8 +38,16 @@ struct TransactionFetcher: Sendable {
             let connection: ConnectionID
             let type: UInt8
             let size: UInt32
+            /// Whether the peer has stated type and size itself. Only then can they be held against it.
+            let isStated: Bool
             /// Whether the hash is in the announcer's line.
             var isInLine = false
+
+            func isHonest(about transaction: PooledTransaction, _ peer: Peer) -> Bool {
+                !isStated
+                    || type == transaction.transaction.type.rawValue
+                        && EthVersion(of: peer).allows(announcedSize: size, of: transaction)
+            }
         }
 
         var stage = Stage.waiting
@@ -51,6 +59,7 @@ struct TransactionFetcher: Sendable {
             let id: UInt64
             let hashes: [Hash32]
             let sentAt: Instant
+            var isLate: Bool = false
         }
 
         let peer: Peer
@@ -62,6 +71,8 @@ struct TransactionFetcher: Sendable {
         /// another peer.
         var line: HashLine
         var flight: Flight?
+        /// The ids of the latest requests that were given up. Responses to them are ignored.
+        var givenUp: [UInt64] = []
         /// The number of requested transactions that it lacked, minus those that it delivered; at most one more than
         /// `maxLacking`.
         var lacking = 0
@@ -72,6 +83,9 @@ struct TransactionFetcher: Sendable {
             line = HashLine(capacity: 2 * capacity)
         }
     }
+
+    /// How long a late request blocks further requests to its peer.
+    private static let patience: Duration = .seconds(55)
 
     let limits: TransactionGossipLimits
     private var wanted: [Hash32: Wanted] = [:]
@@ -116,15 +130,17 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
+    /// - Parameter isStated: false if this node has made the entry for a transaction that the peer offered earlier.
+    ///   That one won't arrive unrequested, so it doesn't wait.
     /// - Returns: whether the transaction was waiting for a peer that can be asked.
-    mutating func announced(_ entry: Entry, by peer: Peer, now: Instant) -> Bool {
+    mutating func announced(_ entry: Entry, by peer: Peer, isStated: Bool = true, now: Instant) -> Bool {
         let connection = peer.connection
         guard hasRoom(peer), !isAnnounced(entry.hash, by: connection) else { return false }
-        let announcer = Wanted.Announcer(connection: connection, type: entry.type, size: entry.size)
+        let announcer = Wanted.Announcer(connection: connection, type: entry.type, size: entry.size, isStated: isStated)
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
-            let isBlob = entry.type == TransactionType.blob.rawValue
-            wanted[entry.hash] = Wanted(stage: isBlob ? .queued : .waiting, announcers: [announcer])
-            if !isBlob { waiting.append((entry.hash, now + limits.arrivalWait)) }
+            let waits: Bool = isStated && entry.type != TransactionType.blob.rawValue
+            wanted[entry.hash] = Wanted(stage: waits ? .waiting : .queued, announcers: [announcer])
+            if waits { waiting.append((entry.hash, now + limits.arrivalWait)) }
         }
         if var source = sources.removeValue(forKey: connection) {
             source.count += 1
@@ -141,11 +157,7 @@ struct TransactionFetcher: Sendable {
     /// - Returns: the peers that announced it, and whether they told the truth about type and size.
     mutating func arrived(_ transaction: PooledTransaction) -> [(peer: Peer, isHonest: Bool)] {
         remove(transaction.hash).compactMap { announcer in
-            guard let peer = sources[announcer.connection]?.peer else { return nil }
-            let isHonest =
-                announcer.type == transaction.transaction.type.rawValue
-                && EthVersion(of: peer).allows(announcedSize: announcer.size, of: transaction)
-            return (peer, isHonest)
+            sources[announcer.connection].map { ($0.peer, announcer.isHonest(about: transaction, $0.peer)) }
         }
     }
 
@@ -158,8 +170,7 @@ struct TransactionFetcher: Sendable {
         wanted[hash]?.stage = .checking
         guard let own = wanted[hash]?.announcers.first(where: { $0.connection == peer.connection }) else { return true }
         abandon(hash, by: peer.connection)
-        return own.type == transaction.transaction.type.rawValue
-            && EthVersion(of: peer).allows(announcedSize: own.size, of: transaction)
+        return own.isHonest(about: transaction, peer)
     }
 
     /// Has a transaction fetched from another announcer, because its blobs were false.
@@ -188,15 +199,19 @@ struct TransactionFetcher: Sendable {
         return flight
     }
 
+    /// Whether a request to a peer was given up. Each is recognized once.
+    mutating func wasGivenUp(_ id: UInt64, at peer: Peer) -> Bool {
+        guard let index = sources[peer.connection]?.givenUp.firstIndex(of: id) else { return false }
+        sources[peer.connection]?.givenUp.remove(at: index)
+        return true
+    }
+
     /// Evaluates what a response lacked. Up to the last delivered hash, the peer doesn't have the missing ones; the
     /// rest was cut off, and may be requested again.
     ///
-    /// An honest peer may lack what it announced, because the transaction has since been replaced, evicted or included,
-    /// which others can cause. So transactions that arrived elsewhere or are in a known block don't count, delivered
-    /// ones offset missing ones, and some are tolerated.
-    ///
-    /// - Returns: whether the peer lacks too many of the transactions that it announced.
-    mutating func settle(_ flight: Source.Flight, delivered: Set<Hash32>, by peer: Peer) -> Bool {
+    /// An honest peer may lack what it announced, because the transaction has since been replaced, evicted or mined. So
+    /// this is no offence, but a peer that lacks many more than it delivers is asked last.
+    mutating func settle(_ flight: Source.Flight, delivered: Set<Hash32>, by peer: Peer) {
         let last = flight.hashes.lastIndex { delivered.contains($0) } ?? flight.hashes.endIndex - 1
         var change = -delivered.count
         for (index, hash) in flight.hashes.enumerated() where !delivered.contains(hash) {
@@ -210,7 +225,6 @@ struct TransactionFetcher: Sendable {
         }
         let lacking = (sources[peer.connection]?.lacking ?? 0) + change
         sources[peer.connection]?.lacking = min(max(0, lacking), limits.maxLacking + 1)
-        return change > 0 && lacking > limits.maxLacking
     }
 
     /// Handles what is due, and returns the requests to send.
@@ -221,10 +235,16 @@ struct TransactionFetcher: Sendable {
         defer { nextTimeout = timeouts.next }
         while let connection = timeouts.popDue(now) {
             guard let source = sources[connection], let flight = source.flight else { continue }
-            late.append(source.peer)
-            for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) {
-                // The other announcers are asked next. Without another one, the hash is given up.
-                abandon(hash, by: connection)
+            if flight.isLate {
+                sources[connection]?.flight = nil
+                sources[connection]?.givenUp = source.givenUp.suffix(15) + [flight.id]
+                for hash in flight.hashes { abandon(hash, by: connection) }
+            } else {
+                late.append(source.peer)
+                sources[connection]?.flight?.isLate = true
+                timeouts.set(connection, to: now + Self.patience)
+                // The other announcers are asked next. This one stays, because its response may be cut off.
+                for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
             }
         }
         if let due = waiting.first?.due, due <= now {
@@ -242,8 +262,9 @@ struct TransactionFetcher: Sendable {
         guard !order.isEmpty, !wanted.isEmpty else { return [] }
         var requests: [Request] = []
         let start = Int.random(in: 0..<order.count, using: &random)
-        for connection in order[start...] + order[..<start] {
-            guard let peer = idlePeer(connection) else { continue }
+        let idle: [(peer: Peer, isReliable: Bool)] = (order[start...] + order[..<start]).compactMap(idlePeer)
+        for (peer, _) in idle.filter(\.isReliable) + idle.filter({ !$0.isReliable }) {
+            let connection: ConnectionID = peer.connection
             let hashes = claim(connection)
             guard !hashes.isEmpty else { continue }
             let request = Request(id: nextRequestID, peer: peer, hashes: hashes)
@@ -256,9 +277,9 @@ struct TransactionFetcher: Sendable {
     }
 
     /// The peer of a connection, if it has no pending request and its line isn't empty.
-    private func idlePeer(_ connection: ConnectionID) -> Peer? {
+    private func idlePeer(_ connection: ConnectionID) -> (peer: Peer, isReliable: Bool)? {
         guard let source = sources[connection], source.flight == nil, !source.line.isEmpty else { return nil }
-        return source.peer
+        return (source.peer, source.lacking <= limits.maxLacking)
     }
 
     /// Takes the first queued hashes from the peer's line, up to the limits of a request.

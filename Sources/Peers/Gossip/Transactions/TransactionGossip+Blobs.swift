@@ -27,7 +27,7 @@ extension TransactionGossip {
         switch cells.received(response, requestID: id, from: peer) {
         case .complete(let transaction):
             deliver([transaction], from: peer, pool: pool, now: now)
-            if !validating.contains(transaction.hash) { _ = cells.takeProver(of: transaction.hash) }
+            if validating[transaction.hash] == nil { _ = cells.takeProver(of: transaction.hash) }
         case .missing: break
         case .breach: actions.append(.offence(.protocolBreach, by: peer))
         }
@@ -40,7 +40,8 @@ extension TransactionGossip {
         _ id: UInt64, _ request: CellsRequest, to peer: Peer, pool: TransactionPool, now: Instant
     ) {
         guard let index = peers.index(of: peer) else { return }
-        let transactions = takesBlobs ? request.hashes.compactMap { pool[$0]?.pooled } : []
+        let visible: [Hash32] = request.hashes.filter { egress.stem?.hides($0, from: peer) != true }
+        let transactions = takesBlobs ? visible.compactMap { pool[$0]?.pooled } : []
         let task = CellsTask(requestID: id, transactions: transactions, cells: request.cells)
         let bytes = min(task.bytes, EthLimits.softResponseBytes)
         let isAllowed = peers.states[index].served.take(Double(bytes), now: now)

@@ -1,4 +1,5 @@
 import Chain
+import DequeModule
 import DevP2P
 import EthWire
 import Primitives
@@ -8,16 +9,14 @@ extension TransactionGossip {
     mutating func receivedTransactions(
         _ list: EncodedList<Transaction>, from peer: Peer, pool: TransactionPool, now: Instant
     ) {
-        // Transactions beyond the peer's share of validation aren't decoded.
-        let room = validatingRoom(of: peer)
-        guard room > 0, let transactions = decode(list, from: peer, limit: room) else { return }
+        guard let transactions = decode(list, from: peer) else { return }
         // Blob transactions are never sent unrequested (EIP-4844), and no message contains a transaction twice.
         guard transactions.allSatisfy({ $0.type != .blob }), Set(transactions.map(\.hash)).count == transactions.count
         else {
             actions.append(.offence(.protocolBreach, by: peer))
             return
         }
-        deliver(transactions.map { PooledTransaction($0) }, from: peer, pool: pool, now: now)
+        deliver(transactions.map { PooledTransaction($0) }, from: peer, isPushed: true, pool: pool, now: now)
     }
 
     mutating func receivedAnnouncements(
@@ -26,16 +25,20 @@ extension TransactionGossip {
         guard let index = peers.index(of: peer),
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
-        var isQueued = false
-        var hasRoom = fetcher.hasRoom(peer)
+        var isQueued: Bool = false
         // From peers with only some of the cells, blobs can't be fetched.
         let hasBlobs = !EthVersion(of: peer).hasCells || CellMask.data.isSubset(of: announcements.cells)
         for entry in announcements.entries {
             peers.states[index].known.insert(entry.hash)
             if hasBlobs { cells.announced(entry.hash, by: peer) }
-            guard hasRoom, isUnknown(entry.hash, pool: pool, now: now), isSupported(entry, hasBlobs) else { continue }
-            if fetcher.announced(entry, by: peer, now: now) { isQueued = true }
-            hasRoom = fetcher.hasRoom(peer)
+            guard isUnknown(entry.hash, pool: pool, now: now), isSupported(entry, hasBlobs),
+                !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
+            else { continue }
+            if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
+                postpone(GossipPeer.Offer(entry: entry, isStated: true), of: index, now: now)
+            } else if fetcher.announced(entry, by: peer, now: now) {
+                isQueued = true
+            }
         }
         if isQueued { advanceFetcher(now: now) }
     }
@@ -43,22 +46,21 @@ extension TransactionGossip {
     mutating func receivedAnswer(
         _ id: UInt64, _ list: EncodedList<PooledTransaction>, from peer: Peer, pool: TransactionPool, now: Instant
     ) {
+        guard !fetcher.wasGivenUp(id, at: peer) else { return }
         // go-ethereum disconnects for a response without a request, and for one with more items than requested.
         guard let flight = fetcher.answered(id, by: peer), list.count <= flight.hashes.count else {
             actions.append(.offence(.protocolBreach, by: peer))
             return
         }
-        let transactions = decode(list, from: peer, limit: list.count) ?? []
+        let transactions = decode(list, from: peer) ?? []
         let hashes = Set(transactions.map(\.hash))
-        if fetcher.settle(flight, delivered: hashes, by: peer) {
-            actions.append(.offence(.uselessResponse, by: peer))
-        }
+        fetcher.settle(flight, delivered: hashes, by: peer)
         let version = EthVersion(of: peer)
         if hashes.count < transactions.count || !transactions.allSatisfy(version.allows) {
             actions.append(.offence(.protocolBreach, by: peer))
         } else if !hashes.isSubset(of: flight.hashes) {
             actions.append(.offence(.unsolicitedResponse, by: peer))
-        } else if isAccepting {
+        } else {
             if !transactions.isEmpty {
                 let latency = now - flight.sentAt
                 actions.append(.credit(.usefulResponse, to: peer, bytes: list.payload.count, latency: latency))
@@ -71,7 +73,7 @@ extension TransactionGossip {
             let hash = transaction.hash
             let isBlob = transaction.transaction.type == .blob
             // Its blobs are being checked; `validated` decides.
-            if isBlob, validating.contains(hash) { continue }
+            if isBlob, validating[hash] != nil { continue }
             if isBlob, isUnknown(hash, pool: pool, now: now) {
                 fetcher.failed(hash, by: peer)
             } else {
@@ -81,10 +83,15 @@ extension TransactionGossip {
         advanceFetcher(now: now)
     }
 
-    /// Hands new transactions out for validation.
-    mutating func deliver(_ transactions: [PooledTransaction], from peer: Peer, pool: TransactionPool, now: Instant) {
+    /// Hands new transactions out for validation. Those that can't be validated now go to the peer's backlog.
+    mutating func deliver(
+        _ transactions: [PooledTransaction], from peer: Peer, isPushed: Bool = false, pool: TransactionPool,
+        now: Instant
+    ) {
         guard let index = peers.index(of: peer) else { return }
-        var room = validatingRoom(of: peer)
+        let room: Int =
+            takesOffers(of: index, now: now) ? limits.validatingPerPeer - peers.states[index].validating.count : 0
+        let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
         for transaction in transactions {
             peers.states[index].known.insert(transaction.hash)
@@ -93,18 +100,23 @@ extension TransactionGossip {
             } else if !fetcher.checking(transaction, from: peer) {
                 actions.append(.offence(.protocolBreach, by: peer))
             }
-            guard room > 0, isUnknown(transaction.hash, pool: pool, now: now) else { continue }
-            validating.insert(transaction.hash)
-            fresh.append(transaction)
-            room -= 1
+            guard isUnknown(transaction.hash, pool: pool, now: now) else { continue }
+            if fresh.count < room {
+                validating[transaction.hash] = (transaction.size, head)
+                fresh.append(transaction)
+            } else {
+                postpone(GossipPeer.Offer(entry: .init(transaction.transaction), isStated: false), of: index, now: now)
+            }
         }
-        peers.states[index].validating += fresh.count
-        if !fresh.isEmpty { actions.append(.validate(fresh, from: peer)) }
+        guard !fresh.isEmpty else { return }
+        countValidating(fresh.count, bytes: fresh.reduce(0) { $0 + $1.size }, of: index)
+        actions.append(.validate(fresh, from: peer))
     }
 
-    /// The number of further transactions of a peer that may be validated now.
-    private func validatingRoom(of peer: Peer) -> Int {
-        peers.index(of: peer).map { limits.validatingPerPeer - peers.states[$0].validating } ?? 0
+    /// Changes the amount of a peer's transactions under validation, and applies backpressure by it.
+    mutating func countValidating(_ count: Int, bytes: Int, of index: Int) {
+        guard let isPaused = peers.states[index].countValidating(count, bytes: bytes, limits: limits) else { return }
+        flowChanges.append((peers.states[index].peer, isPaused))
     }
 
     /// Ends the search for a transaction that has arrived. Returns the peers that announced it truthfully; the others have
@@ -116,7 +128,7 @@ extension TransactionGossip {
     }
 
     mutating func isUnknown(_ hash: Hash32, pool: TransactionPool, now: Instant) -> Bool {
-        guard !pool.contains(hash), !validating.contains(hash), !included.contains(hash), !cells.contains(hash) else {
+        guard !pool.contains(hash), validating[hash] == nil, !included.contains(hash), !cells.contains(hash) else {
             return false
         }
         refused.expire(now)
@@ -134,10 +146,10 @@ extension TransactionGossip {
         return entry.size <= limit + EthLimits.announcedSizeTolerance
     }
 
-    /// Decodes the first `limit` items of a list; nil if one of them is malformed, which is the peer's offence.
-    private mutating func decode<Item>(_ list: EncodedList<Item>, from peer: Peer, limit: Int) -> [Item]? {
+    /// Decodes the items of a list; nil if one of them is malformed, which is the peer's offence.
+    private mutating func decode<Item>(_ list: EncodedList<Item>, from peer: Peer) -> [Item]? {
         do throws(WireError) {
-            return try list.items().prefix(limit).map { (item) throws(WireError) in try list.decode(item) }
+            return try list.decoded()
         } catch {
             actions.append(.offence(error.offence, by: peer))
             return nil

@@ -10,12 +10,19 @@ public import SansIO
 /// It holds no transactions; the pool does, and is passed in. Every call appends actions, which the caller removes with
 /// `takeActions`. Transactions from peers go out as `validate`, and their outcome comes back by `validated`. Call
 /// `added` for the transactions that have become ready in the pool.
+///
+/// An offer that can't be handled at once isn't lost: it waits in its peer's backlog, or in `DeferredTransactions` once
+/// the pool has refused it. `Rebroadcast` repairs losses at other nodes.
 public struct TransactionGossip: Sendable {
     /// The limits of transaction gossip.
     public let limits: TransactionGossipLimits
 
-    /// Whether transactions are accepted. False during a sync, when they can't be validated.
-    public var isAccepting = true
+    /// Whether transactions are accepted. False during a sync, when they can't be validated. Their hashes are kept, and
+    /// fetched afterwards.
+    public var isAccepting: Bool {
+        get { !egress.isSyncing }
+        set { egress.isSyncing = !newValue }
+    }
 
     /// Whether blob transactions are accepted, and their cells served: only if something verifies blobs.
     public var takesBlobs: Bool {
@@ -25,30 +32,40 @@ public struct TransactionGossip: Sendable {
 
     /// The number of bytes that may be sent now. Without room, transactions are announced only, and responses are
     /// short.
-    public var uploadRoom = Int.max
+    public var uploadRoom: Int {
+        get { egress.uploadRoom }
+        set { egress.uploadRoom = newValue }
+    }
 
+    /// The peers that read more slowly than this node sends.
+    package var congested: Set<ConnectionID> {
+        get { egress.congested }
+        set { egress.congested = newValue }
+    }
+
+    var egress: TransactionEgress
     var fetcher: TransactionFetcher
     var cells: CellFetcher
     var peers = GossipPeers()
-    /// Handed out for validation, without an outcome yet. `GossipPeer.validating` counts each peer's share.
-    var validating: Set<Hash32> = []
-    /// Transactions that the pool has refused.
+    var deferred: DeferredTransactions = DeferredTransactions()
+    /// Nil until `follow` is called.
+    var rebroadcast: Rebroadcast?
+    /// Handed out for validation, without an outcome yet. `head` is the node's head if the peer pushed the transaction
+    /// while it claimed the same.
+    var validating: [Hash32: (bytes: Int, head: Hash32?)] = [:]
+    /// Transactions that the pool won't accept on this chain.
     var refused: RecentSet<Hash32>
     /// Transactions in blocks.
     var included: RecentSet<Hash32>
-    /// Nil unless the transactions of the node's user are private.
-    var stem: TransactionStem?
-    private let choice: PushChoice
-    var broadcastDue: Instant?
-    var announceDue: Instant?
-    var lastBroadcast: Instant?
-    var lastAnnouncement: Instant?
+    /// When to look at the backlogs and the deferred transactions again.
+    var retryDue: Instant?
     var actions = Outbox<TransactionGossipAction>()
+    var flowChanges: Outbox<(peer: Peer, isPaused: Bool)> = Outbox()
 
     public init(localID: NodeID, random: NodeRandom, limits: TransactionGossipLimits = TransactionGossipLimits()) {
         var random = random
         self.limits = limits
-        choice = PushChoice(hash: SipHash(random: &random), localID: localID)
+        egress = TransactionEgress(limits: limits, choice: PushChoice(hash: SipHash(random: &random), localID: localID))
         fetcher = TransactionFetcher(limits: limits, random: random)
         cells = CellFetcher(limits: limits)
         refused = RecentSet(capacity: limits.maxRemembered, lifetime: limits.refusalLifetime)
@@ -59,30 +76,38 @@ public struct TransactionGossip: Sendable {
     /// Removes and returns the actions since the last call.
     public mutating func takeActions() -> [TransactionGossipAction] { actions.drain() }
 
+    /// Removes and returns the peers from which reading must pause or may resume (backpressure).
+    package mutating func takeFlowChanges() -> [(peer: Peer, isPaused: Bool)] { flowChanges.drain() }
+
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        .earliest(.earliest(fetcher.deadline, cells.deadline, stem?.deadline), broadcastDue, announceDue)
+        .earliest(.earliest(fetcher.deadline, cells.deadline, egress.deadline), retryDue, rebroadcast?.deadline)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
+        if let due = retryDue, due <= now { retry(pool: pool, now: now) }
         advanceFetcher(now: now)
         advanceCells(now: now)
-        if let due = stem?.deadline, due <= now { advanceStem(pool, now: now) }
-        if let due = broadcastDue, due <= now { flushTransactions(pool, now: now) }
-        if let due = announceDue, due <= now { flushAnnouncements(pool, now: now) }
+        if let due = rebroadcast?.deadline, due <= now, let leftOut = rebroadcast?.idle(pool: pool, now: now) {
+            send(again: leftOut, pool: pool, now: now)
+        }
+        if let due = egress.deadline, due <= now { egress.deadlineReached(&peers, pool, &actions, now: now) }
     }
 
-    /// Adds a peer whose Status has been accepted, and announces the pool's ready transactions to it.
+    /// Adds a peer whose Status has been accepted, and begins to announce the whole pool to it.
     public mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
+        peerJoined(peer, head: nil, pool: pool, now: now)
+    }
+
+    package mutating func peerJoined(_ peer: Peer, head: ChainPosition?, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
-        var state = GossipPeer(peer, limits: limits, now: now)
-        for hash in pool.newestReadyHashes(limits.queuePerPeer) where stem?.hides(hash, from: peer) != true {
-            state.announcements.append(hash)
-        }
+        var state: GossipPeer = GossipPeer(peer, limits: limits, now: now)
+        state.compare(head, with: egress.head, now: now)
+        egress.continueSync(&state, pool, now: now)
         peers.insert(state)
         fetcher.peerJoined(peer)
-        if !pool.isEmpty { flushAnnouncements(pool, now: now) }
+        egress.flush(&peers, pool, &actions, now: now)
     }
 
     /// Removes a peer that has disconnected.
@@ -90,6 +115,7 @@ public struct TransactionGossip: Sendable {
         peers.remove(peer)
         fetcher.peerLeft(peer)
         cells.peerLeft(peer)
+        deferred.peerLeft(peer.connection)
         advanceFetcher(now: now)
         advanceCells(now: now)
     }
@@ -97,100 +123,57 @@ public struct TransactionGossip: Sendable {
     /// Sends and announces transactions that have become ready in the pool. Those with blobs, large ones, and those that may not
     /// be paid for are only announced.
     public mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
-        let hashes = stem?.take(hashes, now: now) ?? hashes
-        guard !peers.isEmpty else { return }
-        var direct: [Address: [Bool]] = [:]
-        var isBroadcast = false
-        var isAnnounced = false
-        for hash in hashes {
-            guard let entry = pool[hash] else { continue }
-            let isDirect = direct[entry.sender] ?? chooseDirect(entry.sender)
-            direct[entry.sender] = isDirect
-            let isPushed = Self.isPushed(entry)
-            for index in peers.states.indices where !peers.states[index].known.contains(hash) {
-                if isPushed, isDirect[index], uploadRoom > 0 {
-                    peers.states[index].transactions.append(hash)
-                    isBroadcast = true
-                } else {
-                    peers.states[index].announcements.append(hash)
-                    isAnnounced = true
-                }
-            }
-        }
-        if isBroadcast, broadcastDue == nil {
-            let next = lastBroadcast.map { $0 + limits.broadcastInterval } ?? now
-            if next <= now { flushTransactions(pool, now: now) } else { broadcastDue = next }
-        }
-        if isAnnounced, announceDue == nil {
-            let next = lastAnnouncement.map { $0 + limits.announceInterval } ?? now
-            if next <= now { flushAnnouncements(pool, now: now) } else { announceDue = next }
-        }
+        guard !hashes.isEmpty else { return }
+        rebroadcast?.arm(now: now)
+        egress.enqueue(hashes, &peers, pool, now: now)
+        egress.flush(&peers, pool, &actions, now: now)
     }
 
     /// From now on `withhold` has an effect.
-    package mutating func makePrivate(random: NodeRandom) { stem = TransactionStem(random: random) }
+    package mutating func makePrivate(random: NodeRandom) { egress.stem = TransactionStem(random: random) }
 
-    /// Notes a transaction of this node's user that has entered the pool. Call this before `added`.
-    package mutating func withhold(_ hash: Hash32, pool: TransactionPool) { stem?.withhold(hash, pool: pool) }
-
-    private mutating func advanceStem(_ pool: TransactionPool, now: Instant) {
-        guard let (sent, released) = stem?.advance(peers, pool: pool, now: now) else { return }
-        for (entry, index) in sent {
-            if Self.isPushed(entry) {
-                peers.states[index].transactions.append(entry.transaction.hash)
-                broadcastDue = broadcastDue ?? now
-            } else {
-                peers.states[index].announcements.append(entry.transaction.hash)
-                announceDue = announceDue ?? now
-            }
-        }
-        added(released, pool: pool, now: now)
-    }
-
-    /// Whether a transaction may be sent without a request.
-    private static func isPushed(_ entry: PoolEntry) -> Bool {
-        entry.isPayable && entry.transaction.type != .blob
-            && entry.transaction.size <= EthLimits.maxBroadcastTransactionBytes
-    }
-
-    /// Chooses the peers that get a sender's transactions in full.
-    private func chooseDirect(_ sender: Address) -> [Bool] {
-        var isDirect = [Bool](repeating: false, count: peers.states.count)
-        for index in choice.indices(peers.ids, topic: sender.bytes) { isDirect[index] = true }
-        return isDirect
-    }
+    /// Notes a local transaction that has entered the pool. Call this before `added`.
+    package mutating func withhold(_ hash: Hash32, pool: TransactionPool) { egress.stem?.withhold(hash, pool: pool) }
 
     /// Reports the outcome for a transaction that was handed out for validation. `error` is nil if the pool has
     /// accepted it.
     ///
-    /// A transaction that was refused for lack of room is accepted when it arrives again.
+    /// A transaction that was refused for a temporary reason is validated again when it arrives again.
     ///
     /// - Parameter peer: the peer that sent it. A transaction that can never be valid is its offence, and so are many
-    ///   that can't be paid for.
+    ///   that can't be paid for at the head that it claims.
     public mutating func validated(_ hash: Hash32, error: PoolError?, from peer: Peer?, now: Instant) {
-        validating.remove(hash)
-        if let error, !error.isPassing { refused.insert(hash, now: now) }
+        let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
+        if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
+        if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
         judgeBlobs(of: hash, error, from: peer)
-        if error?.isPassing ?? false {
+        if error?.allowsOtherCopy ?? false {
             if fetcher.retry(hash) { advanceFetcher(now: now) }
         } else {
             fetcher.forget(hash)
         }
         guard let peer, let index = peers.index(of: peer) else { return }
-        peers.states[index].validating = max(0, peers.states[index].validating - 1)
+        if let check { countValidating(-1, bytes: -check.bytes, of: index) }
         if error?.isInvalid ?? false { actions.append(.offence(.invalidTransaction, by: peer)) }
         // On a busy node a block may overtake thousands of transactions that wait for their check.
         if error != nil, included.contains(hash) { return }
-        if peers.states[index].worth.note(error, window: limits.judgedTransactions) {
-            actions.append(.offence(.spam, by: peer))
+        let isEvidence: Bool = egress.head.map { $0.hash == check?.head } ?? true
+        switch peers.states[index].worth.note(error, isEvidence: isEvidence, window: limits.judgedTransactions) {
+        case .spam?: actions.append(.offence(.spam, by: peer))
+        case .worthless?: peers.states[index].throttledUntil = now + Self.throttleTime
+        case nil: break
         }
     }
+
+    /// How long the offers of a peer wait after a run of worthless transactions.
+    private static let throttleTime: Duration = .seconds(5)
 
     /// Records transactions that are now in blocks.
     public mutating func included(_ hashes: [Hash32], now: Instant) {
         for hash in hashes {
             included.insert(hash, now: now)
             fetcher.forget(hash)
+            deferred.remove(hash, now: now)
         }
     }
 
@@ -200,14 +183,15 @@ public struct TransactionGossip: Sendable {
     public mutating func received(
         _ message: EthMessage, from peer: Peer, pool: TransactionPool, now: Instant
     ) -> Bool {
-        guard peers.index(of: peer) != nil else { return message.isTransactionGossip }
+        guard let index = peers.index(of: peer) else { return message.isTransactionGossip }
         switch message {
-        case .transactions(let list):
-            if isAccepting { receivedTransactions(list, from: peer, pool: pool, now: now) }
+        case .transactions(let list): receivedTransactions(list, from: peer, pool: pool, now: now)
         case .newPooledTransactionHashes(let announcements):
-            if isAccepting { receivedAnnouncements(announcements, from: peer, pool: pool, now: now) }
+            receivedAnnouncements(announcements, from: peer, pool: pool, now: now)
         case .getPooledTransactions(let id, let hashes):
-            answer(id, hashes, to: peer, pool: pool, now: now)
+            let list: EncodedList<PooledTransaction> = egress.response(to: hashes, of: index, &peers, pool, now: now)
+            actions.append(.send(.pooledTransactions(requestID: id, list), to: [peer]))
+            egress.flush(&peers, pool, &actions, now: now)
         case .pooledTransactions(let id, let list):
             receivedAnswer(id, list, from: peer, pool: pool, now: now)
         case .getCells(let id, let request): answer(id, request, to: peer, pool: pool, now: now)

@@ -5,7 +5,8 @@ import EthWire
 public struct TransactionGossipLimits: Hashable, Sendable {
     /// The number of hashes that a peer is remembered to know.
     public var knownPerPeer = 32_768
-    /// The number of transactions, and of announcements, that wait to be sent to a peer. The oldest are dropped.
+    /// The number of transactions, and of announcements, that wait to be sent to a peer. If there are more,
+    /// the peer gets them from a paced pass over the pool.
     public var queuePerPeer = 4_096
     /// The minimum interval between batches of transactions: under load messages get longer, not more frequent.
     public var broadcastInterval = Duration.milliseconds(20)
@@ -14,7 +15,7 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     /// The maximum number of messages to one peer in a batch.
     public var packetsPerBatch = 4
 
-    /// The maximum number of announced, unfetched hashes per peer. More are ignored.
+    /// The maximum number of announced, unfetched hashes per peer. More wait in the peer's backlog.
     public var announcedPerPeer = 4_096
     /// The maximum number of announced hashes of all peers. Above it, peers with less than an equal share may still
     /// announce.
@@ -41,18 +42,18 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     /// The maximum number of pending requests for cells to one peer, one transaction each.
     public var cellRequestsPerPeer = 4
 
-    /// How many more of its announced transactions a peer may lack than it delivers. Each response beyond that is an
-    /// offence.
+    /// How many more of its announced transactions a peer may lack than it delivers. Beyond that, other announcers are
+    /// asked first.
     public var maxLacking = 64
 
-    /// The maximum number of a peer's transactions under validation. More are dropped undecoded. A single message may
-    /// have this many.
+    /// The maximum number of a peer's transactions under validation. A single message may have this many. At half of
+    /// it, reading from the peer pauses; hashes beyond it wait in the peer's backlog.
     public var validatingPerPeer = EthLimits.maxTransactions
     /// The number of a peer's transactions after which it is judged: if fewer than one in eight were useful, that is spam.
     public var judgedTransactions = 1_024
-    /// The number of remembered hashes of refused transactions, which aren't requested again. Of included ones it is four times as many.
+    /// The number of remembered hashes of permanently rejected transactions, which aren't requested again. Of included ones it is four times as many.
     public var maxRemembered = 32_768
-    /// How long a refused transaction isn't requested again.
+    /// How long a permanently rejected transaction isn't requested again.
     public var refusalLifetime = Duration.seconds(300)
 
     /// The bytes of transactions that one peer may fetch at once. Beyond the allowance responses are empty.

@@ -30,6 +30,8 @@ struct TransactionStem: Sendable {
     /// Whether a peer must not learn of a transaction.
     func hides(_ hash: Hash32, from peer: Peer) -> Bool { withheld[hash].map { !$0.contains(peer.id) } ?? false }
 
+    func isWithheld(_ hash: Hash32) -> Bool { withheld[hash] != nil }
+
     mutating func withhold(_ hash: Hash32, pool: TransactionPool) {
         if withheld.count >= sweepAt {
             withheld = withheld.filter { pool.contains($0.key) }
@@ -49,12 +51,13 @@ struct TransactionStem: Sendable {
 
     /// Handles the transactions that are due. Without a dialed peer they wait.
     ///
+    /// - Parameter isOpen: whether the peer with an index is sent transactions now. The embargo must not run out in a queue.
     /// - Returns: those to send, with the index of their peer, and those that aren't withheld any more.
     mutating func advance(
-        _ peers: GossipPeers, pool: TransactionPool, now: Instant
+        _ peers: GossipPeers, pool: TransactionPool, now: Instant, isOpen: (Int) -> Bool
     ) -> (sent: [(entry: PoolEntry, peer: Int)], released: [Hash32]) {
         var (sent, released): ([(entry: PoolEntry, peer: Int)], [Hash32]) = ([], [])
-        let indices = choose(among: peers, now: now)
+        let indices = choose(among: peers, now: now).filter(isOpen)
         let next = now + (indices.isEmpty ? .seconds(1) : Self.embargo + random.duration(below: Self.embargo))
         while let hash = due.popDue(now) {
             let told = withheld[hash] ?? []

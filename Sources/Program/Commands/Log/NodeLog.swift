@@ -4,6 +4,7 @@ import EthCrypto
 import EthNode
 import Files
 import Foundation
+import Gossip
 import KeyValue
 import Logging
 import Networks
@@ -123,6 +124,7 @@ struct NodeLog {
             logger.warning("\(count) more lines like '\(cause)' suppressed")
         }
         let part = LogPart(of: event)
+        if let report = event.event(of: LocalTransactionReport.self) { return logger(of: part).log(report) }
         guard let line = line(of: event), output.levels[part] <= line.level else { return }
         if let cause = line.cause, !limit.admits(cause, of: line.peer?.id, isOfChain: line.isOfChain, now: now) {
             return

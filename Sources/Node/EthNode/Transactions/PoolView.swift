@@ -1,0 +1,72 @@
+package import Chain
+package import DevP2P
+package import Gossip
+package import Primitives
+import SansIO
+
+/// A read-only view of the transactions that a node holds: its pool and the parked local ones.
+///
+/// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
+package struct PoolView: Sendable {
+    private let transactions: Transactions
+    private let now: Instant
+
+    package init(of chain: EthNode) { (transactions, now) = (chain.transactions, chain.node.now) }
+
+    package var pool: TransactionPool { transactions.pool }
+    package var parked: ParkedTransactions { transactions.local.parked }
+
+    /// Whether a transaction is local and must survive a restart.
+    package func keeps(_ hash: Hash32) -> Bool { transactions.local.keeps(hash) }
+
+    /// Returns a pooled or parked transaction.
+    package func transaction(_ hash: Hash32) -> Transaction? { pool[hash]?.transaction ?? parked[hash]?.transaction }
+
+    /// The nonce after a sender's transactions that will be mined without further action; nil if there are none.
+    package func nextNonce(of sender: Address) -> UInt64? { transactions.local.nextNonce(of: sender, in: pool) }
+
+    /// Returns the status of a transaction that isn't in the chain; nil if it is unknown.
+    package func status(of hash: Hash32) -> TransactionStatus? {
+        let status: TransactionStatus? = transactions.local.status(of: hash, in: pool)
+        guard status == .pending(reason: nil), let entry = pool[hash] else { return status }
+        return .pending(reason: transactions.gossip.delay(of: entry, now: now))
+    }
+}
+
+/// The figures of transaction gossip, for metrics and the health check.
+package struct TransactionActivity: Sendable {
+    package var parkedCount: Int = 0
+    /// The number of peers' transactions that will be fetched again.
+    package var deferredCount: Int = 0
+    /// The numbers of local transactions that were dropped, and of transactions that were sent again, since the start.
+    package var droppedCount: UInt64 = 0
+    package var rebroadcastCount: UInt64 = 0
+    /// The number of senders whose first transaction is stalled.
+    package var stalledCount: Int = 0
+    /// The local ones of those transactions.
+    package var stalledLocals: [StalledTransaction] = []
+
+    package init() {}
+
+    init(_ transactions: Transactions) {
+        (parkedCount, droppedCount) = (transactions.local.parked.count, transactions.local.droppedCount)
+        (deferredCount, rebroadcastCount) = (transactions.gossip.deferredCount, transactions.gossip.rebroadcastCount)
+        stalledCount = transactions.gossip.stalled.count
+        stalledLocals = transactions.gossip.stalled.filter { transactions.local.isActive($0.hash) }
+    }
+
+    /// A sentence about the stalled local transactions, with the remedy; nil if there are none.
+    package var stallWarning: String? {
+        guard let first = stalledLocals.max(by: { $0.blocks < $1.blocks }) else { return nil }
+        let others: String = stalledLocals.count > 1 ? ", like those of \(stalledLocals.count - 1) other senders" : ""
+        return
+            "local transaction \(first.hash) is executable, but \(first.blocks) blocks with spare capacity have left it out"
+            + "\(others); check that peers connect this node to a validator, and that their pool settings accept it"
+    }
+}
+
+extension LocalTransactionReport: EventSource {
+    package typealias Event = LocalTransactionReport
+
+    package static var eventName: CapabilityName { EthNode.eventName }
+}

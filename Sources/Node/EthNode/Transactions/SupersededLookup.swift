@@ -1,0 +1,51 @@
+import Chain
+import Gossip
+import Primitives
+import Storage
+
+/// The statuses of local transactions whose nonces the chain has passed: each is either mined or replaced.
+struct SupersededLookup: Sendable {
+    private let results: [(item: LocalTransactions.Superseded, status: TransactionStatus)]
+
+    /// Reads the store and recovers senders, so it runs in a job.
+    ///
+    /// - Parameter recent: the transactions of the new blocks, among which replacements are searched.
+    init(_ superseded: [LocalTransactions.Superseded], recent: [Transaction], store: ChainStore) {
+        let nonces: Set<UInt64> = Set(superseded.map(\.transaction.nonce))
+        var rivals: [Address: [UInt64: Hash32]] = [:]
+        for transaction in recent where nonces.contains(transaction.nonce) {
+            guard let sender = try? transaction.sender() else { continue }
+            rivals[sender, default: [:]][transaction.nonce] = transaction.hash
+        }
+        results = superseded.map { item in
+            let location: TransactionLocation? = try? store.transactionLocation(item.transaction.hash)
+            return (
+                item,
+                location.map { .mined(block: $0.number) } ?? .replaced(by: rivals[item.sender]?[item.transaction.nonce])
+            )
+        }
+    }
+
+    func apply(to local: inout LocalTransactions, pool: TransactionPool) {
+        // After a reorganization, one may be in the pool again.
+        for (item, status) in results
+        where local.isActive(item.transaction.hash) && !pool.contains(item.transaction.hash) {
+            if case .mined(let block) = status {
+                local.noteMined(PooledTransaction(item.transaction), block: block)
+            } else {
+                local.finish(item.transaction, sender: item.sender, as: status)
+            }
+        }
+    }
+}
+
+extension ChainContext {
+    /// Starts a job that finds out what has become of these transactions.
+    mutating func lookUp(_ superseded: [LocalTransactions.Superseded], among recent: [Transaction]) {
+        guard !superseded.isEmpty else { return }
+        let store: ChainStore = store
+        run("look up superseded transactions") {
+            .superseded(SupersededLookup(superseded, recent: recent, store: store))
+        }
+    }
+}

@@ -1,0 +1,180 @@
+import Chain
+import Consensus
+import DevP2P
+import Execution
+import Gossip
+import Primitives
+import SansIO
+import Storage
+
+// The way into the pool, and what becomes of transactions that don't get in.
+extension Transactions {
+    /// Queues a transaction for its check, unless a cheap test already rules it out.
+    mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
+        let transaction: Transaction = entry.transaction.transaction
+        do throws(PoolError) {
+            if pool.contains(transaction.hash) { throw .alreadyKnown }
+            if transaction.type == .blob, !node.configuration.includesBlobs {
+                throw .notExecutable(.unsupportedType(.blob))
+            }
+            // One that the node has accepted before may be in the chain, or must be parked: the job finds out.
+            if entry.origin.isNew { try pool.check(transaction) }
+            guard admission.enqueue(entry) else { throw .queueFull }
+        } catch {
+            // Unlike the same error from a full pool, the minimum tip doesn't change.
+            if case .underpriced = error { gossip.reject(transaction.hash, now: node.now) }
+            refuse(entry, error, &node)
+        }
+    }
+
+    mutating func beginAdmission(_ node: inout ChainContext) {
+        guard let batch = admission.begin() else { return }
+        checks.run(batch.map { ($0, $0.sender) }, rules: pool.head, hasAccounts: hasAccounts(node), &node)
+    }
+
+    /// A job has checked its part of a batch. What is valid enters the pool, and peers are told.
+    mutating func checked(_ part: AdmissionResult, index: Int, _ node: inout ChainContext) {
+        guard let result = checks.collect(part, index: index) else { return }
+        guard result.head.map({ $0 == node.head.hash }) ?? true else {
+            // The accounts are those of an older head, so they must be read again. The recovered senders stay valid.
+            let entries: [(Admission.Entry, Address?)] = result.checked.map { ($0.entry, $0.verdict.sender) }
+            return checks.run(entries, rules: pool.head, hasAccounts: hasAccounts(node), &node)
+        }
+        admission.finish()
+        var ready: [Hash32] = []
+        for (entry, verdict) in result.checked {
+            do throws(PoolError) {
+                let added: [Hash32] = try add(verdict, of: entry, now: node.now)
+                ready += added
+                // What comes back after a reorganization was there before.
+                if case .reorganization = entry.origin {} else { readyLog.append(added) }
+                accept(entry, sender: verdict.sender, &node)
+            } catch {
+                refuse(entry, error, verdict: verdict, &node)
+            }
+        }
+        node.hosts.blocks.capability.noteFresh(ready, now: node.now)
+        gossip.added(ready, pool: pool, now: node.now)
+        if !ready.isEmpty { node.tellConsensus(.transactionsReady, pool) }
+        // Accounts are known now, which they may not have been before.
+        if result.head != nil { checkUnchecked(&node) }
+        if result.checked.contains(where: \.entry.origin.isJournal) { updatePool(&node) }
+        beginAdmission(&node)
+    }
+
+    /// Queues some of the transactions that were relayed unchecked.
+    mutating func checkUnchecked(_ node: inout ChainContext) {
+        for transaction in pool.takeUnchecked(Admission.batchSize / 2) {
+            enqueue(Admission.Entry(transaction: transaction, origin: .unchecked), &node)
+        }
+    }
+
+    /// Adds a transaction to the pool. Returns the hashes of those to be announced.
+    private mutating func add(_ verdict: AdmissionVerdict, of entry: Admission.Entry, now: Instant) throws(PoolError)
+        -> [Hash32]
+    {
+        switch verdict {
+        case .refused(let error, _): throw error
+        case .mined:
+            let nonce: UInt64 = entry.transaction.transaction.nonce
+            throw .nonceTooLow(next: nonce &+ 1, found: nonce)
+        case .candidate(let candidate):
+            if case .user = entry.origin { try local.checkSubmission(candidate, pool: pool) }
+            let addition: PoolAddition =
+                if case .reorganization = entry.origin { try addAgain(candidate, now: now) } else {
+                    try pool.add(candidate, now: now)
+                }
+            deferFetch(of: local.note(addition, of: candidate), now: now)
+            return addition.promoted
+        case .unchecked(let transaction, let sender):
+            try pool.relay(transaction, sender: sender, from: entry.origin.peer, now: now)
+            local.dropEvictedUnchecked(of: &pool)
+            return [transaction.hash]
+        }
+    }
+
+    /// Adds a transaction of an abandoned block.
+    ///
+    /// A reorganization reads the accounts of the senders that the pool had when it began. Of a sender that has come since, the
+    /// pool still has the account after the abandoned block; the candidate has the right one.
+    private mutating func addAgain(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
+        do throws(PoolError) {
+            return try pool.add(candidate, wasInBlock: true, now: now)
+        } catch {
+            guard case .nonceTooLow(let next, _) = error, next > candidate.account.nonce else { throw error }
+            let changes: PoolChanges = pool.advance(
+                to: pool.head, included: [], accounts: [candidate.sender: candidate.account], now: now)
+            deferFetch(of: local.park(changes.removed), now: now)
+            return try pool.add(candidate, wasInBlock: true, now: now)
+        }
+    }
+
+    /// Has transactions of peers fetched again that have left the pool, unless their nonces are used.
+    mutating func deferFetch(of removed: [PoolCandidate], now: Instant) {
+        for candidate in removed { gossip.deferFetch(of: candidate, from: nil, now: now) }
+    }
+
+    private mutating func accept(_ entry: Admission.Entry, sender: Address?, _ node: inout ChainContext) {
+        let hash: Hash32 = entry.transaction.hash
+        switch entry.origin {
+        case .peer(let peer):
+            gossip.validated(hash, error: nil, from: peer, now: node.now)
+            // Nobody can tell what an unchecked one is worth.
+            guard pool[hash]?.isPayable ?? false else { return }
+            node.credit(.firstTransaction, to: peer)
+            origins.add(hash, from: peer, at: node.unixTime)
+        case .user(let ticket, let index), .journal(let ticket, let index):
+            local.track(entry.transaction.transaction, sender: sender, now: node.now)
+            gossip.withhold(hash, pool: pool)
+            submissions.reply(.success(hash), at: index, of: ticket, &node)
+        case .reorganization, .unchecked: break
+        }
+    }
+
+    /// Handles a transaction that hasn't entered the pool.
+    ///
+    /// - Parameter verdict: nil if no job has checked it.
+    mutating func refuse(
+        _ entry: Admission.Entry, _ error: PoolError, verdict: AdmissionVerdict? = nil, _ node: inout ChainContext
+    ) {
+        let transaction: Transaction = entry.transaction.transaction
+        switch entry.origin {
+        case .peer(let peer):
+            // A peer that lags sends what the chain already has. That says nothing against it.
+            if case .mined? = verdict { gossip.included([transaction.hash], now: node.now) }
+            gossip.validated(transaction.hash, error: error, from: peer, now: node.now)
+            if error == .queueFull { gossip.postpone(transaction, from: peer, now: node.now) }
+        case .user(let ticket, let index):
+            // A user who is told "already known" relies on the node just as much.
+            if error == .alreadyKnown { local.track(transaction, sender: nil, now: node.now) }
+            let isKept: Bool = error.isTemporary && local.parked[transaction.hash] != nil
+            return submissions.reply(.failure(isKept ? .alreadyKnown : error), at: index, of: ticket, &node)
+        case .journal(let ticket, let index): submissions.reply(.failure(error), at: index, of: ticket, &node)
+        case .reorganization, .unchecked: break
+        }
+        if entry.origin.peer == nil, local.isActive(transaction.hash) {
+            local.handleRefusal(of: entry.transaction, error, verdict, sender: verdict?.sender ?? entry.sender)
+        } else if error.isTemporary, local.parked[transaction.hash] == nil, case .candidate(let candidate)? = verdict {
+            gossip.deferFetch(of: candidate, from: entry.origin.peer, now: node.now)
+        }
+    }
+}
+
+extension LocalTransactions {
+    /// Handles a local transaction that was accepted earlier, and couldn't return to the pool.
+    fileprivate mutating func handleRefusal(
+        of pooled: PooledTransaction, _ error: PoolError, _ verdict: AdmissionVerdict?, sender: Address?
+    ) {
+        if case .mined(let block)? = verdict { return noteMined(pooled, block: block) }
+        guard error != .alreadyKnown else { return }
+        let sender: Address? = sender ?? (try? pooled.transaction.sender())
+        if case .candidate(let candidate)? = verdict {
+            // The next review of the parked transactions finds out whether it has a future.
+            park(candidate)
+        } else if let sender, error.isTemporary {
+            park(pooled, sender: sender, account: nil)
+        } else {
+            finish(pooled.transaction, sender: sender, as: .dropped(reason: "\(error)"))
+        }
+    }
+}

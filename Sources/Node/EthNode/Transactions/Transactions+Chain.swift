@@ -1,0 +1,112 @@
+import Chain
+import Consensus
+import DevP2P
+import Gossip
+import Primitives
+import SansIO
+import Storage
+
+// How the pool follows the chain.
+extension Transactions {
+    /// The chain has a new head, or the accounts of the senders are known now.
+    mutating func headMoved(_ result: ChainJobResult, _ node: inout ChainContext) {
+        let outcome: ImportOutcome = result.outcome
+        let included: [Hash32] = outcome.addedTransactions.map(\.hash)
+        if outcome.droppedBlocks > 0 { gossip.chainChanged(abandoning: outcome.droppedTransactions.map(\.hash)) }
+        gossip.included(included, now: node.now)
+        // During a sync the blocks are old, and so are their transactions.
+        if let first = outcome.imported.map(\.timestamp).min() {
+            for peer in origins.included(included, at: Instant(unixSeconds: first)) {
+                node.credit(.includedTransaction, to: peer)
+            }
+        }
+        let returning: [PooledTransaction] = local.reclaim(outcome.droppedTransactions, now: node.now)
+        for (transaction, sender) in zip(returning, recent.senders(of: returning.map(\.transaction))) {
+            enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .reorganization), &node)
+        }
+        recent.add(included.compactMap { hash in pool[hash].map { (hash, $0.sender) } })
+        local.noteMined(outcome.addedTransactions, block: node.head.number, pool: pool)
+        updatePool(included: outcome.addedTransactions, accounts: result.accounts, &node)
+        gossip.update(accounts: result.accounts, pool: pool, now: node.now)
+        if let head = outcome.newHead {
+            let usage: BlockUsage = BlockUsage(
+                head.header, transactions: outcome.addedTransactions, config: node.configuration.genesis.config)
+            gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
+        }
+        if result.state?.hash == node.head.hash, hasAccounts(node) { checkUnchecked(&node) }
+        beginAdmission(&node)
+    }
+
+    /// A consensus client has named the head of the chain: prices are known now, and so are accounts if there is a state.
+    mutating func headConfirmed(_ node: inout ChainContext) {
+        guard confirmedHead != node.head.hash else { return }
+        confirmedHead = node.head.hash
+        updatePool(&node)
+    }
+
+    /// Applies a hard fork that has activated by time since the last block.
+    mutating func followFork(_ node: inout ChainContext) {
+        if poolHead(node).fork != pool.head.fork { updatePool(&node) }
+    }
+
+    /// Moves the pool to the node's head, parks or defers what leaves it, and puts back the parked transactions that fit.
+    mutating func updatePool(
+        included: [Transaction] = [], accounts: [Address: PoolAccount] = [:], _ node: inout ChainContext
+    ) {
+        let head: PoolHead = poolHead(node)
+        if head.fork != pool.head.fork { gossip.chainChanged(abandoning: []) }
+        var changes: PoolChanges = pool.advance(
+            to: head, included: included.map(\.hash), accounts: accounts, now: node.now)
+        if !admission.hasReturns { changes.removed += pool.evictExcessQueued() }
+        deferFetch(of: local.park(changes.removed), now: node.now)
+        let fork: Fork = node.configuration.genesis.config.fork(number: node.head.number, time: node.head.timestamp)
+        local.headChanged(
+            accounts: accounts, finalized: node.irreversibleNumber, isForkFinal: fork == head.fork, pool: pool,
+            now: node.now)
+        node.lookUp(local.takeSuperseded(), among: included)
+        let (added, promoted, evicted) = local.readmit(into: &pool, now: node.now)
+        for hash in added { gossip.withhold(hash, pool: pool) }
+        deferFetch(of: evicted, now: node.now)
+        gossip.added(changes.promoted + promoted, pool: pool, now: node.now)
+        readyLog.append(changes.promoted + promoted)
+        if !promoted.isEmpty { node.tellConsensus(.transactionsReady, pool) }
+    }
+
+    /// Whether the state of the head says anything about today's accounts.
+    func hasAccounts(_ node: ChainContext) -> Bool {
+        confirmedHead == node.head.hash || node.configuration.isCurrent(node.head, unixTime: node.unixTime.unixSeconds)
+    }
+
+    func poolHead(_ node: ChainContext) -> PoolHead {
+        node.configuration.poolHead(
+            after: node.head, isConfirmed: confirmedHead == node.head.hash, unixTime: node.unixTime.unixSeconds)
+    }
+
+    /// The senders whose accounts a `ChainJob` reads after a new head, in no defined order.
+    var senders: [Address] { pool.unsortedSenders + local.parked.addresses + gossip.deferredSenders }
+}
+
+extension ChainContext {
+    /// The number of the newest block that no reorganization is expected to remove.
+    fileprivate var irreversibleNumber: UInt64 {
+        max(hosts.consensus.chain.finalized?.number ?? 0, head.number - min(head.number, RecentlyMined.depth))
+    }
+}
+
+extension EthConfiguration {
+    /// How old the head of a chain may be that this node doesn't execute. The accounts of an older one say nothing about today.
+    private static let headLifetime: UInt64 = 3_600
+
+    fileprivate func isCurrent(_ head: ChainHead, unixTime: UInt64) -> Bool {
+        executor != nil || head.timestamp &+ Self.headLifetime >= unixTime
+    }
+
+    /// The rules and prices for the pool after a head.
+    ///
+    /// - Parameter isConfirmed: whether a consensus client has named the head, however old it is.
+    func poolHead(after head: ChainHead, isConfirmed: Bool, unixTime: UInt64) -> PoolHead {
+        isConfirmed || isCurrent(head, unixTime: unixTime)
+            ? PoolHead(after: head.header, config: genesis.config, nextTime: unixTime)
+            : PoolHead(withoutHeadAt: unixTime, config: genesis.config)
+    }
+}

@@ -1,0 +1,308 @@
+package import Chain
+import DequeModule
+package import Primitives
+package import SansIO
+
+/// Tracks each transaction that this node has accepted from its own users until it is mined, replaced or dropped.
+///
+/// The user won't send it again, and if it were lost, its sender's later nonces would never be mined. It has no
+/// privilege in the pool, because a public JSON-RPC endpoint would give that to anybody. Instead it is parked when it
+/// leaves the pool, and put back when the pool takes it.
+///
+///     accepted -> pooled <-> parked
+///                   |  ^       |
+///                   v  |       v
+///                   mined    replaced, dropped
+package struct LocalTransactions: Sendable {
+    /// How long after its acceptance a parked transaction expires. Behind a nonce gap, or without funds, it has only
+    /// `PoolLimits.queuedLifetime`.
+    private static let lifetime: Duration = .seconds(24 * 3_600)
+    private static let maxReadmittedAtOnce: Int = 4_096
+    private static let expiryInterval: Duration = .seconds(60)
+
+    /// A transaction whose nonce the chain has passed, although the node hasn't seen it in a block.
+    package struct Superseded: Sendable {
+        package let transaction: Transaction
+        package let sender: Address
+    }
+
+    /// When each was accepted that is in the pool, or on its way there or to its final status.
+    private var active: [Hash32: Instant] = [:]
+    package private(set) var parked: ParkedTransactions = ParkedTransactions()
+    private var mined: RecentlyMined = RecentlyMined()
+    private var history: OutcomeHistory = OutcomeHistory()
+    private var report: LocalTransactionReport = LocalTransactionReport()
+    private var superseded: [Superseded] = []
+    private var nextExpiry: Instant?
+    /// The fork against whose rules all parked transactions were checked.
+    private var checkedFork: Fork?
+    /// Whether a submission was refused for lack of parking capacity since the last block.
+    private var hasRefused: Bool = false
+    /// The number of dropped transactions since the start.
+    package private(set) var droppedCount: UInt64 = 0
+
+    package init() {}
+
+    // MARK: Queries
+
+    /// Whether a transaction is local, and neither parked nor at its end.
+    package func isActive(_ hash: Hash32) -> Bool { active[hash] != nil }
+
+    /// Whether a transaction must survive a restart.
+    package func keeps(_ hash: Hash32) -> Bool { isActive(hash) || parked[hash] != nil || mined.isLocal(hash) }
+
+    /// Returns the status of a transaction that isn't in the chain; nil if it is unknown.
+    package func status(of hash: Hash32, in pool: TransactionPool) -> TransactionStatus? {
+        if let entry = pool[hash] {
+            guard entry.isPayable else { return .queued(reason: "relayed unchecked: the node has no current state") }
+            return pool.queue(of: entry.sender)?.status(of: entry, at: pool.head)
+        }
+        // A reorganization changes the chain a moment before the pool.
+        if isActive(hash) || mined.isLocal(hash) { return .pending(reason: "being validated again") }
+        return parked.reason(for: hash, in: pool).map { .parked(reason: $0) } ?? history[hash]
+    }
+
+    /// The nonce after a sender's transactions that will be mined without further action; nil if there are none.
+    package func nextNonce(of sender: Address, in pool: TransactionPool) -> UInt64? {
+        parked.firstObstacle(of: sender, in: pool) { !$0.isTransient }?.nonce ?? pool.nextNonce(of: sender)
+    }
+
+    package mutating func takeReport() -> LocalTransactionReport? {
+        guard !report.isEmpty else { return nil }
+        defer { report = LocalTransactionReport() }
+        return report
+    }
+
+    /// Removes and returns the transactions whose fate must be looked up in the chain. Call `finish` or `noteMined` for each.
+    package mutating func takeSuperseded() -> [Superseded] {
+        defer { superseded = [] }
+        return superseded
+    }
+
+    // MARK: Entering and leaving the pool
+
+    /// Checks that the node can keep a new submission even if the pool evicts it.
+    package mutating func checkSubmission(_ candidate: PoolCandidate, pool: TransactionPool) throws(PoolError) {
+        guard parked.count > 0 else { return }
+        if let old = parked.entry(of: candidate.sender, nonce: candidate.transaction.nonce)?.transaction {
+            let obstacle: Obstacle? = TransactionSummary(old).obstacle(
+                at: pool.head, balance: candidate.account.balance)
+            // One that can't be mined as it is may be replaced at any price.
+            guard old.hash != candidate.transaction.hash, obstacle?.isTransient ?? true,
+                (try? pool.head.checkRules(old, sender: candidate.sender)) != nil
+            else { return }
+            return try pool.limits.checkReplacement(of: old.transaction, by: candidate.transaction)
+        }
+        // The parked ones may be waiting for this nonce.
+        if let first = parked.sender(candidate.sender)?.entries.first, candidate.transaction.nonce < first.nonce {
+            return
+        }
+        if parked.isShareFull(of: candidate.sender) {
+            throw .senderLimitReached(limit: ParkedTransactions.maxCount / ParkedTransactions.fullShares)
+        }
+        hasRefused = hasRefused || parked.isFull
+        if parked.isFull { throw .poolFull }
+    }
+
+    /// Begins to track a transaction that is in the pool, or on its way there.
+    ///
+    /// - Parameter sender: if it is given, the transaction replaces a parked one with its nonce.
+    package mutating func track(_ transaction: Transaction, sender: Address?, now: Instant) {
+        let hash: Hash32 = transaction.hash
+        active[hash] = active[hash] ?? parked.remove(hash)?.accepted ?? now
+        if !history.isEmpty { history[hash] = nil }
+        guard parked.count > 0, let sender, let old = parked.entry(of: sender, nonce: transaction.nonce) else { return }
+        finish(old.transaction.transaction, sender: sender, as: .replaced(by: hash))
+    }
+
+    /// Handles the side effects of adding a transaction to the pool.
+    ///
+    /// - Returns: the evicted transactions that aren't local.
+    package mutating func note(_ addition: PoolAddition, of candidate: PoolCandidate) -> [PoolCandidate] {
+        if let parked = parked.remove(addition.hash) { active[addition.hash] = parked.accepted }
+        if let old = addition.replaced, isActive(old) {
+            finish(old, nonce: candidate.transaction.nonce, sender: candidate.sender, as: .replaced(by: addition.hash))
+        }
+        return park(addition.evictions)
+    }
+
+    /// Parks the local ones of transactions that have left the pool, and returns the others.
+    package mutating func park(_ removals: [PoolRemoval]) -> [PoolCandidate] {
+        removals.compactMap { removal in
+            let entry: PoolEntry = removal.entry
+            guard isActive(entry.hash) else {
+                return PoolCandidate(entry.pooled, sender: entry.sender, account: removal.account)
+            }
+            park(entry.pooled, sender: entry.sender, account: removal.account, authorizations: entry.authorizations)
+            return nil
+        }
+    }
+
+    /// Parks an active transaction that the pool has refused.
+    package mutating func park(_ candidate: PoolCandidate) {
+        park(
+            candidate.pooled, sender: candidate.sender, account: candidate.account,
+            authorizations: candidate.authorizations)
+    }
+
+    /// Parks an active transaction. Of two with the same nonce, the one that was accepted later stays.
+    ///
+    /// - Parameter account: nil if it hasn't been read.
+    package mutating func park(
+        _ pooled: PooledTransaction, sender: Address, account: PoolAccount?, authorizations: [PoolAuthorization] = []
+    ) {
+        guard let accepted = active.removeValue(forKey: pooled.hash) else { return }
+        if let other = parked.entry(of: sender, nonce: pooled.transaction.nonce) {
+            guard other.accepted <= accepted else {
+                return finish(pooled.transaction, sender: sender, as: .replaced(by: other.transaction.hash))
+            }
+            finish(other.transaction.transaction, sender: sender, as: .replaced(by: pooled.hash))
+        }
+        parked.insert(
+            .init(transaction: pooled, authorizations: authorizations, accepted: accepted), sender: sender,
+            account: account)
+    }
+
+    /// Drops the local transactions that the pool has evicted from among the unchecked ones.
+    package mutating func dropEvictedUnchecked(of pool: inout TransactionPool) {
+        for entry in pool.unchecked.takeEvictedLocals() where isActive(entry.hash) {
+            let reason: String = "evicted: the node has no current state, and relays a limited number of transactions"
+            finish(entry.transaction, sender: entry.sender, as: .dropped(reason: reason))
+        }
+    }
+
+    /// Ends the tracking of a transaction that is replaced or dropped, and reports that.
+    package mutating func finish(_ transaction: Transaction, sender: Address?, as status: TransactionStatus) {
+        finish(transaction.hash, nonce: transaction.nonce, sender: sender, as: status)
+    }
+
+    private mutating func finish(_ hash: Hash32, nonce: UInt64, sender: Address?, as status: TransactionStatus) {
+        active[hash] = nil
+        parked.remove(hash)
+        history[hash] = status
+        if case .dropped = status { droppedCount += 1 }
+        report.outcomes.append(.init(hash: hash, nonce: nonce, sender: sender, status: status))
+    }
+
+    // MARK: The chain
+
+    /// Notes the transactions of new blocks. Call this while the pool still has them, for their sidecars.
+    package mutating func noteMined(_ transactions: [Transaction], block: UInt64, pool: TransactionPool) {
+        for transaction in transactions {
+            let hash: Hash32 = transaction.hash
+            let old: PooledTransaction? = parked.remove(hash)?.transaction
+            let isRevived: Bool = !history.isEmpty && history[hash] != nil
+            if isRevived {
+                history[hash] = nil
+                report.revived.append(transaction)
+            }
+            let withBlobs: PooledTransaction? = transaction.type == .blob ? old ?? pool[hash]?.pooled : nil
+            if old != nil || isRevived || !active.isEmpty && active.removeValue(forKey: hash) != nil {
+                mined.addLocal(hash, block: block, bytes: withBlobs?.size ?? transaction.size)
+            }
+            if let withBlobs { mined.addSidecar(of: withBlobs, block: block) }
+        }
+    }
+
+    /// Notes that an active transaction was found in the chain.
+    package mutating func noteMined(_ pooled: PooledTransaction, block: UInt64) {
+        guard active.removeValue(forKey: pooled.hash) != nil else { return }
+        mined.addLocal(pooled.hash, block: block, bytes: pooled.size)
+        mined.addSidecar(of: pooled, block: block)
+    }
+
+    /// Returns the transactions of abandoned blocks as they can go back to the pool: with their sidecars, and without
+    /// those whose sidecars are gone. Local ones are active again.
+    package mutating func reclaim(_ abandoned: [Transaction], now: Instant) -> [PooledTransaction] {
+        mined.remove(abandoned).compactMap { pooled, isLocal in
+            if isLocal { active[pooled.hash] = now }
+            guard pooled.transaction.type == .blob, pooled.sidecar == nil else { return pooled }
+            let reason: String = "its block has left the chain, and the node no longer has its blobs; send it again"
+            if isLocal {
+                finish(pooled.transaction, sender: try? pooled.transaction.sender(), as: .dropped(reason: reason))
+            }
+            return nil
+        }
+    }
+
+    /// Updates the parked transactions to a new head: ends those that can't be mined any more or have expired.
+    ///
+    /// - Parameters:
+    ///   - finalized: the number of the newest block that a reorganization won't remove.
+    ///   - isForkFinal: whether the head block already has the fork of `pool.head`. Before that, a block with the old
+    ///     rules may still follow.
+    package mutating func headChanged(
+        accounts: [Address: PoolAccount], finalized: UInt64, isForkFinal: Bool, pool: TransactionPool, now: Instant
+    ) {
+        mined.finalize(upTo: finalized)
+        parked.update(accounts: accounts)
+        let isExpiryDue: Bool = hasRefused || nextExpiry.map { $0 <= now } ?? true
+        for address in parked.addresses.sorted() {
+            guard let account = pool.queue(of: address)?.account ?? parked.sender(address)?.account else { continue }
+            while let first = parked.sender(address)?.entries.first, first.nonce < account.nonce {
+                parked.remove(first.transaction.hash)
+                active[first.transaction.hash] = first.accepted
+                superseded.append(Superseded(transaction: first.transaction.transaction, sender: address))
+            }
+            if isForkFinal, pool.head.fork != checkedFork || isExpiryDue { dropInvalid(of: address, at: pool.head) }
+            if isExpiryDue { expire(address, pool: pool, now: now) }
+        }
+        if isForkFinal { checkedFork = pool.head.fork }
+        if isExpiryDue { (nextExpiry, hasRefused) = (now + Self.expiryInterval, false) }
+    }
+
+    private mutating func dropInvalid(of address: Address, at head: PoolHead) {
+        for entry in parked.sender(address)?.entries ?? [] {
+            do throws(PoolError) {
+                try head.checkRules(entry.transaction, sender: address)
+            } catch {
+                guard !error.isTemporary else { continue }
+                let reason: String = "invalid since the \(head.fork) hard fork: \(error)"
+                finish(entry.transaction.transaction, sender: address, as: .dropped(reason: reason))
+            }
+        }
+    }
+
+    /// Drops transactions that have waited too long. If new submissions are being refused, it also drops those that no
+    /// block could include now: otherwise transactions that cost nothing could keep all others out.
+    private mutating func expire(_ address: Address, pool: TransactionPool, now: Instant) {
+        guard let (nonce, obstacle) = parked.firstObstacle(of: address, in: pool) else { return }
+        for entry in parked.sender(address)?.entries.reversed() ?? [] {
+            let isBlocked: Bool = entry.nonce >= nonce
+            let lifetime: Duration = isBlocked && !obstacle.isTransient ? pool.limits.queuedLifetime : Self.lifetime
+            let isCrowdedOut: Bool = isBlocked && hasRefused && parked.isNearlyFull
+            guard isCrowdedOut || now - entry.accepted > lifetime else { continue }
+            let cause: String =
+                isCrowdedOut ? "too many transactions are parked" : "expired after \(lifetime.components.seconds) s"
+            let why: String =
+                isBlocked ? obstacle.explanation(at: nonce, for: entry.nonce) : parked.refusal(of: address)
+            finish(entry.transaction.transaction, sender: address, as: .dropped(reason: "\(cause): \(why)"))
+        }
+    }
+
+    /// Puts parked transactions back into the pool, as far as it takes them: senders in turn, lowest nonce first.
+    ///
+    /// - Returns: those that have entered the pool, those that have become ready, and the evicted ones that aren't local.
+    package mutating func readmit(
+        into pool: inout TransactionPool, now: Instant
+    ) -> (added: [Hash32], promoted: [Hash32], evicted: [PoolCandidate]) {
+        var result: (added: [Hash32], promoted: [Hash32], evicted: [PoolCandidate]) = ([], [], [])
+        var turns: Deque<(address: Address, nonce: UInt64)> = Deque(
+            parked.addresses.sorted().map { (address: $0, nonce: UInt64(0)) })
+        while result.added.count < Self.maxReadmittedAtOnce, let (address, nonce) = turns.popFirst() {
+            guard let candidate = parked.next(of: address, from: nonce, for: pool) else { continue }
+            do throws(PoolError) {
+                let addition: PoolAddition = try pool.add(candidate, now: now)
+                result.added.append(addition.hash)
+                result.promoted += addition.promoted
+                result.evicted += note(addition, of: candidate)
+            } catch {
+                parked.note(error, of: address)
+                // A rival with the same nonce is in the pool, so later nonces can follow. The chain decides between the two.
+                guard case .replacementUnderpriced = error else { continue }
+            }
+            turns.append((address, candidate.transaction.nonce + 1))
+        }
+        return result
+    }
+}

@@ -1,0 +1,283 @@
+import Chain
+import DequeModule
+import DevP2P
+import EthWire
+import Primitives
+import RLP
+import SansIO
+
+/// The sending half of transaction gossip: it decides which peer gets which transaction, in what form, and when.
+///
+/// - A sender's transactions go in full to the square root of the peers, and as announcements to the others.
+/// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
+///   behind a nonce gap, and pools keep few of those.
+/// - A peer gets nothing while it doesn't read, or while this node is behind its head. Its queues wait.
+struct TransactionEgress: Sendable {
+    typealias Actions = Outbox<TransactionGossipAction>
+
+    /// A pass over the pool announces this many hashes per `pollInterval`. go-ethereum tracks 4,096 per peer.
+    private static let syncBatch: Int = 1_024
+    private static let pollInterval: Duration = .milliseconds(250)
+    /// How long a peer's claim to be ahead holds transactions back if no sync follows from it.
+    private static let maxHold: Duration = .seconds(60)
+
+    private let limits: TransactionGossipLimits
+    private let choice: PushChoice
+    /// Nil unless local transactions are private.
+    var stem: TransactionStem?
+    /// The number of bytes that may be sent now.
+    var uploadRoom: Int = .max
+    /// The peers that read more slowly than this node sends.
+    var congested: Set<ConnectionID> = []
+    /// The node's own head; nil if the heads of peers don't matter.
+    var head: ChainPosition?
+    var isSyncing: Bool = false
+    private var broadcastDue: Instant?
+    private var announceDue: Instant?
+    /// When to continue passes over the pool, and to look at held peers again.
+    private var pollDue: Instant?
+    private var lastBroadcast: Instant?
+    private var lastAnnouncement: Instant?
+
+    init(limits: TransactionGossipLimits, choice: PushChoice) { (self.limits, self.choice) = (limits, choice) }
+
+    var deadline: Instant? { .earliest(.earliest(stem?.deadline, pollDue), broadcastDue, announceDue) }
+
+    mutating func deadlineReached(
+        _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
+    ) {
+        if let due = stem?.deadline, due <= now { advanceStem(&peers, pool, now: now) }
+        if let due = pollDue, due <= now {
+            pollDue = nil
+            for index in peers.states.indices { continueSync(&peers.states[index], pool, now: now) }
+        }
+        flush(&peers, pool, &out, now: now)
+    }
+
+    /// Queues transactions that have become ready.
+    mutating func enqueue(_ hashes: [Hash32], _ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant) {
+        let hashes: [Hash32] = stem?.take(hashes, now: now) ?? hashes
+        guard !peers.isEmpty else { return }
+        var direct: [Address: [Bool]] = [:]
+        for hash in hashes {
+            guard let sender = pool[hash]?.sender else { continue }
+            let isDirect: [Bool] = direct[sender] ?? choose(among: peers, topic: sender.bytes)
+            direct[sender] = isDirect
+            for index in peers.states.indices where !peers.states[index].known.contains(hash) {
+                peers.states[index].enqueue(.init(hash: hash), inFull: isDirect[index], limit: limits.queuePerPeer)
+            }
+        }
+    }
+
+    /// Queues transactions again that peers may have dropped. Peers that are still busy with other ones are left out.
+    mutating func enqueue(_ round: Rebroadcast.Round, _ peers: inout GossipPeers, now: Instant) {
+        // Each round pushes to other peers.
+        let chosen: [Int] = choice.indices(peers.ids, topic: UInt256(round.number).minimalBytes)
+        for index in peers.states.indices where peers.states[index].sync == nil && isOpen(peers.states[index], now: now)
+        {
+            let isDirect: Bool = chosen.prefix(Rebroadcast.maxPushPeers).contains(index)
+            for (hash, isPushed) in round.transactions {
+                peers.states[index].enqueue(
+                    .init(hash: hash, isRebroadcast: true), inFull: isDirect && isPushed, limit: limits.queuePerPeer)
+            }
+        }
+    }
+
+    /// Begins or continues the pass over the pool for a peer that needs one.
+    mutating func continueSync(_ peer: inout GossipPeer, _ pool: TransactionPool, now: Instant) {
+        if pool.isEmpty { (peer.sync, peer.needsSync) = (nil, false) }
+        // Even a single block that this node lacks may include most of its pool.
+        guard peer.sync != nil || peer.needsSync, peer.announcements.count < Self.syncBatch,
+            isOpen(peer, lag: peer.sync == nil ? 0 : 1, now: now)
+        else { return }
+        if peer.sync == nil { (peer.sync, peer.needsSync) = (PoolSync(pool), false) }
+        for hash in peer.sync?.next(Self.syncBatch, of: pool) ?? [] where stem?.hides(hash, from: peer.peer) != true {
+            peer.announcements.append(.init(hash: hash))
+        }
+        if peer.sync?.isFinished ?? false { peer.sync = nil }
+    }
+
+    /// Sends what is queued, as far as the intervals between batches allow, and schedules the rest.
+    mutating func flush(_ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant) {
+        if Self.isDue(broadcastDue, now: now), Self.isDue(lastBroadcast, after: limits.broadcastInterval, now: now) {
+            flushTransactions(&peers, pool, &out, now: now)
+        }
+        if Self.isDue(announceDue, now: now), Self.isDue(lastAnnouncement, after: limits.announceInterval, now: now) {
+            flushAnnouncements(&peers, pool, &out, now: now)
+        }
+        (broadcastDue, announceDue) = (nil, nil)
+        for index in peers.states.indices where peers.states[index].hasOutgoing {
+            let isOpen: Bool = isOpen(peers.states[index], now: now)
+            if !isOpen || peers.states[index].sync != nil || peers.states[index].needsSync {
+                pollDue = pollDue ?? now + Self.pollInterval
+            }
+            guard isOpen else { continue }
+            if !peers.states[index].transactions.isEmpty {
+                broadcastDue = (lastBroadcast ?? now) + limits.broadcastInterval
+            }
+            if !peers.states[index].announcements.isEmpty {
+                announceDue = (lastAnnouncement ?? now) + limits.announceInterval
+            }
+        }
+    }
+
+    /// Returns the response to a request, in its order, with up to 2 MiB. Transactions that aren't in the pool are left out.
+    mutating func response(
+        to hashes: [Hash32], of index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant
+    ) -> EncodedList<PooledTransaction> {
+        let peer: Peer = peers.states[index].peer
+        let version: EthVersion = EthVersion(of: peer)
+        var (items, served): ([[UInt8]], [PoolEntry]) = ([], [])
+        var bytes: Int = 0
+        for hash in hashes {
+            guard bytes < EthLimits.softResponseBytes else { break }
+            guard stem?.hides(hash, from: peer) != true, let entry = pool[hash] else { continue }
+            let item: [UInt8] = version.item(entry.pooled)
+            // If the peer's allowance is used up, or its output queue is full, it gets a shorter response, but at least
+            // one small transaction: an empty response would claim that we lack what we announced.
+            let isFree: Bool = items.isEmpty && item.count <= EthLimits.maxBroadcastTransactionBytes
+            guard isFree || bytes < uploadRoom else { break }
+            guard peers.states[index].served.take(Double(item.count), now: now) || isFree else { break }
+            items.append(item)
+            served.append(entry)
+            bytes += item.count
+            peers.states[index].known.insert(hash)
+        }
+        // After a full request the peer has more to request, and pushes would duplicate that.
+        if hashes.count < limits.hashesPerRequest, bytes < limits.bytesPerRequest {
+            resumePushing(after: served, to: index, &peers, pool)
+        }
+        return EncodedList(encoded: items)
+    }
+
+    /// Whether a peer is sent transactions now.
+    ///
+    /// - Parameter lag: the number of blocks by which this node may be behind the peer. One is usual while a block is imported.
+    func isOpen(_ peer: borrowing GossipPeer, lag: UInt64 = 1, now: Instant) -> Bool {
+        if !congested.isEmpty, congested.contains(peer.peer.connection) { return false }
+        guard let since = peer.aheadSince, let head, peer.head?.isAhead(of: head, by: lag) ?? false else { return true }
+        return !isSyncing && now - since >= Self.maxHold
+    }
+
+    /// Pushes the announced successors of transactions that a peer has just fetched. Otherwise a sender that keeps
+    /// sending would always have an announced predecessor, and never return to the faster path.
+    private func resumePushing(
+        after served: [PoolEntry], to index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool
+    ) {
+        var seen: Set<Address> = []
+        for last in served.reversed() where seen.insert(last.sender).inserted {
+            let next: ArraySlice<PoolEntry> = (pool.queue(of: last.sender)?.ready(from: last.nonce &+ 1) ?? [])
+                .prefix(limits.hashesPerRequest)
+                .prefix { Self.isPushed($0) && peers.states[index].known[$0.hash] == .announced }
+            guard !next.isEmpty, choose(among: peers, topic: last.sender.bytes)[index] else { continue }
+            for entry in next {
+                peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
+            }
+        }
+    }
+
+    private mutating func advanceStem(_ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant) {
+        let open: [Bool] = peers.states.map { isOpen($0, now: now) }
+        guard let (sent, released) = stem?.advance(peers, pool: pool, now: now, isOpen: { open[$0] }) else { return }
+        for (entry, index) in sent {
+            peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
+        }
+        enqueue(released, &peers, pool, now: now)
+    }
+
+    /// Whether a transaction may be sent without a request.
+    private static func isPushed(_ entry: PoolEntry) -> Bool {
+        entry.isPayable && entry.transaction.type != .blob
+            && entry.transaction.size <= EthLimits.maxBroadcastTransactionBytes
+    }
+
+    private static func isDue(_ moment: Instant?, after interval: Duration = .zero, now: Instant) -> Bool {
+        moment.map { $0 + interval <= now } ?? true
+    }
+
+    /// Returns for each peer whether it gets the transactions of a topic in full.
+    private func choose(among peers: GossipPeers, topic: [UInt8]) -> [Bool] {
+        var isDirect: [Bool] = Array(repeating: false, count: peers.states.count)
+        for index in choice.indices(peers.ids, topic: topic) { isDirect[index] = true }
+        return isDirect
+    }
+
+    private mutating func flushTransactions(
+        _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
+    ) {
+        var packets: PacketGrouping = PacketGrouping()
+        for index in peers.states.indices
+        where !peers.states[index].transactions.isEmpty && isOpen(peers.states[index], now: now) {
+            lastBroadcast = now
+            for _ in 0..<limits.packetsPerBatch where !peers.states[index].transactions.isEmpty {
+                packets.add(nextTransactions(&peers.states[index], pool), to: peers.states[index].peer)
+            }
+        }
+        for (hashes, receivers) in packets.groups {
+            let items: [[UInt8]] = hashes.compactMap { pool[$0]?.transaction.rlp }
+            out.append(.send(.transactions(EncodedList(encoded: items)), to: receivers))
+        }
+    }
+
+    /// Takes transactions from a peer's queue up to the size of a packet. Those that may not be pushed move to its
+    /// announcements, which keeps their order.
+    private func nextTransactions(_ peer: inout GossipPeer, _ pool: TransactionPool) -> [Hash32] {
+        var hashes: [Hash32] = []
+        var bytes: Int = 0
+        while bytes < EthLimits.packetBytes, let item = peer.transactions.popFirst() {
+            guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash) else { continue }
+            let isInOrder: Bool = predecessor.map { peer.known[$0] == .held } ?? true
+            guard uploadRoom > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
+                peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
+                continue
+            }
+            // A message with the same transaction twice is a protocol violation.
+            guard peer.known.insert(item.hash) || item.isRebroadcast && !hashes.contains(item.hash) else { continue }
+            hashes.append(item.hash)
+            bytes += entry.transaction.size
+        }
+        return hashes
+    }
+
+    private mutating func flushAnnouncements(
+        _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
+    ) {
+        var packets: PacketGrouping = PacketGrouping()
+        for index in peers.states.indices
+        where !peers.states[index].announcements.isEmpty && isOpen(peers.states[index], now: now) {
+            lastAnnouncement = now
+            for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
+                packets.add(nextAnnouncements(&peers.states[index], pool), to: peers.states[index].peer)
+            }
+        }
+        for (hashes, receivers) in packets.groups {
+            let transactions: [PooledTransaction] = hashes.compactMap { pool[$0]?.pooled }
+            let hasBlobs: Bool = transactions.contains { $0.sidecar != nil }
+            // The size of a blob transaction depends on the version.
+            for withCells in hasBlobs ? [false, true] : [false] {
+                let those: [Peer] = hasBlobs ? receivers.filter { EthVersion(of: $0).hasCells == withCells } : receivers
+                guard let version = those.first.map({ EthVersion(of: $0) }) else { continue }
+                let announcements: TransactionAnnouncements = TransactionAnnouncements(
+                    transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
+                out.append(.send(.newPooledTransactionHashes(announcements), to: those))
+            }
+        }
+    }
+
+    /// Takes hashes from a peer's queue up to the size of a packet.
+    private func nextAnnouncements(_ peer: inout GossipPeer, _ pool: TransactionPool) -> [Hash32] {
+        var hashes: [Hash32] = []
+        let isInSync: Bool = peer.sync != nil || peer.needsSync
+        while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = peer.announcements.popFirst() {
+            guard pool.contains(item.hash) else { continue }
+            // The pass over the pool has yet to reach the sender's earlier transactions, and will announce this one after them.
+            if isInSync, let previous = pool.entryWithPredecessor(item.hash)?.predecessor,
+                !peer.known.contains(previous)
+            {
+                continue
+            }
+            if peer.known.insert(item.hash, isHeld: false) || item.isRebroadcast { hashes.append(item.hash) }
+        }
+        return hashes
+    }
+}

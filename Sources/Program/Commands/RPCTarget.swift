@@ -1,0 +1,41 @@
+import ArgumentParser
+import Cluster
+import Foundation
+import NodeRPC
+
+/// The options of commands that query a running node.
+struct RPCTarget: ParsableArguments {
+    @Option(help: ArgumentHelp("JSON-RPC address of the node.", valueName: "url"))
+    var rpc = "http://127.0.0.1:8545"
+
+    @Flag(help: "Print JSON, for scripts.")
+    var json = false
+
+    /// Calls a method. Failures become messages with a remedy.
+    func call(_ method: String, _ parameters: [String] = []) async throws -> RPCClient.Reply {
+        guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
+            throw ValidationError("--rpc \(rpc): write http://<host>:<port>")
+        }
+        do {
+            return try await RPCClient(url: url).call(method, parameters)
+        } catch let error as RPCClient.Failure {
+            throw CleanExit.failure("starling: \(error)")
+        } catch {
+            throw CleanExit.failure(
+                "starling: no response from \(rpc); check --rpc, and that the node runs without --no-http")
+        }
+    }
+
+    /// Calls a method and prints its result as a table, or with `--json` as JSON.
+    ///
+    /// - Parameter table: makes the table from the response and the Unix time in milliseconds.
+    func show(_ method: String, _ table: ([UInt8], Double) throws -> String) async throws {
+        let answer: [UInt8] = Array(try await call(method).data)
+        do {
+            if json { return printJSON(try PeerTable.json(answer)) }
+            print(try table(answer, Date().timeIntervalSince1970 * 1000), terminator: "")
+        } catch {
+            throw CleanExit.failure("starling: \(error)")
+        }
+    }
+}

@@ -1,0 +1,115 @@
+import Chain
+import DevP2P
+import EthWire
+import Primitives
+import SansIO
+import Testing
+
+@testable import Gossip
+
+extension GossipRounds {
+    /// A new head whose block has these transactions of other senders, and is full or not.
+    mutating func newBlock(_ number: UInt64, _ transactions: [Transaction] = [], isFull: Bool = false) {
+        var header = Header()
+        (header.gasLimit, header.gasUsed, header.baseFeePerGas) = (30_000_000, isFull ? 30_000_000 : 0, gwei)
+        let usage = BlockUsage(header, transactions: transactions, config: ChainConfig(chainID: Wallet.chainID))
+        gossip.headChanged(to: .block(number), block: usage, pool: pool, now: now)
+    }
+}
+
+@Suite("Transactions that blocks leave out are sent again") struct RebroadcastTests {
+    let wallet = Wallet(1)
+
+    /// A node with one peer, which has been sent the transactions.
+    private func rounds(_ transactions: [Transaction]) -> GossipRounds {
+        var rounds = GossipRounds()
+        rounds.gossip.follow(.block(0), period: 1, now: rounds.now)
+        rounds.join([makePeer(1)])
+        rounds.add(wallet, transactions)
+        rounds.wait(.milliseconds(500))
+        _ = rounds.actions()
+        return rounds
+    }
+
+    /// One block a second. Returns what was sent after each, by block number.
+    private func run(
+        _ rounds: inout GossipRounds, blocks: ClosedRange<UInt64>, _ included: [Transaction] = [], isFull: Bool = false
+    ) -> [UInt64: Sent] {
+        var sent: [UInt64: Sent] = [:]
+        for number in blocks {
+            rounds.newBlock(number, included, isFull: isFull)
+            rounds.wait(.seconds(1))
+            let actions = rounds.actions()
+            if actions.messages > 0 { sent[number] = actions }
+        }
+        return sent
+    }
+
+    @Test func firstAsAnnouncementsThenInFullWithBackOff() {
+        let transactions = [wallet.large(0), wallet.transfer(1)]
+        var rounds = rounds(transactions)
+        let sent = run(&rounds, blocks: 1...40)
+        #expect(sent.keys.sorted() == [3, 5, 9, 17, 33])
+        #expect(sent[3]?.announced[1] == transactions.map(\.hash) && sent[5]?.transactions.isEmpty == true)
+        #expect(sent[9]?.transactions[1] == transactions.map(\.hash) && sent[9]?.announced.isEmpty == true)
+    }
+
+    @Test func aMinedTransactionResetsTheBackOff() {
+        var rounds = rounds([wallet.transfer(0), wallet.transfer(1)])
+        _ = run(&rounds, blocks: 1...20)
+        _ = rounds.pool.newHead(.standard, included: [wallet.transfer(0).hash], accounts: [:], now: rounds.now)
+        #expect(run(&rounds, blocks: 21...21)[21]?.transactions[1] == [wallet.transfer(1).hash])
+    }
+
+    @Test func aFullBlockCountsOnlyIfItIncludesCheaperOnes() {
+        for (tip, isSent) in [(UInt256(1), true), (gwei, false), (2 * gwei, false)] {
+            var rounds = rounds([wallet.transfer(0)])
+            let sent = run(&rounds, blocks: 1...10, [Wallet(2).transfer(0, tip: tip)], isFull: true)
+            #expect(sent.isEmpty != isSent, "\(tip)")
+        }
+    }
+
+    @Test func whatDoesNotPayTheBaseFeeIsNotSentAgain() {
+        var rounds = rounds([wallet.transfer(0), wallet.transfer(1, tip: 1, maxFee: 5), wallet.transfer(2)])
+        #expect(run(&rounds, blocks: 1...3)[3]?.announced[1] == [wallet.transfer(0).hash])
+    }
+
+    @Test func aChainWithoutBlocksCountsToo() {
+        var rounds = rounds([wallet.transfer(0)])
+        rounds.wait(.seconds(5))
+        #expect(rounds.actions().announced[1] == [wallet.transfer(0).hash])
+    }
+
+    @Test func aWithheldTransactionIsNotRevealed() throws {
+        var rounds = GossipRounds()
+        rounds.gossip.follow(.block(0), period: 1, now: rounds.now)
+        rounds.gossip.makePrivate(random: NodeRandom(seed: 1))
+        let known = makePeer(1)
+        rounds.join([
+            Peer(
+                connection: known.connection, id: known.id, publicKey: known.publicKey, isInbound: true,
+                clientID: "spy", endpoint: known.endpoint)
+        ])
+        let addition = try rounds.pool.add(wallet.candidate(wallet.transfer(0)), now: rounds.now)
+        rounds.gossip.withhold(addition.hash, pool: rounds.pool)
+        rounds.gossip.added(addition.promoted, pool: rounds.pool, now: rounds.now)
+        #expect(run(&rounds, blocks: 1...20).isEmpty)
+    }
+
+    @Test func allPeersShareAByteBudget() throws {
+        var rounds = rounds((0..<400).map { wallet.transfer($0) })
+        rounds.join((2...300).map { makePeer($0) })
+        let sent = try #require(run(&rounds, blocks: 1...3)[3])
+        #expect(sent.announced[1]?.count == (2 << 20) / (38 * 300))
+    }
+
+    @Test func itIsStalledAfterHalfAMinuteUnlessItPaysLessThanOthers() {
+        for (others, isStalled) in [([], true), ([Wallet(2).transfer(0, tip: 2 * gwei)], false)] {
+            var rounds = rounds([wallet.transfer(0), wallet.transfer(1)])
+            _ = run(&rounds, blocks: 1...30, others)
+            #expect(rounds.gossip.stalled.isEmpty)
+            _ = run(&rounds, blocks: 31...34, others)
+            #expect(rounds.gossip.stalled.map(\.hash) == (isStalled ? [wallet.transfer(0).hash] : []))
+        }
+    }
+}
