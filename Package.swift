@@ -238,8 +238,8 @@ let simulation = shelf(
         room(
             "Scenarios",
             """
-            Primitives SansIO KeyValue EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files Links Simulator Trials
+            Primitives SansIO KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
+            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files Networks Links Simulator Trials DequeModule
             """),
     ])
 
@@ -250,7 +250,7 @@ let program = shelf(
         room(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Curves Chain EVM NodeRecord Discovery Consensus PeerBook CSpawn Faults \
+            Primitives SansIO EthCrypto Chain EVM NodeRecord Discovery Consensus PeerBook CSpawn Faults \
             NodeCore Files Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1 Applications
             """),
         room(

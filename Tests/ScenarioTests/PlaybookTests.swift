@@ -86,12 +86,13 @@ struct PlaybookTests {
     @Test func whatANodeAcknowledgesAndKeepsToItselfIsLost() throws {
         let scenario = try Self.small(
             """
-            transactions: { per_second: 1, from: 11, until: 20 }, faults: [{ kind: 'isolate', nodes: 2, at: 15.5 }],
+            transactions: { mix: 'uniform', per_second: 1, from: 11, until: 20 }, faults: [{ kind: 'isolate', nodes: 2, at: 15.5 }],
             limits: { lost: 0, lag_blocks: 100 }
             """)
         #expect(
             try Self.broken(scenario) == [
-                "nothing acknowledged is lost: 5 of 10 transactions aren't in the chain (limit 0)"
+                "nothing acknowledged is lost: 5 of 10 transactions aren't in the chain; the first is pending"
+                    + " (limit 0)"
             ])
     }
 
@@ -100,6 +101,8 @@ struct PlaybookTests {
         ("faults: [{ kind: 'crash', at: 1, nodes: 1, share: 0.5 }]", "must be the only one"),
         ("faults: [{ kind: 'crash', at: 1, delay_ms: 5 }]", "is for the kind 'link'"),
         ("faults: [{ kind: 'link', at: 1 }]", "needs delay_ms"),
+        ("topology: 'tree'", "topology must be discovery, full, ring, line, star"),
+        ("transactions: { mix: 'mixed', data_bytes: 5 }", "is for the mix 'uniform'"),
         ("network: { regions: ['mars'] }", "the regions are"),
         ("\nexpect: [{ that: 'up' }]", "test.json5:2: the expectation"),
         ("expect: [{ at: 30, that: 'agree for 20s' }]", "set 'seconds' to 50"),

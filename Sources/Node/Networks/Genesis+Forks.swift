@@ -33,6 +33,17 @@ extension Genesis {
         setAlloc(alloc + SystemContracts.genesisAccounts)
     }
 
+    /// Activates a fork from Prague on, and those before it that aren't active, at a time. Call `begin` before, with
+    /// Cancun or later.
+    ///
+    /// - Parameter time: seconds since the Unix epoch.
+    package mutating func schedule(_ fork: Fork, at time: UInt64) {
+        for (first, path) in Self.beginnings where first <= fork && config[keyPath: path] == nil {
+            config[keyPath: path] = time
+        }
+        for entry in Self.blobSchedule where entry.fork <= fork { config.blobSchedule[entry.fork.name] = entry.blobs }
+    }
+
     private static let beginnings: [(Fork, any WritableKeyPath<ChainConfig, UInt64?> & Sendable)] = [
         (.homestead, \.homesteadBlock), (.tangerineWhistle, \.eip150Block), (.spuriousDragon, \.eip155Block),
         (.spuriousDragon, \.eip158Block), (.byzantium, \.byzantiumBlock), (.constantinople, \.constantinopleBlock),

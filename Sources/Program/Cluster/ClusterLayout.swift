@@ -4,9 +4,11 @@ import Consensus
 import EthCrypto
 import Files
 import Foundation
+import Links
 import Networks
 import NodeRecord
 import Primitives
+import Scenarios
 
 /// The folder of a cluster: a genesis file and a datadir for each node.
 ///
@@ -76,7 +78,7 @@ struct ClusterLayout {
             try Self.check(options, record, folder)
             if options.geth != nil { try GethNode.check(record) }
             var random = SystemRandomNumberGenerator()
-            let ip = record.address
+            let ip: IPAddress = options.hasPublicAddresses ? .v4(0) : record.address
             standardPorts = (options.baseHTTPPort ?? 0) == 0 ? StandardPorts() : nil
             let ports = try PortPlan(
                 nodes: record.nodes, base: options.basePort, rpcBase: options.baseHTTPPort, kept: record.ports,
@@ -136,6 +138,7 @@ struct ClusterLayout {
             throw .options("--fork \(record.forkName): this program knows only \(Fork.namesOfNewChains)")
         }
         genesis.begin(with: fork)
+        if let (next, time) = options.hardFork { genesis.schedule(next, at: time) }
         if let limit = record.gasLimit { genesis.gasLimit = limit }
         do throws(ApplicationSetupError) {
             try genesis.addApplications(record.applications ?? [])
@@ -156,7 +159,7 @@ struct ClusterLayout {
         guard options.geth == nil || record.applications == nil else {
             throw .options("go-ethereum can't follow a chain with applications")
         }
-        let neighbours = try record.wiring.neighbours(nodes: record.nodes, seed: record.seed ?? 1)
+        let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         guard neighbours == nil || options.bootnodes.isEmpty else {
             throw .options("--bootnodes: with --topology \(record.wiring) the nodes take no part in discovery")
         }
@@ -181,7 +184,7 @@ struct ClusterLayout {
     private static func nodes(
         _ options: ClusterOptions, _ record: ClusterRecord, _ ports: PortPlan, _ root: String
     ) throws(ClusterError) -> [Node] {
-        let neighbours = try record.wiring.neighbours(nodes: record.nodes, seed: record.seed ?? 1)
+        let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         let plugin = options.plugins.first { $0.title == record.consensusName }
         let signerKey = plugin?.usesNodeKey == true ? DevAccounts.nodeKey : DevAccounts.signerKey
         var nodes: [Node] = []
@@ -200,7 +203,9 @@ struct ClusterLayout {
                 Node(
                     name: name, key: DevAccounts.nodeKey(index),
                     signerKey: index < record.signerCount ? signerKey(index) : nil, datadir: datadir,
-                    log: "\(root)/\(name).log", ip: record.address, port: ports.p2p[index], httpPort: ports.rpc[index],
+                    log: "\(root)/\(name).log",
+                    ip: options.hasPublicAddresses ? Scenario.publicAddress(of: index) : record.address,
+                    port: ports.p2p[index], httpPort: ports.rpc[index],
                     sidecars: sidecars, neighbours: neighbours?[index]))
         }
         return nodes
@@ -252,6 +257,6 @@ struct ClusterLayout {
         let names = options.nodeOptionNames
         for (name, value) in own where !names.contains(name) { arguments += [name, value] }
         if options.metrics, !names.contains("--metrics") { arguments.append("--metrics") }
-        return arguments + options.nodeOptions
+        return arguments + (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
     }
 }

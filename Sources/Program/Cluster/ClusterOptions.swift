@@ -19,12 +19,19 @@ public struct ClusterOptions: Sendable {
     public var consensus: String?
     /// The fork whose rules apply from the first block on. The default is the newest.
     package var fork: Fork?
+    /// A hard fork of a new cluster's chain, with its time in seconds since the Unix epoch.
+    var hardFork: (fork: Fork, unixTime: UInt64)?
     /// The consensus types whose names `consensus` may have.
     public var plugins: [any ConsensusPlugin.Type] = [Clique.self]
     /// The names of the applications that a new cluster's chain has.
     package var applications: [String] = []
     /// Which nodes are connected. The default is `discovery`.
-    public var topology: Topology?
+    public var topology: Topology? {
+        get { Topology(shape) }
+        set { shape = newValue?.shape }
+    }
+    /// The topology, with the shapes that `Topology` lacks.
+    package var shape: NetworkShape?
     /// The seed of a random topology. The default is 1.
     public var seed: UInt64?
     /// Whether the nodes talk over IPv6 (::1). By default they talk over IPv4.
@@ -40,6 +47,10 @@ public struct ClusterOptions: Sendable {
     public var sidecars: [String] = []
     /// Further options of `starling node` for each node.
     public var nodeOptions: [String] = []
+    /// Further options for single nodes, by index.
+    var optionsByNode: [[String]] = []
+    /// Whether each node has a public address of its own. Only for a process inside `PublicAddresses`.
+    var hasPublicAddresses: Bool = false
     /// Stop with success as soon as every node has this block with the same hash.
     public var untilBlock: UInt64?
     /// Stop with success as soon as every node has had at least this many peers. If `untilBlock` is set as well, both

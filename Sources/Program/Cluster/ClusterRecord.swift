@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import Files
 import Foundation
+import Links
 import Networks
 import Primitives
 
@@ -40,7 +41,7 @@ struct ClusterRecord: Codable, Equatable {
         weights = options.weights
         gasLimit = options.gasLimit
         consensus = options.consensus ?? Clique.title
-        topology = (options.topology ?? .discovery).description
+        topology = (options.shape ?? .discovery).description
         seed = options.seed ?? 1
         isIPv6 = options.isIPv6 ?? false
         fork = (options.fork ?? (options.geth == nil ? .newest : .london)).name
@@ -61,7 +62,7 @@ struct ClusterRecord: Codable, Equatable {
     var consensusName: String { consensus ?? Clique.title }
     /// Clusters of earlier releases have the rules of London.
     var forkName: String { fork ?? Fork.london.name }
-    var wiring: Topology { topology.flatMap { Topology($0) } ?? .discovery }
+    var wiring: NetworkShape { topology.flatMap { NetworkShape($0) } ?? .discovery }
 
     /// Where its nodes listen for peers.
     var address: IPAddress { isIPv6 == true ? .v6(0, 1) : .loopback }
@@ -75,7 +76,7 @@ struct ClusterRecord: Codable, Equatable {
             ("--signers", "\(signerCount)", options.signers.map { "\($0)" }),
             ("--weights", weights.map(Self.text) ?? "none", options.weights.map(Self.text)),
             ("--consensus", consensusName, options.consensus),
-            ("--topology", "\(wiring)", options.topology.map { "\($0)" }),
+            ("--topology", "\(wiring)", options.shape.map { "\($0)" }),
             ("--seed", "\(seed ?? 1)", options.seed.map { "\($0)" }),
             ("--ipv6", "\(isIPv6 ?? false)", options.isIPv6.map { "\($0)" }),
             ("--fork", forkName, options.fork?.name),

@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 import Foundation
+import Links
 import Networks
 import Primitives
 

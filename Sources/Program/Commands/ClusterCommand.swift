@@ -3,6 +3,7 @@ import Chain
 import Cluster
 import Files
 import Foundation
+import Links
 import NodeRecord
 import Sidecar
 
@@ -62,7 +63,7 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Connections between the nodes: \(Topology.forms). With discovery, the default, nodes choose their peers "
+            "Connections between the nodes: \(NetworkShape.forms). With discovery, the default, nodes choose their peers "
                 + "themselves.", valueName: "form"))
     var topology: String?
 
@@ -175,8 +176,8 @@ struct ClusterCommand: AsyncParsableCommand {
             throw ValidationError("--signers must be 1 to \(ClusterOptions.maxNodes)")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
-        if let topology, Topology(topology) == nil {
-            throw ValidationError("--topology \(topology) is unknown; use \(Topology.forms)")
+        if let topology, NetworkShape(topology) == nil {
+            throw ValidationError("--topology \(topology) is unknown; use \(NetworkShape.forms)")
         }
         _ = try knownNodes
         for (option, value) in [("--maxpeers", maxpeers), ("--until-peered", untilPeered)] {
@@ -248,7 +249,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.consensus = consensus
         options.fork = fork
         options.plugins = StarlingProgram.plugins
-        options.topology = topology.flatMap { Topology($0) }
+        options.shape = topology.flatMap { NetworkShape($0) }
         options.seed = seed
         options.isIPv6 = ipv6 ? true : nil
         options.bootnodes = try knownNodes

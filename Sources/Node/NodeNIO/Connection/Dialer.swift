@@ -51,7 +51,11 @@ enum Dialer {
         to endpoint: Endpoint, on loop: any EventLoop, faults: FaultBoard?,
         prepare: @escaping @Sendable (any Channel) throws -> Void
     ) -> EventLoopFuture<any Channel> {
-        ClientBootstrap(group: loop)
+        var bootstrap: ClientBootstrap = ClientBootstrap(group: loop)
+        // The nodes of a cluster share one host, which would choose the same source address for all of them.
+        if let own = faults?.ownAddress { bootstrap = bootstrap.bind(to: SocketAddress(Endpoint(ip: own, port: 0))) }
+        return
+            bootstrap
             .connectTimeout(connectTimeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in

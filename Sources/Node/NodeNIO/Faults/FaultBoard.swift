@@ -1,5 +1,5 @@
 package import Faults
-import Primitives
+package import Primitives
 import Synchronization
 
 /// The faults that a node of a cluster inflicts on its own sockets and clock. Any thread may change them.
@@ -16,7 +16,10 @@ package final class FaultBoard: Sendable {
 
     private let state = Mutex(State())
 
-    package init() {}
+    /// The node's own address if each node of the cluster has another one; nil if all are on the loopback address.
+    let ownAddress: IPAddress?
+
+    package init(ownAddress: IPAddress? = nil) { self.ownAddress = ownAddress }
 
     package func set(_ sheet: FaultSheet) {
         let observers = state.withLock { state in
@@ -28,7 +31,8 @@ package final class FaultBoard: Sendable {
     }
 
     func link(to endpoint: Endpoint) -> FaultSheet.Link {
-        state.withLock { endpoint.ip.isLoopback ? $0.sheet.links[Int(endpoint.port)] : nil } ?? FaultSheet.Link()
+        state.withLock { endpoint.ip.isLoopback || ownAddress != nil ? $0.sheet.links[Int(endpoint.port)] : nil }
+            ?? FaultSheet.Link()
     }
 
     /// The time of day on the faulty clock, in nanoseconds since the Unix epoch.

@@ -3,6 +3,7 @@ import Consensus
 import EthCrypto
 import Files
 import Foundation
+import Links
 import Networks
 import NodeCore
 import Primitives
@@ -35,7 +36,7 @@ package struct ExportedNetwork {
         (self.options, self.export) = (options, export)
         let record = try Self.record(options)
         self.record = record
-        neighbours = try record.wiring.neighbours(nodes: record.nodes, seed: record.seed ?? 1)
+        neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         var random = SystemRandomNumberGenerator()
         func key(_ known: PrivateKey) -> PrivateKey { export.hasTestKeys ? known : .generate(using: &random) }
         let usesNodeKey = options.plugins.first { $0.title == record.consensusName }?.usesNodeKey == true

@@ -21,7 +21,7 @@ package final class FaultReceiver: @unchecked Sendable {
     static let signal = SIGURG
     private static let maxCases = 1000
 
-    package let board = FaultBoard()
+    package let board: FaultBoard
     private let datadir: String
     private let index: Int
     private let indices: [NodeID: Int]
@@ -37,6 +37,7 @@ package final class FaultReceiver: @unchecked Sendable {
         let numbers = place.split(separator: "/").compactMap { Int($0) }
         guard numbers.count == 2, (1...ClusterOptions.maxNodes).contains(numbers[1]) else { return nil }
         (self.datadir, index, cases) = (datadir, numbers[0], Self.cases(in: datadir))
+        board = FaultBoard(ownAddress: PublicAddresses.areAvailable ? Scenario.publicAddress(of: numbers[0]) : nil)
         indices = Dictionary(
             uniqueKeysWithValues: (0..<numbers[1]).map { (DevAccounts.nodeKey($0).publicKey.nodeID, $0) })
         source = DispatchSource.makeSignalSource(signal: Self.signal, queue: queue)

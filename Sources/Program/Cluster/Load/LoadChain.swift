@@ -26,11 +26,8 @@ extension LoadChain {
 
         var height: UInt64 { quantity(head["number"]?.string) ?? 0 }
 
-        /// Whether a beacon chain decides on its blocks. Those of `starling dev` look the same, but it has `evm_` methods.
-        func takesBlobs() async -> Bool {
-            guard head["blobGasUsed"]?.string != nil, head["difficulty"]?.string == "0x0" else { return false }
-            return (try? await client.call("rpc_modules"))?.json["evm"]?.string == nil
-        }
+        /// Whether it has blobs, and a consensus client or `starling dev` decides on its blocks.
+        var takesBlobs: Bool { head["blobGasUsed"]?.string != nil && head["difficulty"]?.string == "0x0" }
 
         init(_ client: RPCClient, _ senders: [Address]) async throws {
             self.client = client
@@ -98,7 +95,7 @@ extension LoadChain {
     }
 
     private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
-        if plan.mix.turns.contains(.blob), await !node.takesBlobs() {
+        if plan.mix.turns.contains(.blob), !node.takesBlobs {
             throw .options(
                 "this chain can't take the kind blob, which needs Cancun and a beacon chain; leave it out of the mix")
         }

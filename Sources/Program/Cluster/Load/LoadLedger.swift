@@ -1,4 +1,5 @@
 import Primitives
+import Scenarios
 
 /// The transactions of a load, and the blocks of all branches that the nodes have shown. It has no I/O; times are seconds since
 /// the start.
@@ -52,7 +53,7 @@ struct LoadLedger {
         for (hash, outcome) in zip(hashes, outcomes) {
             guard let index = indices[hash] else { continue }
             switch outcome {
-            case .acknowledged:
+            case .accepted:
                 counts.acknowledged += 1
                 entries[index].isAcknowledged = true
             case .unanswered:

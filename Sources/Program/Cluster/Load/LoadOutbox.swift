@@ -1,14 +1,11 @@
 import Chain
 import Primitives
+import Scenarios
 
 /// The signed transactions of one sender that its node hasn't accepted yet, and which of them to send next. It has no I/O.
 struct LoadOutbox {
     /// What came of sending a transaction.
-    enum Outcome: Equatable {
-        case acknowledged
-        case refused(String)
-        case unanswered
-    }
+    typealias Outcome = Workload.Response
 
     private struct Entry {
         let transaction: PooledTransaction
@@ -53,10 +50,10 @@ struct LoadOutbox {
         var (kept, outcomes) = ([Entry](), [Outcome]())
         for (index, response) in responses.enumerated() {
             var entry = entries[index]
-            let outcome = Self.meaning(of: response, isInDoubt: entry.isInDoubt)
+            let outcome = response.meaning(isInDoubt: entry.isInDoubt)
             outcomes.append(outcome)
-            if outcome == .acknowledged { lastAcknowledged = max(lastAcknowledged, entry.position) }
-            if outcome == .acknowledged || outcome == .refused(Self.usedNonce) {
+            if outcome == .accepted { lastAcknowledged = max(lastAcknowledged, entry.position) }
+            if outcome == .accepted || outcome == .refused(Outcome.usedNonce) {
                 bytes -= entry.transaction.size
             } else {
                 entry.isInDoubt = entry.isInDoubt || outcome == .unanswered
@@ -66,18 +63,5 @@ struct LoadOutbox {
         entries.replaceSubrange(..<responses.count, with: kept)
         window = kept.isEmpty ? min(Self.maxBatch, window * 2) : 1
         return outcomes
-    }
-
-    private static let usedNonce = "nonce too low"
-
-    /// Messages begin with go-ethereum's or Besu's words. What follows a colon differs for each transaction.
-    private static func meaning(of response: Outcome, isInDoubt: Bool) -> Outcome {
-        guard case .refused(let message) = response else { return response }
-        let reason = message.prefix(80).prefix { $0 != ":" }.lowercased()
-        if reason == "already known" || reason == "known transaction" { return .acknowledged }
-        // The earlier attempt has arrived, and is in a block.
-        if reason == usedNonce, isInDoubt { return .acknowledged }
-        // The node has given up waiting for its pool, which may still accept the transaction.
-        return reason.hasSuffix("timed out") ? .unanswered : .refused(reason)
     }
 }

@@ -2,6 +2,7 @@ import Chain
 import Foundation
 import NodeRPC
 import Primitives
+import Scenarios
 import Synchronization
 
 extension LoadPlan {
@@ -83,26 +84,15 @@ private final class LoadRun: Sendable {
             }
             let hashes = batch.map(\.hash)
             ledger.withLock { $0.sending(hashes, to: share.node, at: now) }
-            let outcomes = outbox.received(await submit(batch, to: clients[share.node]))
+            let outcomes = outbox.received(await clients[share.node].submit(batch))
             guard !Task.isCancelled else { return }
             ledger.withLock { $0.received(outcomes, for: hashes) }
             if time >= end, outcomes.contains(.unanswered) { busy.withLock { _ = $0.remove(index) } }
-            if outcomes.contains(where: { $0 != .acknowledged }) {
+            if outcomes.contains(where: { $0 != .accepted }) {
                 try? await Task.sleep(for: .milliseconds(200))
             } else if outbox.batch(due: share.due(at: time)).isEmpty {
                 // Without a backlog, let a batch gather.
                 try? await Task.sleep(for: .seconds(max(0, min(time + 0.1, plan.duration / .seconds(1)) - now)))
-            }
-        }
-    }
-
-    private func submit(_ batch: [PooledTransaction], to client: RPCClient) async -> [LoadOutbox.Outcome] {
-        let results = try? await client.batch("eth_sendRawTransaction", batch.map { [.data($0.encoded)] })
-        return batch.indices.map { index in
-            switch results?[index] {
-            case .success?: .acknowledged
-            case .failure(let failure)?: .refused(failure.description)
-            case nil: .unanswered
             }
         }
     }
@@ -172,6 +162,20 @@ private final class LoadRun: Sendable {
                 }
             }
             return await group.reduce(0, +)
+        }
+    }
+}
+
+extension RPCClient {
+    /// Submits transactions with one request.
+    func submit(_ transactions: [PooledTransaction]) async -> [Workload.Response] {
+        let results = try? await batch("eth_sendRawTransaction", transactions.map { [.data($0.encoded)] })
+        return transactions.indices.map { index in
+            switch results?[index] {
+            case .success?: .accepted
+            case .failure(let failure)?: .refused(failure.description)
+            case nil: .unanswered
+            }
         }
     }
 }

@@ -1,8 +1,8 @@
 import Chain
-import Curves
 import EVM
 import EthCrypto
 import Primitives
+import Scenarios
 
 /// Makes the transactions of one sender, nonce after nonce.
 struct LoadSigner {
@@ -77,25 +77,13 @@ struct LoadSigner {
         return PooledTransaction(unsigned.signed(by: share.key))
     }
 
-    /// A blob of one repeated value is a constant polynomial: its commitment is a multiple of the generator, and each proof is
-    /// the point at infinity. So it needs no prover.
     private func blob(gas: UInt64) -> PooledTransaction {
-        let value = BLS12381.Scalar(reducing: seed.bytes)
-        let commitment = (BLS12381.G1.generator * value).compressed
-        var blob = value.bytes
-        while blob.count < BlobSidecar.bytesPerBlob { blob += blob }
         let fees = fees(gas: gas)
-        let unsigned = BlobTransaction(
-            chainID: chain.id, nonce: nonce, maxPriorityFeePerGas: fees.tip, maxFeePerGas: fees.max, gasLimit: gas,
-            to: recipient, data: data, maxFeePerBlobGas: fees.max,
-            blobHashes: [BlobSidecar.versionedHash(of: commitment)])
-        let proofs = BlobSidecar.proofCount(version: chain.sidecarVersion, blobs: 1)
-        do {
-            return try PooledTransaction(
-                unsigned.signed(by: share.key), version: chain.sidecarVersion, blobs: [blob], commitments: [commitment],
-                proofs: Array(repeating: BLS12381.G1.zero.compressed, count: proofs))
-        } catch {
-            preconditionFailure("a sidecar of our own can't be read: \(error)")
+        return PooledTransaction.withConstantBlob(seed: seed, version: chain.sidecarVersion) { hash in
+            BlobTransaction(
+                chainID: chain.id, nonce: nonce, maxPriorityFeePerGas: fees.tip, maxFeePerGas: fees.max, gasLimit: gas,
+                to: recipient, data: data, maxFeePerBlobGas: fees.max, blobHashes: [hash]
+            ).signed(by: share.key)
         }
     }
 }

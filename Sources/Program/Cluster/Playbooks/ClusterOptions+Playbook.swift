@@ -1,12 +1,14 @@
+import Chain
 import Consensus
 import Discovery
+import Foundation
 import Links
 package import Scenarios
 
 extension ClusterOptions {
     /// The values of a file that describe what processes can't have.
     private static let simulatedOnly =
-        ["adversaries", "newcomers", "pool_slots", "reach"]
+        ["adversaries", "newcomers", "reach"]
         + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "nat_kinds", "job_ms"].map {
             "network." + $0
         }
@@ -34,12 +36,36 @@ extension ClusterOptions {
                 "--discovery", scenario.discovery == .both ? "both" : scenario.discovery == .v5 ? "v5" : "v4",
             ]
         }
+        try adoptChain(of: scenario)
         baseHTTPPort = baseHTTPPort ?? 0
         isQuiet = true
+    }
+
+    /// The time that nodes usually need to start, in seconds. The clock of a playbook begins after it.
+    private static let startSeconds: Double = 2
+
+    private mutating func adoptChain(of scenario: Scenario) throws(ClusterError) {
+        if scenario.topology != .discovery { (shape, maxPeers) = (scenario.topology, nil) }
+        if scenario.given.contains("blocks.gas_limit") { gasLimit = scenario.gasLimit }
+        fork = scenario.fork ?? fork
+        hardFork = scenario.hardFork.map { ($0.fork, UInt64(Date().timeIntervalSince1970 + Self.startSeconds + $0.at)) }
+        if scenario.hasBlobs { nodeOptions.append("--miner.blobs") }
+        optionsByNode = (0..<scenario.nodes).map { node in
+            scenario.poolSlots(of: node).map { ["--txpool.globalslots", "\($0)", "--txpool.globalqueue", "\($0 / 8)"] }
+                ?? []
+        }
+        hasPublicAddresses = scenario.needsPublicAddresses
+        guard !hasPublicAddresses || PublicAddresses.areAvailable else {
+            throw .options(
+                "\(scenario.name) has addresses: \"public\", \(PublicAddresses.requirement); or write \"private\"")
+        }
     }
 }
 
 extension Scenario {
+    /// Whether the file asks for public addresses. Without that, processes use the loopback address.
+    package var needsPublicAddresses: Bool { hasPublicAddresses && given.contains("addresses") }
+
     /// The limits of the file that need a look into every packet.
     package var limitsOfSimulator: [String] {
         let judged = ["bans", "lag_blocks", "progress", "lost"].map { "limits." + $0 }

@@ -1,5 +1,7 @@
+import Chain
 import Faults
 import Foundation
+import Networks
 import SansIO
 package import Scenarios
 import Synchronization
@@ -16,7 +18,6 @@ package final class PlaybookRun: Sendable {
 
     package struct Outcome: Sendable {
         package var verdicts: [Report.Verdict]
-        package var load: LoadReport?
         /// The folder with the logs, if not all holds.
         package var keptFolder: String?
     }
@@ -25,7 +26,6 @@ package final class PlaybookRun: Sendable {
     private let options: ClusterOptions
     private let tell: @Sendable (News) -> Void
     private let isOver = Atomic(false)
-    private let isLoadOver = Atomic(false)
 
     /// A node that is far ahead of the comparison is compared over several seconds.
     private static let maxCompared = 64
@@ -49,9 +49,10 @@ package final class PlaybookRun: Sendable {
         guard let control = ControlServer() else {
             throw ClusterError.control("\(UnixSocket.folder) can't be used; make it a folder that only you may enter")
         }
+        let config: ChainConfig = cluster.layout.network.genesis.config
         let playing = Task {
             defer { isOver.store(true, ordering: .relaxed) }
-            return try await play(control)
+            return try await play(control, config: config)
         }
         do {
             defer { playing.cancel() }
@@ -66,23 +67,26 @@ package final class PlaybookRun: Sendable {
         return outcome
     }
 
-    private func play(_ control: ControlServer) async throws -> Outcome {
+    private func play(_ control: ControlServer, config: ChainConfig) async throws -> Outcome {
         let status = try await started(control)
         let (start, date) = (ContinuousClock.now, Date())
         async let conducted: Void = conduct(control, status.names, start)
-        async let sent = send(status, start)
-        var (judge, failures) = try await watch(control, status, start)
+        let keys = Array(DevAccounts.funded.prefix(scenario.load?.accounts ?? 0))
+        let users: PlaybookUsers? = Workload(scenario, seed: options.seed ?? 1, keys: keys, config: config).map {
+            PlaybookUsers($0, status, start: start)
+        }
+        let sending: Task<Void, Never> = Task { await users?.run() }
+        defer { sending.cancel() }
+        var (judge, failures, audit) = try await watch(control, status, start, users)
         try await conducted
-        let load = try await sent
         let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
         for var found in cases.sorted(by: { $0.at < $1.at }) {
             found.at -= date.timeIntervalSince1970
             judge.blame.add(found)
         }
-        let inclusion = judge.inclusion(acknowledged: load?.acknowledged ?? 0, lost: load?.lost ?? 0)
         return Outcome(
-            verdicts: judge.safety + [.noFailure(failures)] + judge.liveness + inclusion + judge.expectations,
-            load: load)
+            verdicts: judge.safety + [.noFailure(failures)] + judge.liveness + judge.inclusion(audit)
+                + judge.expectations)
     }
 
     /// Waits until all nodes answer. The cluster itself has a time limit for that.
@@ -111,26 +115,15 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    private func send(_ status: ControlReply, _ start: ContinuousClock.Instant) async throws -> LoadReport? {
-        defer { isLoadOver.store(true, ordering: .relaxed) }
-        guard let load = scenario.load, load.until > load.from else { return nil }
-        var plan = LoadPlan(
-            nodes: scenario.gateways.compactMap { URL(string: status.nodes[$0].rpc) }, rate: load.perSecond,
-            dataBytes: load.dataBytes, duration: .seconds(load.until - load.from),
-            wait: .seconds(scenario.seconds - load.until))
-        plan.keys = Array(plan.keys.prefix(load.accounts))
-        try await Task.sleep(until: start + .seconds(load.from))
-        return try await plan.run()
-    }
-
     /// Shows the judge a survey each second.
     private func watch(
-        _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant
-    ) async throws -> (Judge, failures: [String]) {
+        _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
+    ) async throws -> (Judge, failures: [String], TransactionAudit) {
         var judge = Judge(scenario, first.names)
         let surveyor = Surveyor(first)
         var (second, failures) = (0.0, [String]())
-        while second < scenario.seconds, !judge.isSatisfied || !isLoadOver.load(ordering: .relaxed) {
+        var audit: TransactionAudit = TransactionAudit()
+        while second < scenario.seconds, !judge.isSatisfied || !audit.unmined.isEmpty {
             try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
@@ -150,8 +143,10 @@ package final class PlaybookRun: Sendable {
                 tell(.event((new.holds ? "holds   " : "BROKEN  ") + new.name, second: second))
             }
             tell(.survey(survey, second: second))
+            guard let users, judge.isSatisfied || second >= scenario.seconds else { continue }
+            audit = await users.audit(survey, isFinal: second >= scenario.seconds)
         }
-        return (judge, failures)
+        return (judge, failures, audit)
     }
 }
 

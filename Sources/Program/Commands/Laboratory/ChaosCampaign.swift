@@ -80,6 +80,8 @@ final class ChaosCampaign: Sendable {
     private func verdicts(of scenario: Scenario, seed: UInt64) async throws -> [Report.Verdict]? {
         if var cluster {
             cluster.seed = seed
+            var scenario: Scenario = scenario
+            scenario.hasPublicAddresses = PublicAddresses.areAvailable
             let run = try PlaybookRun(scenario, cluster) { if case .survey = $0 { self.tick() } }
             return try await run.run { self.isStopped }?.verdicts
         }

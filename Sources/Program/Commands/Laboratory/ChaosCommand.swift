@@ -9,8 +9,12 @@ struct ChaosCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "chaos", abstract: "Run random playbooks, and shrink those that fail.",
         discussion: """
-            Each seed gives a playbook with storms of partitions, bad links, kills, pauses, wrong clocks, and full or lost \
-            disks. Safety must hold all the time, and the network must recover after each storm.
+            Each seed gives a network, a load and storms of faults. Most nodes aren't validators; topologies, pool sizes, \
+            gas limits and hard forks vary. The load mixes transaction sizes, blobs, long nonce chains and replacements. \
+            Storms last seconds or minutes, with partitions, bad links, kills, pauses, clock skew, and full or lost disks.
+
+            Safety must hold all the time, and the network must recover after each storm. Every accepted transaction must \
+            be mined, replaced or dropped for a true reason, and no honest node may record an offence against another.
 
             A playbook that fails is run again with fewer and fewer faults. The smallest that fails the same checker is written to \
             chaos-SEED.json5, for 'simulate' and 'cluster run'. The exit code is then 1.
@@ -22,7 +26,9 @@ struct ChaosCommand: AsyncParsableCommand {
     @Flag(help: "Run on real processes in real time, not in the simulator.")
     var processes = false
 
-    @Option(name: .customLong("for"), help: ArgumentHelp("Duration of each playbook, up to 24h.", valueName: "time"))
+    @Option(
+        name: .customLong("for"),
+        help: ArgumentHelp("Time to fill with storms, up to 24h. There is at least one.", valueName: "time"))
     var duration = "\(ChaosPlaybook.minSeconds)s"
 
     @Option(
@@ -30,7 +36,7 @@ struct ChaosCommand: AsyncParsableCommand {
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
-    @Option(help: ArgumentHelp("Number of nodes. Default: 4 to 8.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of nodes. Default: 5 to 13.", valueName: "count"))
     var nodes: Int?
 
     @Option(
@@ -67,6 +73,12 @@ struct ChaosCommand: AsyncParsableCommand {
     func run() async throws {
         guard let range else { return }
         guard !show else { return print(playbook(range.lowerBound).text, terminator: "") }
+        if processes {
+            PublicAddresses.enter()
+            if !PublicAddresses.areAvailable {
+                warn("the nodes use loopback addresses instead of public ones, \(PublicAddresses.requirement)")
+            }
+        }
         let campaign = ChaosCampaign(
             cluster: processes ? try ClusterCommand.parse([]).clusterOptions() : nil, shrinks: shrink,
             count: range.count)

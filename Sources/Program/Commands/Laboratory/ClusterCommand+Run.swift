@@ -49,6 +49,7 @@ extension ClusterCommand {
                 throw ValidationError(
                     "\(option) can't be used with a playbook, which describes its own network and its end")
             }
+            if scenario.needsPublicAddresses { PublicAddresses.enter() }
             let view = PlaybookView(scenario)
             let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")
@@ -84,7 +85,8 @@ private final class PlaybookView: Sendable {
         case .started(let folder, let page):
             say(
                 "\(scenario.nodes) nodes for up to \(Int(scenario.seconds)) s in \(folder)\n"
-                    + (page.map { "Page: \($0)\n" } ?? ""))
+                    // Inside its network namespace, no browser could reach the dashboard.
+                    + ((PublicAddresses.areAvailable ? nil : page).map { "Page: \($0)\n" } ?? ""))
         case .event(let text, let second): say(time(second) + text)
         case .survey(let survey, let second):
             let heights = survey.lowest == survey.highest ? "" : "\(survey.lowest) to "
@@ -96,12 +98,6 @@ private final class PlaybookView: Sendable {
 
     func show(_ outcome: PlaybookRun.Outcome) {
         var lines = [""] + outcome.verdicts.map { "  " + $0.line } + [""]
-        if let load = outcome.load {
-            let times = load.inclusion.map {
-                String(format: ", in a block after %.1f s (p50), %.1f s (p99)", $0.p50, $0.p99)
-            }
-            lines.append("  \(load.acknowledged) of \(load.planned) transactions were taken" + (times ?? ""))
-        }
         if !scenario.limitsOfSimulator.isEmpty {
             lines.append("  judged in the simulator only: " + scenario.limitsOfSimulator.joined(separator: ", "))
         }

@@ -12,60 +12,63 @@ package struct ChaosPlaybook: Sendable {
     private var expectations: [String] = []
 
     private static let prelude = 8
+    /// The length of most storms. One seed in five has storms of minutes.
     private static let storm = 25
     /// Connections that a storm has broken time out in 30 s, and a node that wasn't reached is dialed after as long again.
     private static let calm = 90
-    /// The length of a playbook with one storm, in seconds.
+    /// The further time after the last calm in which blocks work off the backlog, and the base fee falls again.
+    private static let drain: Int = 210
+    /// The minimum length of a playbook, in seconds.
     package static let minSeconds = prelude + storm + calm
 
     /// - Parameters:
     ///   - consensus: the names to choose from.
-    ///   - nodes: nil for 4 to 8.
+    ///   - nodes: nil for 5 to 13.
+    ///   - seconds: the time to fill with storms and calms. There is always one storm.
     package init(seed: UInt64, consensus: [String], nodes: Int? = nil, seconds: Int = minSeconds) {
         var random = NodeRandom(seed: seed, stream: 0x6368_616f)
-        let drawn = Int.random(in: 4...8, using: &random)
-        let nodes = nodes ?? drawn
-        let signers = min(nodes, Int.random(in: 4...7, using: &random))
-        let seconds = max(seconds, Self.minSeconds)
-        let starts = Array(
-            stride(from: Self.prelude, through: seconds - Self.storm - Self.calm, by: Self.storm + Self.calm))
-        let healed = (starts.last ?? 0) + Self.storm
+        let network: ChaosNetwork = ChaosNetwork(
+            consensus: consensus[Int(seed % UInt64(consensus.count))], nodes: nodes, &random)
+        let storm: Int =
+            Int.random(in: 0..<5, using: &random) == 0 ? .random(in: 120...240, using: &random) : Self.storm
+        let starts: [Int] = Array(
+            stride(from: Self.prelude, through: max(Self.prelude, seconds - storm - Self.calm), by: storm + Self.calm))
+        let healed = (starts.last ?? 0) + storm
         self.seed = seed
-        head = [
-            "about: \"Random faults of the seed \(seed).\"",
-            "nodes: \(nodes), seconds: \(seconds), end_early: true, start_within: 1, heal_at: \(healed)",
-            "blocks: { consensus: \"\(consensus[Int(seed % UInt64(consensus.count))])\", signers: \(signers), period: 2 }",
-            "network: { delay_ms: [1, 30] }",
-            "transactions: { per_second: 1, accounts: 8, from: 4, until: \(healed) }",
-            "limits: { progress: 0.1 }",
-        ]
+        head =
+            [
+                "about: \"Random faults of the seed \(seed).\"",
+                "nodes: \(network.nodes), seconds: \(healed + Self.calm + Self.drain), end_early: true, start_within: 1, heal_at: \(healed)",
+            ] + network.lines(load: 4...healed, forkAt: Self.prelude + .random(in: 0..<storm, using: &random))
+            + ["limits: { progress: 0.1 }"]
         for (number, start) in zip(1..., starts) {
             // A wiped node fetches the whole chain again. Only in storms 1, 2, 4, 8 …, or a day's work would grow with its square.
-            let wipes = number.nonzeroBitCount == 1
+            let wiped: Int? = number.nonzeroBitCount == 1 ? network.wipeable : nil
             for _ in 0..<Int.random(in: 2...6, using: &random) {
-                let at = Int.random(in: 0..<Self.storm - 2, using: &random)
-                let lasts = Int.random(in: 1...Self.storm - at, using: &random)
-                faults.append("{ at: \(start + at), for: \(lasts), \(Self.fault(nodes, wipes: wipes, &random)) }")
+                let at = Int.random(in: 0..<storm - 2, using: &random)
+                let lasts = Int.random(in: 1...storm - at, using: &random)
+                faults.append(
+                    "{ at: \(start + at), for: \(lasts), \(Self.fault(network.nodes, wiped: wiped, &random)) }")
             }
-            let recovered = "up(1-\(nodes)) == \(nodes) && blocks >= 3 && lag <= 1 && agree within \(Self.calm - 1)s"
-            expectations.append("{ at: \(start + Self.storm), that: \"\(recovered)\" }")
+            let recovered =
+                "up(1-\(network.nodes)) == \(network.nodes) && blocks >= 3 && lag <= 1 && agree within \(Self.calm - 1)s"
+            expectations.append("{ at: \(start + storm), that: \"\(recovered)\" }")
         }
     }
 
-    private static func fault(_ nodes: Int, wipes: Bool, _ random: inout NodeRandom) -> String {
-        func one<Value>(of values: Value...) -> Value { values[.random(in: values.indices, using: &random)] }
+    /// - Parameter wiped: the node that may lose its disk.
+    private static func fault(_ nodes: Int, wiped: Int?, _ random: inout NodeRandom) -> String {
         let chosen = (0..<nodes).shuffled(using: &random).prefix(.random(in: 1...max(1, nodes / 2), using: &random))
         let some = "nodes: \"\(Roster(nodes: nodes, signers: 0).text(Set(chosen)))\""
-        let way = one(of: "", "", ", one_way: true")
-        let link = one(
-            of: "delay_ms: \(one(of: 100, 400, 1500)), jitter_ms: 50", "loss: \(one(of: 0.05, 0.3))",
-            "bandwidth: \(one(of: 2000, 20_000))")
-        return one(
+        let way = random.one(of: "", "", ", one_way: true")
+        let link = random.one(
+            of: "delay_ms: \(random.one(of: 100, 400, 1500)), jitter_ms: 50", "loss: \(random.one(of: 0.05, 0.3))",
+            "bandwidth: \(random.one(of: 2000, 20_000))")
+        return random.one(
             of: "kind: \"partition\", \(some)\(way)", "kind: \"isolate\", \(some)\(way)",
             "kind: \"link\", \(some), \(link)\(way)", "kind: \"crash\", \(some)", "kind: \"pause\", \(some)",
-            "kind: \"skew\", \(some), by: \(one(of: -30, -3, 3, 30))", "kind: \"disk\", \(some)",
-            // A validator that forgets its votes is a faulty one, and four stand only one of these.
-            "kind: \"\(wipes ? "wipe" : "crash")\", nodes: \"\(Roster.name(nodes - 1))\"")
+            "kind: \"skew\", \(some), by: \(random.one(of: -30, -3, 3, 30))", "kind: \"disk\", \(some)",
+            "kind: \"\(wiped == nil ? "crash" : "wipe")\", nodes: \"\(Roster.name(wiped ?? nodes - 1))\"")
     }
 
     package var fileName: String { "chaos-\(seed).json5" }

@@ -1,7 +1,9 @@
+package import Chain
 public import Consensus
 public import Discovery
 package import Faults
 public import Links
+package import Primitives
 import Reach
 public import Simulator
 
@@ -22,7 +24,24 @@ public struct Scenario: Sendable {
     public var maxPeers: Int
     /// The maximum number of transactions in a pool; nil for a node's default. An attack on a small pool is cheap to
     /// simulate.
-    public var poolSlots: Int?
+    public var poolSlots: Int? {
+        get { poolSlotsByNode.first }
+        set { poolSlotsByNode = newValue.map { [$0] } ?? [] }
+    }
+    /// Pool sizes that the nodes take in turn; empty for the default.
+    package var poolSlotsByNode: [Int] = []
+    /// Which nodes are connected.
+    package var topology: NetworkShape = .discovery
+    /// Whether nodes have public addresses, each in a /24 of its own. Private ones are exempt from several limits.
+    package var hasPublicAddresses: Bool = true
+    /// The gas limit of blocks.
+    package var gasLimit: UInt64 = 30_000_000
+    /// The fork of the genesis block; nil for London in the simulator, and the newest on processes.
+    package var fork: Fork?
+    /// A hard fork during the run.
+    package var hardFork: (fork: Fork, at: Double)?
+    /// Whether blocks include blob transactions.
+    package var hasBlobs: Bool = false
     /// The properties of the network.
     public var links: LinkModel
     /// The versions of discovery that all nodes speak.
@@ -75,6 +94,10 @@ public struct Scenario: Sendable {
         public var from: Double
         /// When the last transaction is sent.
         public var until: Double
+        /// Whether the load has the variety of a real network; see `Workload`.
+        package var isMixed: Bool = false
+        /// The nodes that users submit to; nil to leave the choice to `Scenario.gateways`.
+        var nodes: Set<Int>?
     }
 
     /// A fault of nodes, of the network or of clocks.
@@ -266,7 +289,9 @@ public struct Scenario: Sendable {
     package var roster: Roster { Roster(nodes: nodes, signers: signers, regions: links.regions(ofNodes: nodes)) }
 
     /// Whether the file names nodes, so that it is for this number of them.
-    package var namesNodes: Bool { !expectations.isEmpty || faults.contains { !$0.groups.isEmpty } }
+    package var namesNodes: Bool {
+        !expectations.isEmpty || load?.nodes != nil || faults.contains { !$0.groups.isEmpty }
+    }
 
     /// The nodes that users send transactions to; never none. A node that will lose its disk can't keep what it acknowledges.
     package var gateways: [Int] {
@@ -275,15 +300,26 @@ public struct Scenario: Sendable {
         return [kept.filter(isGateway), kept].first { !$0.isEmpty } ?? [0]
     }
 
+    /// The size of a node's pool; nil for the default.
+    package func poolSlots(of node: Int) -> Int? {
+        poolSlotsByNode.isEmpty ? nil : poolSlotsByNode[node % poolSlotsByNode.count]
+    }
+
+    /// The public address of a node: a /24 of its own, two of them per /16 as in data centres, from 32.0.0.1 on.
+    package static func publicAddress(of node: Int) -> IPAddress {
+        .v4(0x2000_0001 + UInt32(node / 2) << 16 + UInt32(node % 2) << 8)
+    }
+
     /// The last nodes are newcomers.
     func isNewcomer(_ node: Int) -> Bool { newcomers.map { node >= nodes - $0.nodes } ?? false }
 
     /// The first nodes are signers.
     func isSigner(_ node: Int) -> Bool { node < signers }
 
-    /// A fifth of the other nodes, up to ten, accept users' transactions. They follow the signers, and only a fault that names
-    /// them stops them.
+    /// Unless the load names its nodes, a fifth of the other nodes, up to ten, accept users' transactions. They follow the
+    /// signers, and only a fault that names them stops them.
     func isGateway(_ node: Int) -> Bool {
+        if let named = load?.nodes { return named.contains(node) }
         let others = nodes - signers
         guard others > 0 else { return true }
         return (signers..<signers + max(1, min(10, others / 5))).contains(node)

@@ -27,10 +27,12 @@ public enum ScenarioFile {
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
             "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early", "reach",
+            "topology", "addresses",
         ])
         var scenario = try scenario(field, members, name: name)
         scenario.reach = try members["reach"]?.choice(ReachChoice.self).options
         scenario.given = Set(lines.keys)
+        scenario.load = try members["transactions"].map { field throws(ScenarioError) in try scenario.readLoad(field) }
         scenario.endsEarly = try members.bool("end_early")
         let roster = scenario.roster
         for field in try members["faults"]?.list() ?? [] {
@@ -69,23 +71,25 @@ public enum ScenarioFile {
     private static func scenario(
         _ field: ScenarioField, _ members: [String: ScenarioField], name: String
     ) throws(ScenarioError) -> Scenario {
-        let blocks = try members["blocks"]?.members(["signers", "period", "consensus"]) ?? [:]
+        let blocks =
+            try members["blocks"]?.members([
+                "signers", "period", "consensus", "gas_limit", "fork", "hard_fork", "blobs",
+            ]) ?? [:]
         let seconds = try members.number("seconds", 1...1_000_000, 120)
         let startWithin = try members.number("start_within", 0...seconds, min(10, seconds))
         var scenario = Scenario(
             name: name, about: try members["about"]?.string() ?? "",
             nodes: try members.whole("nodes", 1...100_000, 100), seconds: seconds, startWithin: startWithin,
             maxPeers: try members.whole("max_peers", 1...1000, 25),
-            poolSlots: try members["pool_slots"]?.whole(64...1_000_000), links: try links(members["network"]),
+            links: try links(members["network"]),
             signers: try blocks.whole("signers", 1...1000, 5), period: try blocks.whole("period", 1...3600, 2),
             load: nil, faults: [], adversaries: [], healAt: try members["heal_at"]?.number(0...seconds),
             limits: try limits(members["limits"]))
         if let versions = try members["discovery"]?.choice(DiscoveryChoice.self) {
             scenario.discovery = versions.versions
         }
-        scenario.load = try members["transactions"].map { field throws(ScenarioError) in
-            try load(field, scenario)
-        }
+        try scenario.readNetwork(members)
+        try scenario.readChain(blocks)
         scenario.consensusName = try blocks["consensus"]?.string()
         for field in try members["adversaries"]?.list() ?? [] {
             let members = try field.members(["behaviour", "share", "at", "ranges"])
@@ -184,16 +188,6 @@ public enum ScenarioFile {
         }
         guard let table = world.weighted(weights) else { throw field.error("must give one region a weight") }
         return table
-    }
-
-    private static func load(_ field: ScenarioField, _ scenario: Scenario) throws(ScenarioError) -> Scenario.Load {
-        let members = try field.members(["per_second", "data_bytes", "accounts", "from", "until"])
-        let from = try members.number("from", 0...scenario.seconds, min(scenario.startWithin + 10, scenario.seconds))
-        return Scenario.Load(
-            perSecond: try members.number("per_second", 0.001...100_000, 5),
-            dataBytes: try members.whole("data_bytes", 0...100_000, 0),
-            accounts: try members.whole("accounts", 1...10_000, 50), from: from,
-            until: try members.number("until", from...scenario.seconds, max(from, scenario.seconds - 10)))
     }
 
     private static func fault(_ field: ScenarioField, _ seconds: Double, _ roster: Roster) throws(ScenarioError)

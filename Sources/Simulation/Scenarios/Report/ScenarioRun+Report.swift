@@ -44,7 +44,7 @@ extension ScenarioRun {
             },
             offences: tally.offences, offencesAmongHonest: judge.blame.charges, scores: scores(running),
             regions: regions(),
-            refusedSubmissions: users.refusals, deepestReorganization: tally.deepestReorganization,
+            refusedSubmissions: users?.workload.refusals ?? [:], deepestReorganization: tally.deepestReorganization,
             failures: tally.failures, samples: samples, faults: windows(), verdicts: [])
         report.delivery = delivery(canonical)
         report.recovery = recovery(canonical)

@@ -14,9 +14,9 @@ extension ScenarioRun {
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let highest = running.max { $0.chain.status.head.number < $1.chain.status.head.number }
-        let (acknowledged, lost) = highest.map(users.count) ?? (0, 0)
+        let audit: TransactionAudit? = highest.flatMap { users?.audit(at: $0, in: simulation) }
         return safety(report, running) + liveness(report, running)
-            + judge.inclusion(acknowledged: acknowledged, lost: lost) + judge.expectations
+            + judge.inclusion(audit ?? TransactionAudit()) + judge.expectations
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {

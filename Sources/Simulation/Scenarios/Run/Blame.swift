@@ -4,11 +4,11 @@ package import PeerBook
 import Primitives
 import SansIO
 
-/// The charges of honest nodes against honest nodes. None may be a fact, and none may end a session.
+/// The charges of honest nodes against honest nodes. There must be none.
 package struct Blame {
     package struct Case: Codable, Hashable, Sendable {
         enum Kind: String, Codable {
-            case fact, endedSession, ban
+            case fact, judgement, endedSession, ban
         }
 
         let kind: Kind
@@ -27,6 +27,9 @@ package struct Blame {
     private(set) var charges: [String: Int] = [:]
     private(set) var facts = 0
     private(set) var firstFact: Case?
+    /// The number of offences that aren't provable.
+    private(set) var judgements: Int = 0
+    private(set) var firstJudgement: Case?
     /// The number of sessions that ended because of an offence.
     private(set) var ended = 0
     private(set) var firstEnded: Case?
@@ -54,6 +57,7 @@ package struct Blame {
     package mutating func add(_ found: Case) {
         switch found.kind {
         case .fact: (facts, firstFact) = (facts + 1, firstFact ?? found)
+        case .judgement: (judgements, firstJudgement) = (judgements + 1, firstJudgement ?? found)
         case .endedSession: (ended, firstEnded) = (ended + 1, firstEnded ?? found)
         case .ban: banned.insert(found.of)
         }
@@ -64,7 +68,7 @@ package struct Blame {
         case .offence(_, let offence, _):
             charges["\(offence)", default: 0] += 1
             last[pair] = offence
-            return table[offence].isSubjective ? nil : (.fact, offence)
+            return (table[offence].isSubjective ? .judgement : .fact, offence)
         case .banned(_, let offence, _): return (.ban, offence)
         case .rotated:
             rotated = pair

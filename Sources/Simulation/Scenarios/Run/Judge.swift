@@ -49,6 +49,9 @@ package struct Judge {
                 "no honest node is charged with a fact by an honest one", blame.facts == 0,
                 found(blame.facts, blame.firstFact, "charges"), "0"),
             .safe(
+                "no honest node records an offence against an honest one", blame.facts + blame.judgements == 0,
+                found(blame.facts + blame.judgements, blame.firstJudgement ?? blame.firstFact, "offences"), "0"),
+            .safe(
                 "no honest node ends a session with an honest one for an offence", blame.ended == 0,
                 found(blame.ended, blame.firstEnded, "sessions"), "0"),
         ]
@@ -81,12 +84,29 @@ package struct Judge {
         return verdicts
     }
 
-    /// - Parameter lost: the acknowledged transactions that aren't in the chain at the end.
-    package func inclusion(acknowledged: Int, lost: Int) -> [Verdict] {
-        guard let limit = scenario.limits.lost, scenario.load != nil else { return [] }
-        let found = acknowledged > 0 ? "\(lost) of \(acknowledged) transactions aren't in the chain" : nil
-        let least = scenario.leastForInclusion
-        return [live("nothing acknowledged is lost", least: least, found: found, limit: "\(limit)") { lost <= limit }]
+    /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they
+    /// must also be mined or replaced by the end, unless they were dropped for a true reason.
+    package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
+        guard scenario.load != nil else { return [] }
+        let vanished: String? = audit.vanished.first.map {
+            "\(audit.vanished.count) are unknown to their nodes, the first: \($0)"
+        }
+        let untrue: String? = audit.falseReasons.first.map {
+            "\(audit.falseReasons.count) have a false reason, the first: \($0)"
+        }
+        let honest: Verdict = .safe(
+            "no accepted transaction is dropped without a true reason", vanished == nil && untrue == nil,
+            vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
+        guard let limit = scenario.limits.lost else { return [honest] }
+        let lost: Int = audit.unmined.count
+        let first: String = audit.firstStatus.map { "; the first is \($0)" } ?? ""
+        let found: String? =
+            audit.accepted > 0 ? "\(lost) of \(audit.accepted) transactions aren't in the chain\(first)" : nil
+        let least: Double = scenario.leastForInclusion
+        return [
+            honest,
+            live("nothing acknowledged is lost", least: least, found: found, limit: "\(limit)") { lost <= limit },
+        ]
     }
 
     /// A verdict that needs a minimum duration.

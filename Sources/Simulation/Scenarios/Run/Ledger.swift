@@ -97,6 +97,12 @@ struct ObservedExecutor: BlockExecutor {
         return try executor.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
     }
 
+    func callAsSystem(
+        _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
+    ) throws(ExecutionError) -> TransactionResult {
+        try executor.callAsSystem(contract, input, on: &state, in: context, config: config)
+    }
+
     func check(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) {

@@ -4,7 +4,10 @@ import DevP2P
 import EthCrypto
 import EthNode
 import Execution
+import Faults
 import Gossip
+import Links
+import Networks
 import NodeCore
 import NodeRecord
 import PeerBook
@@ -31,13 +34,19 @@ struct ScenarioNetwork {
     private let spammers: [Int: [PrivateKey]]
     /// The bootnodes of new nodes: the first few, in case some are down.
     private let bootnodes: [NodeContact]
+    /// The fixed peers of each node; nil if nodes use discovery.
+    private let neighbours: [[Int]]?
 
     init(
         _ scenario: Scenario, roles: [Int: Scenario.Adversary], seed: UInt64, start: UInt64
     ) throws(ScenarioError) {
         self.scenario = scenario
         self.roles = roles
-        let endpoints = Self.endpoints(scenario.nodes, roles, arePublic: scenario.reach != nil)
+        let endpoints = Self.endpoints(
+            scenario.nodes, roles, arePublic: scenario.hasPublicAddresses || scenario.reach != nil)
+        do { neighbours = try scenario.topology.neighbours(nodes: scenario.nodes, seed: seed) } catch {
+            throw ScenarioError("topology \(error)")
+        }
         self.endpoints = endpoints
         var random = NodeRandom(seed: seed, stream: 0x6b65_7973)
         keys = (0..<scenario.nodes).map { _ in PrivateKey.generate(using: &random) }
@@ -56,7 +65,9 @@ struct ScenarioNetwork {
                     GenesisAllocation(
                         address: $0.publicKey.address, account: GenesisAccount(balance: PoolSquatter.balance))
                 } + Self.unused(scenario.newcomers))
-        genesis.timestamp = start - 10
+        (genesis.timestamp, genesis.gasLimit) = (start - 10, scenario.gasLimit)
+        if let fork = scenario.fork { genesis.begin(with: fork) }
+        if let (fork, second) = scenario.hardFork { genesis.schedule(fork, at: start + UInt64(second)) }
         self.genesis = genesis
         bootnodes = zip(keys, endpoints).prefix(Self.bootnodeCount).map(NodeContact.init)
     }
@@ -95,9 +106,8 @@ struct ScenarioNetwork {
         return spammers
     }
 
-    /// Addresses 10.x.y.z in sequence. If adversaries share address ranges, or nodes punch holes, all addresses are public: each honest node
-    /// has a /24 of its own, two of them per /16 as in data centres, from 32.0.0.1 on, and the adversaries are spread
-    /// over the ranges 80.x.0.0/24.
+    /// Private addresses are 10.x.y.z in sequence. If adversaries share address ranges, all addresses are public, and the
+    /// adversaries are spread over the ranges 80.x.0.0/24.
     private static func endpoints(_ nodes: Int, _ roles: [Int: Scenario.Adversary], arePublic: Bool) -> [Endpoint] {
         guard arePublic || roles.values.contains(where: { $0.ranges != nil }) else {
             return (0..<nodes).map { Endpoint(ip: .v4(0x0a00_0001 + UInt32($0)), port: 30303) }
@@ -105,7 +115,7 @@ struct ScenarioNetwork {
         var hostile = 0
         return (0..<nodes).map { index in
             guard let ranges = roles[index]?.ranges else {
-                return Endpoint(ip: .v4(0x2000_0001 + UInt32(index / 2) << 16 + UInt32(index % 2) << 8), port: 30303)
+                return Endpoint(ip: Scenario.publicAddress(of: index), port: 30303)
             }
             defer { hostile += 1 }
             let place = hostile / ranges
@@ -128,11 +138,23 @@ struct ScenarioNetwork {
         configuration.node.maxPeers = roles[index]?.kind == .eclipse ? 2 * scenario.nodes : scenario.maxPeers
         configuration.node.reach = scenario.reach
         if scenario.isNewcomer(index) { configuration.chain.sync = .snap }
-        if let slots = scenario.poolSlots { configuration.chain.pool = Self.pool(slots) }
+        if let slots = scenario.poolSlots(of: index) { configuration.chain.pool = Self.pool(slots) }
+        (configuration.chain.targetGasLimit, configuration.chain.buildsWithBlobs) = (
+            scenario.gasLimit, scenario.hasBlobs
+        )
         if roles[index]?.kind.isTolerant == true {
             for offence in Offence.allCases { configuration.node.reputation[offence].points = 0 }
         }
-        configuration.node.bootnodes = bootnodes.filter { $0.publicKey != keys[index].publicKey }.map { .contact($0) }
+        guard let neighbours = neighbours?[index] else {
+            configuration.node.bootnodes = bootnodes.filter { $0.publicKey != keys[index].publicKey }.map {
+                .contact($0)
+            }
+            return configuration
+        }
+        // As in a cluster: the later node dials the earlier one, and both trust each other.
+        configuration.node.discoveryEnabled = false
+        configuration.node.staticPeers = neighbours.filter { $0 < index }.map { .contact(contact($0)) }
+        configuration.node.trustedPeers = neighbours.map { keys[$0].publicKey }
         return configuration
     }
 
@@ -148,16 +170,6 @@ struct ScenarioNetwork {
 
     /// The number of transactions that a squatter sends from each account.
     var squatted: Int { (scenario.poolSlots.map(Self.pool) ?? PoolLimits()).maxPerSender }
-
-    func transaction(_ nonce: UInt64, from account: Int) -> Transaction {
-        let dataBytes = scenario.load?.dataBytes ?? 0
-        return DynamicFeeTransaction(
-            chainID: Self.chainID, nonce: nonce, maxPriorityFeePerGas: 1_000_000_000,
-            maxFeePerGas: 1_000_000_000_000, gasLimit: UInt64(21_000 + 16 * dataBytes),
-            to: keys[account % keys.count].publicKey.address, value: 1,
-            data: [UInt8](repeating: 1, count: dataBytes)
-        ).signed(by: accounts[account])
-    }
 }
 
 extension NodeContact {

@@ -27,7 +27,8 @@ extension ScenarioRun {
     func perform(_ action: Action) throws(ScenarioError) {
         switch action {
         case .start(let index): try startNode(index)
-        case .transaction: sendTransaction()
+        case .transaction: serveUsers(isTurn: true)
+        case .tick: serveUsers(isTurn: false)
         case .cue(let cue): try follow(cue)
         case .misbehave(let index): misbehave(index)
         case .sample: takeSample()
@@ -115,6 +116,5 @@ extension ScenarioRun {
         } catch {
             throw ScenarioError("a node can't start again at \(Text.short(elapsed)) s: \(error)")
         }
-        for node in stopped where node.isRunning { users.restore(node, in: simulation) }
     }
 }

@@ -3,6 +3,7 @@ import EthCrypto
 import EthNode
 import EthWire
 import Faults
+import Gossip
 import NodeCore
 import PeerBook
 import Primitives
@@ -18,12 +19,15 @@ extension ScenarioRun {
         simulation.eventObserver = { [unowned self] node, event in
             if let event = event.event(of: EthNode.self) {
                 observe(event, by: node.index)
+            } else if let report = event.event(of: LocalTransactionReport.self) {
+                users?.note(report, of: node.index, at: elapsed)
             } else {
                 observe(event, by: node.index, indexes)
             }
         }
         simulation.lifeObserver = { [unowned self] node in
             tally.disrupted(at: elapsed)
+            users?.lifeChanged(of: node.index, at: elapsed)
             node.isRunning ? started(node.index) : stopped(node.index)
         }
     }

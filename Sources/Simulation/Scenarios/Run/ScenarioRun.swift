@@ -31,7 +31,8 @@ public final class ScenarioRun {
     /// The times during which each node was up, in seconds; infinity as the end if it is up now.
     var uptimes: [[ClosedRange<Double>]] = []
     var tally: Tally
-    let users: Users
+    /// Nil if the scenario has no transactions.
+    var users: Users?
     var judge: Judge
     let disturbances: [ClosedRange<Double>]
     var samples: [Report.Sample] = []
@@ -42,6 +43,7 @@ public final class ScenarioRun {
     enum Action {
         case start(Int)
         case transaction
+        case tick
         case cue(Director.Cue)
         case misbehave(Int)
         case sample
@@ -65,7 +67,10 @@ public final class ScenarioRun {
         transactions = Ledger(nodes: scenario.nodes)
         blocks = Ledger(nodes: scenario.nodes, keepsEarly: true)
         tally = Tally(nodes: scenario.nodes)
-        users = Users(network)
+        users = Workload(scenario, seed: seed, keys: network.accounts, config: network.genesis.config).map {
+            [transactions] in
+            Users($0, transactions)
+        }
         judge = Judge(scenario, scenario.roster)
         disturbances = scenario.disturbances(recovery: Self.recovery)
         sentBefore = [UInt64](repeating: 0, count: scenario.nodes)
@@ -117,7 +122,7 @@ public final class ScenarioRun {
         for second in stride(from: 1, through: scenario.seconds.rounded(.down), by: 1) {
             planned.append((second, .sample))
         }
-        if let load = scenario.load { planned.append((load.from, .transaction)) }
+        if let load = scenario.load { planned += [(load.from, .transaction), (load.from, .tick)] }
         planned += director.cues.map { ($0, .cue($1)) }
         for (index, role) in roles { planned.append((role.at, .misbehave(index))) }
         agenda = Agenda(planned)
@@ -147,7 +152,8 @@ public final class ScenarioRun {
     // MARK: Nodes
 
     func startNode(_ index: Int) throws(ScenarioError) {
-        let executor = ObservedExecutor(executor: TransferExecutor(), ledger: transactions, node: index)
+        let plain: any BlockExecutor = scenario.fork ?? .london > .london ? EVMExecutor() : TransferExecutor()
+        let executor = ObservedExecutor(executor: plain, ledger: transactions, node: index)
         let disk = SimulatedDisk(
             sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: !scenario.faults.isEmpty)
         do throws(NodeError) {
@@ -164,9 +170,12 @@ public final class ScenarioRun {
         if !director.disruptions.isEmpty { try enforce() }
     }
 
-    func sendTransaction() {
-        guard let load = scenario.load, elapsed <= load.until else { return }
-        let turns = users.takeTurn(in: simulation, transactions)
-        agenda.add(.transaction, at: load.from + Double(turns) / load.perSecond)
+    /// Lets the users act, and schedules their next action of that kind.
+    func serveUsers(isTurn: Bool) {
+        let now: Double = elapsed
+        if isTurn { users?.takeTurn(in: simulation, at: now) } else { users?.tick(in: simulation, at: now) }
+        for (node, input) in users?.takeInputs() ?? [] { simulation.handle(input, at: node) }
+        guard let next = isTurn ? users?.workload.nextTurn : now + Users.tickSeconds else { return }
+        agenda.add(isTurn ? .transaction : .tick, at: next)
     }
 }

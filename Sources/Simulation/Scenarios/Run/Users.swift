@@ -1,96 +1,194 @@
 import Chain
 import DevP2P
-import EthCrypto
 import EthNode
 import Execution
 import Gossip
 import NodeCore
 import Primitives
+import SansIO
 import Simulator
 import Storage
 import Synchronization
 
-/// The accounts that send a scenario's transactions, and the answers that they get. Each always uses the same node, so that its
-/// transactions keep their order.
-final class Users: Sendable {
-    private struct State {
-        var turns = 0
-        /// The next nonce of each account.
-        var nonces: [UInt64]
-        /// Of each account, the number of transactions that were acknowledged before any was refused.
-        var acknowledged: [UInt64]
-        var refusals: [String: Int] = [:]
+/// Connects a `Workload` to simulated nodes. It also stands in for their transaction journals, which are files in a process.
+struct Users {
+    /// The interval between calls of `tick`, in seconds.
+    static let tickSeconds: Double = 0.25
+
+    /// A node that users submit to.
+    private struct Gateway {
+        var journal: [PooledTransaction] = []
+        var outcomes: OutcomeHistory = OutcomeHistory()
+        /// The size of the journal at which it is compacted.
+        var compactAt: Int = 4_096
+        /// The parts of the journal that the node has yet to take since its last start.
+        var restoring: [[PooledTransaction]] = []
+        /// The batches that wait for their replies, by account; `Users.restorer` for a part of the journal.
+        var sent: [Int: [PooledTransaction]] = [:]
+        var replies: Replies = Replies()
     }
 
-    private let network: ScenarioNetwork
-    private let gateways: [Int]
-    private let state: Mutex<State>
-
-    init(_ network: ScenarioNetwork) {
-        (self.network, gateways) = (network, network.scenario.gateways)
-        let zeros = [UInt64](repeating: 0, count: network.accounts.count)
-        state = Mutex(State(nonces: zeros, acknowledged: zeros))
+    /// Nodes may reply on other threads.
+    private final class Replies: Sendable {
+        let byAccount: Mutex<[Int: SubmissionBatch.Results?]> = Mutex([:])
     }
 
-    /// The number of refused transactions by reason.
-    var refusals: [String: Int] { state.withLock { $0.refusals } }
+    private static let restorer: Int = -1
 
-    /// The next account sends a transaction, unless its node is away.
-    ///
-    /// - Returns: the number of turns so far.
-    func takeTurn(in simulation: Simulation, _ ledger: Ledger) -> Int {
-        let turn = state.withLock { state in
-            defer { state.turns += 1 }
-            return state.turns
-        }
-        let account = turn % network.accounts.count
-        guard let node = simulation.nodes.dropFirst(gateway(of: account)).first, node.isRunning, !node.isPaused else {
-            return turn + 1
-        }
-        let nonce = state.withLock { state in
-            defer { state.nonces[account] += 1 }
-            return state.nonces[account]
-        }
-        let transaction = network.transaction(nonce, from: account)
-        ledger.begin(transaction.hash, now: simulation.now)
-        simulation.handle(submission(transaction, nonce, account), at: node)
-        return turn + 1
+    private(set) var workload: Workload
+    private let ledger: Ledger
+    private var gateways: [Int: Gateway] = [:]
+    private var inputs: [(node: SimulatedNode, input: NodeInput)] = []
+    private var nextPoll: Double = 0
+
+    init(_ workload: Workload, _ ledger: Ledger) { (self.workload, self.ledger) = (workload, ledger) }
+
+    /// Lets the next user place an order, and submits what is due.
+    mutating func takeTurn(in simulation: Simulation, at now: Double) {
+        for node in workload.nodes { collect(from: node, in: simulation, at: now) }
+        if let hash = workload.takeTurn() { ledger.begin(hash, now: simulation.now) }
+        for node in workload.nodes { submit(to: node, in: simulation, at: now) }
     }
 
-    /// Gives a node that has started again what its users had sent, as `TransactionJournal` does in a process.
-    func restore(_ node: SimulatedNode, in simulation: Simulation) {
-        guard gateways.contains(node.index), network.scenario.load != nil else { return }
-        for (account, mined) in nonces(at: node).enumerated() where gateway(of: account) == node.index {
-            for nonce in stride(from: mined, to: state.withLock { $0.nonces[account] }, by: 1) {
-                simulation.handle(submission(network.transaction(nonce, from: account), nonce, account), at: node)
+    /// Retries what was refused, and asks for the status of what is unmined.
+    mutating func tick(in simulation: Simulation, at now: Double) {
+        let isPollDue: Bool = now >= nextPoll
+        if isPollDue { nextPoll = now + Workload.pollSeconds }
+        for index in workload.nodes {
+            collect(from: index, in: simulation, at: now)
+            if isPollDue, let node = available(index, in: simulation) { poll(node, at: now) }
+            submit(to: index, in: simulation, at: now)
+        }
+    }
+
+    /// A node has stopped or started. Batches without a reply stay unanswered, and the journal is loaded again.
+    mutating func lifeChanged(of node: Int, at now: Double) {
+        takeReplies(of: node, at: now)
+        guard var gateway = gateways.removeValue(forKey: node) else { return }
+        for account in gateway.sent.keys.sorted() where account != Self.restorer {
+            workload.received(nil, account: account, at: now)
+        }
+        var seen: Set<Hash32> = []
+        let kept: [PooledTransaction] = gateway.journal.reversed().filter {
+            gateway.outcomes[$0.hash] == nil && seen.insert($0.hash).inserted
+        }
+        (gateway.sent, gateway.replies, gateway.restoring) = (
+            [:], Replies(), SubmissionBatch.parts(of: kept.reversed())
+        )
+        gateways[node] = gateway
+    }
+
+    mutating func note(_ report: LocalTransactionReport, of node: Int, at now: Double) {
+        // The reply that has accepted a transaction precedes its outcome.
+        takeReplies(of: node, at: now)
+        record(report.revived.map { PooledTransaction($0) }, at: node)
+        for outcome in report.outcomes { gateways[node]?.outcomes[outcome.hash] = outcome.status }
+    }
+
+    /// Compares what was accepted with the chain of one node, and asks the gateways about the rest.
+    func audit(at best: SimulatedNode, in simulation: Simulation) -> TransactionAudit {
+        var audit: TransactionAudit = workload.audit(nonces: Self.nonces(of: workload.senders, at: best))
+        for (place, item) in audit.unmined.enumerated() {
+            guard let node = available(item.node, in: simulation) else { continue }
+            let status: TransactionStatus? = status(of: item.hash, at: node)
+            if status == nil { audit.vanished.append(item.hash) }
+            if place == 0 { audit.firstStatus = status.map { $0.name + ($0.reason.map { ": \($0)" } ?? "") } }
+        }
+        return audit
+    }
+
+    /// Returns a node if it takes calls now.
+    private func available(_ index: Int, in simulation: Simulation) -> SimulatedNode? {
+        guard let node = running(index, in: simulation), gateways[index]?.restoring.isEmpty ?? true else { return nil }
+        return node
+    }
+
+    private func running(_ index: Int, in simulation: Simulation) -> SimulatedNode? {
+        simulation.nodes.dropFirst(index).first.flatMap { $0.isRunning && !$0.isPaused ? $0 : nil }
+    }
+
+    private mutating func collect(from index: Int, in simulation: Simulation, at now: Double) {
+        takeReplies(of: index, at: now)
+        let baseFee: UInt256? = available(index, in: simulation).map { $0.chain.transactionPool.head.baseFee ?? .zero }
+        workload.set(baseFee.map { Workload.Market(baseFee: $0, unixTime: simulation.now.unixSeconds) }, at: index)
+    }
+
+    private mutating func takeReplies(of index: Int, at now: Double) {
+        let replies: [Int: SubmissionBatch.Results?]? = gateways[index]?.replies.byAccount.withLock { replies in
+            defer { replies = [:] }
+            return replies
+        }
+        for (account, results) in (replies ?? [:]).sorted(by: { $0.key < $1.key }) {
+            let sent: [PooledTransaction] = gateways[index]?.sent.removeValue(forKey: account) ?? []
+            guard account != Self.restorer else {
+                if results != nil { gateways[index]?.restoring.removeFirst() }
+                continue
+            }
+            let responses: [Workload.Response]? = results?.map { result in
+                if case .failure(let error) = result { .refused("\(error)") } else { .accepted }
+            }
+            record(zip(sent, responses ?? []).filter { $1.meaning(isInDoubt: false) == .accepted }.map(\.0), at: index)
+            workload.received(responses, account: account, at: now)
+        }
+    }
+
+    private mutating func record(_ transactions: [PooledTransaction], at node: Int) {
+        gateways[node]?.journal += transactions
+        for transaction in transactions { gateways[node]?.outcomes[transaction.hash] = nil }
+    }
+
+    private mutating func submit(to index: Int, in simulation: Simulation, at now: Double) {
+        guard let node = running(index, in: simulation) else { return }
+        var batches: [(account: Int, transactions: [PooledTransaction])] = workload.takeBatches(for: index, at: now)
+        if let part = gateways[index]?.restoring.first, gateways[index]?.sent.isEmpty ?? false {
+            batches.append((Self.restorer, part))
+        }
+        for (account, transactions) in batches {
+            gateways[index, default: Gateway()].sent[account] = transactions
+            for transaction in transactions { ledger.begin(transaction.hash, now: simulation.now) }
+            let receiver: ReplyTo<SubmissionBatch.Results?> = ReplyTo { [replies = gateways[index]?.replies] results in
+                replies?.byAccount.withLock { _ = $0.updateValue(results, forKey: account) }
+            }
+            let batch: SubmissionBatch = SubmissionBatch(transactions, isRestored: account == Self.restorer, receiver)
+            inputs.append((node, .command(EthNode.builtIn[0], batch)))
+        }
+    }
+
+    /// Removes and returns the inputs for nodes. Their events come back to this value, so its caller hands them over.
+    mutating func takeInputs() -> [(node: SimulatedNode, input: NodeInput)] {
+        defer { inputs = [] }
+        return inputs
+    }
+
+    private mutating func poll(_ node: SimulatedNode, at now: Double) {
+        let accounts: [(account: Int, address: Address)] = workload.watchedAccounts(at: node.index, now: now)
+        let nonces: [Address: UInt64] = Self.nonces(of: accounts.map(\.address), at: node)
+        for (account, address) in accounts {
+            for (nonce, hash) in workload.watched(by: account, nonce: nonces[address] ?? 0, at: now) {
+                guard !node.chain.transactionPool.contains(hash),
+                    case .dropped(let reason)? = status(of: hash, at: node)
+                else { continue }
+                workload.dropped(hash, nonce: nonce, account: account, reason: reason)
             }
         }
+        guard var gateway = gateways[node.index], gateway.journal.count >= gateway.compactAt else { return }
+        let view: PoolView = PoolView(of: node.chain)
+        gateway.journal.removeAll { !view.keeps($0.hash) }
+        gateway.compactAt = max(4_096, 2 * gateway.journal.count)
+        gateways[node.index] = gateway
     }
 
-    /// The number of acknowledged transactions, and of those that a node's chain lacks.
-    func count(at node: SimulatedNode) -> (acknowledged: Int, lost: Int) {
-        let acknowledged = state.withLock { $0.acknowledged }
-        let lost = zip(acknowledged, nonces(at: node)).map { $0 - min($0, $1) }
-        return (Int(acknowledged.reduce(0, +)), Int(lost.reduce(0, +)))
-    }
-
-    private func gateway(of account: Int) -> Int { gateways[account % gateways.count] }
-
-    private func nonces(at node: SimulatedNode) -> [UInt64] {
-        var world = try? WorldState(after: node.chain.status.head.hash, in: ChainStore(node.store))
-        return network.accounts.map { (try? world?.account($0.publicKey.address))?.nonce ?? 0 }
-    }
-
-    private func submission(_ transaction: Transaction, _ nonce: UInt64, _ account: Int) -> NodeInput {
-        let receiver = ReplyTo<Result<Hash32, PoolError>?> { [self] answer in
-            state.withLock { state in
-                switch answer {
-                case .success?: if state.acknowledged[account] == nonce { state.acknowledged[account] += 1 }
-                case .failure(let error)?: state.refusals["\(error)", default: 0] += 1
-                case nil: break
-                }
-            }
+    /// As `starling_transactionStatus`.
+    private func status(of hash: Hash32, at node: SimulatedNode) -> TransactionStatus? {
+        if let location = try? ChainStore(node.store).transactionLocation(hash) {
+            return .mined(block: location.number)
         }
-        return .submit(transaction, receiver)
+        return PoolView(of: node.chain).status(of: hash) ?? gateways[node.index]?.outcomes[hash]
+    }
+
+    private static func nonces(of addresses: [Address], at node: SimulatedNode) -> [Address: UInt64] {
+        guard !addresses.isEmpty else { return [:] }
+        var world: WorldState? = try? WorldState(after: node.chain.status.head.hash, in: ChainStore(node.store))
+        return Dictionary(uniqueKeysWithValues: addresses.map { ($0, (try? world?.account($0))?.nonce ?? 0) })
     }
 }

@@ -1,0 +1,37 @@
+import CSpawn
+import Foundation
+
+/// Gives the nodes of a cluster public addresses without reaching the internet: the whole program moves into a network
+/// namespace of its own, in which those addresses are local.
+package enum PublicAddresses {
+    /// Completes a sentence about a setting that needs them.
+    package static let requirement: String =
+        "which needs the programs unshare and ip (Debian: iproute2), and permission to create a network namespace"
+
+    /// It is set inside the namespace. Names that begin with STARLING_ are settings.
+    private static let marker: String = "IN_STARLING_NAMESPACE"
+    private static let setUp: String =
+        "PATH=$PATH:/usr/sbin:/sbin; ip link set lo up && ip route add local 32.0.0.0/8 dev lo && export \(marker)=1"
+
+    /// Whether this process is inside the namespace.
+    package static var areAvailable: Bool { ProcessInfo.processInfo.environment[marker] != nil }
+
+    /// Starts this program again inside the namespace, with the same arguments. Returns only if it is already inside,
+    /// or if the namespace can't be created.
+    package static func enter() {
+        guard !areAvailable, let program = Bundle.main.executablePath else { return }
+        let unshare: [String] = ["unshare", "--net"] + (geteuid() == 0 ? [] : ["--map-current-user", "--keep-caps"])
+        let trial: Process = Process()
+        (trial.executableURL, trial.arguments) = (URL(filePath: "/usr/bin/env"), unshare + ["sh", "-c", setUp])
+        (trial.standardOutput, trial.standardError) = (FileHandle.nullDevice, FileHandle.nullDevice)
+        guard (try? trial.run()) != nil else { return }
+        trial.waitUntilExit()
+        guard trial.terminationStatus == 0 else { return }
+        // The calling thread may block signals, and the new program would inherit that.
+        var none: sigset_t = sigset_t()
+        pthread_sigmask(SIG_SETMASK, &none, nil)
+        let command: [String] =
+            unshare + ["sh", "-c", setUp + " && exec \"$@\"", "sh", program] + CommandLine.arguments.dropFirst()
+        execvp(command[0], command.map { strdup($0) } + [nil])
+    }
+}

@@ -1,0 +1,77 @@
+import Chain
+import Faults
+import Links
+import Networks
+
+// Reads the members of a scenario file that describe the topology, the chain's rules and the load.
+extension Scenario {
+    private enum Addresses: String, CaseIterable { case `public`, `private` }
+    private enum Mix: String, CaseIterable { case mixed, uniform }
+
+    /// Limits that are set for equal transactions: the others would miss them by their size alone.
+    private static let uniformLimits: [String] = [
+        "reach_seconds", "delivery_seconds", "included_share", "block_seconds_p95", "block_duplicates",
+        "transaction_duplicates", "bytes_per_second", "peak_bytes_per_second",
+    ]
+
+    mutating func readNetwork(_ members: [String: ScenarioField]) throws(ScenarioError) {
+        if let field = members["pool_slots"] {
+            let sizes: [ScenarioField] = if case .list = field.value { try field.list() } else { [field] }
+            poolSlotsByNode = try sizes.map { field throws(ScenarioError) in try field.whole(64...1_000_000) }
+        }
+        hasPublicAddresses = try members["addresses"]?.choice(Addresses.self) != .private
+        guard let field = members["topology"] else { return }
+        guard let shape = NetworkShape(try field.string()) else { throw field.error("must be \(NetworkShape.forms)") }
+        topology = shape
+        let nodes: Int = nodes
+        guard shape != .full || nodes <= maxPeers + 1,
+            try field.checking({ () throws(Misstatement) in try shape.neighbours(nodes: nodes, seed: 1) })?
+                .allSatisfy({ $0.count <= maxPeers }) ?? true
+        else { throw field.error("gives a node more than \(maxPeers) peers; raise 'max_peers'") }
+    }
+
+    mutating func readChain(_ blocks: [String: ScenarioField]) throws(ScenarioError) {
+        gasLimit = UInt64(try blocks.whole("gas_limit", 100_000...10_000_000_000, Int(gasLimit)))
+        fork = try blocks["fork"].map { field throws(ScenarioError) in try Self.fork(field, from: .london) }
+        hasBlobs = try blocks.bool("blobs")
+        for name in ["blobs", "hard_fork"] where fork ?? .london < .cancun {
+            if let field = blocks[name] { throw field.error("needs 'fork', with cancun or a later one") }
+        }
+        guard let field = blocks["hard_fork"], let fork else { return }
+        let members: [String: ScenarioField] = try field.members(["to", "at"])
+        guard let next = members["to"], let at = members["at"] else { throw field.error("needs 'to' and 'at'") }
+        hardFork = (try Self.fork(next, from: .prague), try at.number(0...seconds))
+        if let hardFork, hardFork.fork <= fork { throw next.error("must be later than \(fork.name)") }
+    }
+
+    /// Call this when `given` and the adversaries are known.
+    func readLoad(_ field: ScenarioField) throws(ScenarioError) -> Load {
+        let members: [String: ScenarioField] = try field.members([
+            "per_second", "data_bytes", "accounts", "from", "until", "mix", "nodes",
+        ])
+        let from: Double = try members.number("from", 0...seconds, min(startWithin + 10, seconds))
+        var load: Load = Load(
+            perSecond: try members.number("per_second", 0.001...100_000, 5),
+            dataBytes: try members.whole("data_bytes", 0...100_000, 0),
+            accounts: try members.whole("accounts", 1...10_000, 50), from: from,
+            until: try members.number("until", from...seconds, max(from, seconds - 10)))
+        let isMeasured: Bool = !adversaries.isEmpty || Self.uniformLimits.contains { given.contains("limits.\($0)") }
+        let usual: Mix = isMeasured || members["data_bytes"] != nil ? .uniform : .mixed
+        load.isMixed = try members["mix"]?.choice(Mix.self) ?? usual == .mixed
+        if load.isMixed, let size = members["data_bytes"] { throw size.error("is for the mix 'uniform'") }
+        if let named = members["nodes"] {
+            let (text, roster): (String, Roster) = (try named.nodes(), roster)
+            load.nodes = try named.checking { () throws(Misstatement) in try roster.groups([text], for: .isolation) }
+                .first
+        }
+        return load
+    }
+
+    private static func fork(_ field: ScenarioField, from first: Fork) throws(ScenarioError) -> Fork {
+        let forks: [Fork] = Fork.ofNewChains.filter { $0 >= first }
+        guard let fork = Fork(name: try field.string()), forks.contains(fork) else {
+            throw field.error("must be one of \(forks.map(\.name).joined(separator: ", "))")
+        }
+        return fork
+    }
+}

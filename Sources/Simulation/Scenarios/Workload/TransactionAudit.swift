@@ -1,0 +1,47 @@
+import Chain
+package import Primitives
+
+/// What has become of the transactions that nodes have accepted in a run.
+package struct TransactionAudit: Sendable {
+    /// An accepted transaction whose nonce the chain hasn't reached.
+    package struct Unmined: Sendable {
+        package let hash: Hash32
+        /// The node that has accepted it.
+        package let node: Int
+    }
+
+    /// Replacements count too.
+    package internal(set) var accepted: Int = 0
+    /// The number that their nodes have reported as dropped.
+    package internal(set) var dropped: Int = 0
+    /// Those of them whose reason isn't true, each with that reason.
+    var falseReasons: [String] = []
+    /// Neither mined nor replaced nor dropped, by account and nonce.
+    package internal(set) var unmined: [Unmined] = []
+    /// Those of them that their running node doesn't know.
+    package var vanished: [Hash32] = []
+    /// What its node says about the first of them.
+    package var firstStatus: String?
+
+    package init() {}
+}
+
+extension Workload {
+    /// The addresses of all accounts that have an accepted transaction.
+    package var senders: [Address] { accounts.filter { $0.acceptedEnd > 0 }.map(\.address) }
+
+    /// Compares the accepted transactions with a chain. Only the users have their keys, so a transaction whose nonce the
+    /// chain has passed is either mined or replaced.
+    ///
+    /// - Parameter nonces: those of `senders` at the head of the chain.
+    package func audit(nonces: [Address: UInt64]) -> TransactionAudit {
+        var audit: TransactionAudit = tally
+        for account in accounts {
+            for nonce in stride(from: nonces[account.address] ?? 0, to: account.acceptedEnd, by: 1) {
+                guard let item = account.accepted[nonce] else { continue }
+                audit.unmined.append(TransactionAudit.Unmined(hash: item.transaction.hash, node: account.node))
+            }
+        }
+        return audit
+    }
+}
