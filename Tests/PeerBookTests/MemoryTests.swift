@@ -72,6 +72,25 @@ struct MemoryTests {
         #expect(next.accept(Node(4, ip: "34.9.9.9")).refusal == nil)
     }
 
+    @Test("bans and subnet scores that earlier releases stored for 100.64.0.0/10 are dropped")
+    func sharedAddressSpace() {
+        var rounds: Rounds = Rounds(PeerLimits(maxPeers: 60))
+        for number in UInt64(1)...3 {
+            let peer: ConnectionID = rounds.accept(Node(number, ip: "34.64.9.9")).connection
+            _ = rounds.book.report(.invalidResponse, by: peer, now: rounds.now)
+            rounds.now = rounds.now + .seconds(31)
+        }
+        let records: [PeerRecord] = rounds.book.collectRecords(now: rounds.now).filter { $0.key.count == 5 }
+            .map { PeerRecord(key: [$0.key[0], 100] + $0.key[2...], value: $0.value) }
+        var next: Rounds = Rounds()
+        next.now = rounds.now
+        let damaged: Int = next.book.restore(records, now: next.now).count
+        #expect(records.count == 2 && damaged == 0)
+        let node: Node = Node(4, ip: "100.64.9.9")
+        #expect(next.book.subnetScore(of: node.contact.ip, now: next.now) == 0)
+        #expect(next.accept(node).refusal == nil)
+    }
+
     @Test("anchors are dialed first, then others that were good, without any bootnode")
     func contacts() {
         var rounds = Rounds(PeerLimits(maxPeers: 36))

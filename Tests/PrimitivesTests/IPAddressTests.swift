@@ -65,11 +65,14 @@ import Testing
         func ip(_ text: String) throws -> IPAddress { try #require(IPAddress(text)) }
         for lan in [
             "10.1.2.3", "172.16.0.1", "172.31.255.255", "192.168.4.4", "169.254.1.1", "127.9.9.9", "::1", "fd00::1",
-            "fe80::1",
+            "fe80::1", "100.64.0.0", "100.127.255.255",
         ] {
             #expect(try ip(lan).isLAN, "\(lan)")
         }
-        for other in ["9.255.255.255", "172.15.0.1", "172.32.0.1", "192.169.0.1", "8.8.8.8", "fec0::1", "2001:db8::1"] {
+        for other in [
+            "9.255.255.255", "172.15.0.1", "172.32.0.1", "192.169.0.1", "8.8.8.8", "100.63.255.255", "100.128.0.0",
+            "fec0::1", "2001:db8::1",
+        ] {
             #expect(try !ip(other).isLAN, "\(other)")
         }
         #expect(try ip("127.0.0.1").isLoopback && ip("::1").isLoopback && !ip("128.0.0.1").isLoopback)

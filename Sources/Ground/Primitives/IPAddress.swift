@@ -92,12 +92,16 @@ public enum IPAddress: Hashable, Sendable {
         }
     }
 
-    /// Whether it is a loopback, private (RFC 1918), unique local (RFC 4193) or link-local address: limits per subnet
-    /// don't apply to these, since one local network may hold many nodes.
+    /// Whether it is a loopback, private (RFC 1918), shared (RFC 6598), unique local (RFC 4193) or link-local address.
+    /// Subnet limits don't apply to these, since one private network may hold many nodes.
+    ///
+    /// Unlike go-ethereum, this includes 100.64.0.0/10: Kubernetes pods, Tailscale and carrier-grade NATs use that
+    /// range, and it isn't routed on the internet.
     public var isLAN: Bool {
         switch self {
         case .v4(let value):
             isLoopback || value >> 24 == 10 || value >> 20 == 0xac1 || value >> 16 == 0xc0a8 || value >> 16 == 0xa9fe
+                || value >> 22 == 0x191
         case .v6(let high, _): isLoopback || high >> 57 == 0x7e || high >> 54 == 0x3fa
         }
     }

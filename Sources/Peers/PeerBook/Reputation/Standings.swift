@@ -78,9 +78,10 @@ struct Standings: Sendable {
         store(standing, for: id, table, now: now)
     }
 
-    /// Takes the ban of an address from an earlier run, unless there is one of this run.
+    /// Takes the ban of an address from an earlier run, unless there is one of this run. Private addresses are never
+    /// banned, but earlier releases stored bans for 100.64.0.0/10.
     mutating func restore(_ ban: AddressBan, of ip: IPAddress) {
-        guard addresses[ip] == nil, addresses.count < capacity else { return }
+        guard !ip.isLAN, addresses[ip] == nil, addresses.count < capacity else { return }
         addresses[ip] = ban
     }
 

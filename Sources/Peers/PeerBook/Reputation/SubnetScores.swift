@@ -57,9 +57,10 @@ struct SubnetScores: Sendable {
         return entry.reachedClose && !wasClosed
     }
 
-    /// Takes an entry of an earlier run, unless there is one of this run.
+    /// Takes an entry of an earlier run, unless there is one of this run. Private subnets have no score, but earlier
+    /// releases stored scores for 100.64.0.0/10.
     mutating func restore(_ entry: Entry, of subnet: Subnet, _ table: ReputationTable, now: Instant) {
-        guard entries[subnet] == nil, entries.count < capacity else { return }
+        guard !subnet.first.isLAN, entries[subnet] == nil, entries.count < capacity else { return }
         store(entry, for: subnet, table, now: now)
     }
 
