@@ -145,6 +145,24 @@ struct KernelTests {
         #expect(events(core.takeEffects()) == [.greeted(7)])
     }
 
+    @Test("an offence is an event only if the peer book charges it")
+    func excusedOffences() throws {
+        var core: NodeCore = try node()
+        join(&core)
+        let id: ConnectionID = ConnectionID(accepted: 1)
+        // So much data explains a timeout: the peer may have an upload limit.
+        core.peers.credit(.usefulResponse, to: id, bytes: 100 << 10, now: now)
+        core.report(.requestTimeout, by: id)
+        core.report(.malformedMessage, by: id)
+        // The peer is being disconnected, so it isn't charged again.
+        core.report(.spam, by: id)
+        core.carryOutPeerBook()
+        let reported: [Offence] = core.takeEffects().compactMap {
+            if case .event(.offence(_, let offence)) = $0 { offence } else { nil }
+        }
+        #expect(reported == [.malformedMessage] && core.journal.count(of: .offence) == 1)
+    }
+
     @Test("a command is answered on the way that it brought")
     func reply() throws {
         var core = try node()

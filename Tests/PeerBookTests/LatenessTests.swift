@@ -15,7 +15,7 @@ struct LatenessTests {
         rounds.book.credit(.usefulResponse, to: peer, bytes: 100 << 10, latency: .seconds(1), now: rounds.now)
         for _ in 0..<5 {
             rounds.now = rounds.now + .seconds(5)
-            #expect(rounds.book.report(offence, by: peer, now: rounds.now) == .keep)
+            #expect(rounds.book.report(offence, by: peer, now: rounds.now) == .excused)
         }
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 0)
         // 100 seconds for 100 KiB: 25 have passed, and five answers have used up 40.

@@ -142,8 +142,10 @@ extension NodeCore {
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
         let connection = connections[id]
+        let verdict: Verdict = peers.report(offence, by: id, now: now)
+        guard verdict != .excused else { return }
         if let peer = connection?.peer ?? connection?.session?.peer { emit(.offence(peer, offence)) }
-        if case .disconnect(let reason) = peers.report(offence, by: id, now: now) { close(id, reason) }
+        if case .disconnect(let reason) = verdict { close(id, reason) }
     }
 
     /// Dials the nodes that the peer book has chosen.

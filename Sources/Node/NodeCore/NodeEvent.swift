@@ -10,7 +10,7 @@ public enum NodeEvent: Sendable {
     case peerDisconnected(Peer, CloseCause)
     /// A connection ended before it became a peer, or was refused.
     case connectionRefused(Endpoint, reason: String)
-    /// A peer has broken a rule of a protocol.
+    /// A peer was penalized for breaking a protocol rule. Offences that the peer book excuses are not reported.
     case offence(Peer, Offence)
     /// A decision of the peer book, with its reason.
     case peerBook(PeerEvent)

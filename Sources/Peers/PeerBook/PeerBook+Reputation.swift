@@ -29,14 +29,14 @@ extension PeerBook {
 
     /// Charges a connected node with an offence. If the verdict is to disconnect, the connection no longer counts.
     ///
-    /// Late and empty answers are none while a limit of the peer's upload explains them (`Usefulness`).
+    /// Late and empty responses are excused if a relay, a network change or the peer's upload limit can explain them.
     package mutating func report(_ offence: Offence, by connection: ConnectionID, now: Instant) -> Verdict {
-        guard let link = connections[connection], let id = link.node else { return .keep }
+        guard let link = connections[connection], let id = link.node else { return .excused }
         if offence.isLateness {
-            guard !link.isRelayed, !isOfFormerNetwork(link, now: now) else { return .keep }
+            guard !link.isRelayed, !isOfFormerNetwork(link, now: now) else { return .excused }
             var isExplained = false
             connections.updateUsefulness(of: connection) { isExplained = $0.explainsLateness(now: now) }
-            if isExplained { return .keep }
+            if isExplained { return .excused }
         }
         let verdict = judge(offence, by: id, at: link.endpoint.ip, now: now)
         if case .disconnect(let reason) = verdict { end(connection, .local(reason), now: now) }
