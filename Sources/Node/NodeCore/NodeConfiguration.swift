@@ -42,9 +42,10 @@ public struct NodeConfiguration: Sendable {
     /// The nodes that discovery begins with. They may be on any chain, and accept no connections. Nodes given by host
     /// name are looked up repeatedly.
     public var bootnodes: [NodeReference] = []
-    /// The nodes that the node keeps connections to. They may be given by host name.
+    /// The nodes that the node keeps connections to. They may be given by host name. Subnet limits and connection
+    /// throttling don't apply to them.
     public var staticPeers: [NodeReference] = []
-    /// The nodes that may always connect, even if all slots are taken.
+    /// The nodes that may always connect, even if all slots are taken, and regardless of limits on their address.
     public var trustedPeers: [PublicKey] = []
     /// The maximum number of peers.
     public var maxPeers = 50

@@ -34,14 +34,26 @@ extension PeerBook {
         guard contact.isDialable else { return .notDialable }
         pardon(contact.id, now: now)
         backoff.reset(contact.id)
+        provisional.expect(contact.id, at: contact.ip)
         if candidates[contact.id] == nil { candidates.tallies[.operator, default: SourceTally()].note(nil) }
         return insertCandidate(contact, from: .operator, now: now)
     }
 
+    /// Adds a static node whose host name isn't resolved yet. It can connect to this node in the meantime.
+    package mutating func addStatic(named id: NodeID, now: Instant) {
+        if id != localID, namedStatics.insert(id).inserted { pardon(id, now: now) }
+    }
+
+    /// Records an address that a trusted or static node may connect from. Other nodes are ignored.
+    package mutating func expect(_ id: NodeID, at ip: IPAddress) {
+        if isOperatorPeer(id) { provisional.expect(id, at: ip) }
+    }
+
     /// Disconnects a node that the operator no longer wants, and removes it from the candidates.
     package mutating func removeStatic(_ id: NodeID, now: Instant) {
-        trusted.remove(id)
+        namedStatics.remove(id)
         candidates.clearStatic(id)
+        removeTrusted(id)
         for link in connections.links(of: id) { close(link.connection, .requested, now: now) }
         if candidates[id] != nil { emit(.candidateDropped(id, .removed)) }
         candidates.remove(id)
@@ -58,7 +70,10 @@ extension PeerBook {
     }
 
     /// Treats a node as any other again. Its connection stays.
-    package mutating func removeTrusted(_ id: NodeID) { trusted.remove(id) }
+    package mutating func removeTrusted(_ id: NodeID) {
+        trusted.remove(id)
+        if !isStatic(id) { provisional.forget(id) }
+    }
 
     /// Why a node isn't worth a dial; nil if it is.
     func candidateRefusal(of contact: NodeContact, from source: ContactSource, now: Instant) -> CandidateRefusal? {
@@ -66,16 +81,15 @@ extension PeerBook {
         // In a special network there can only be a node that has answered from there.
         let hasAnswered = source == .discv4 || source == .discv5
         if !contact.isDialable || !hasAnswered && RelayRules.isSpecial(contact.ip) { return .notDialable }
-        if standings.ban(of: contact.id, now: now) != nil || standings.isBanned(contact.ip, table, now: now) {
-            return .banned
-        }
+        if standings.ban(of: contact.id, now: now) != nil { return .banned }
+        if standings.isBanned(contact.ip, table, now: now), !isOperatorPeer(contact.id) { return .banned }
         if !hasEnoughWork(contact.id) { return .insufficientWork }
         return candidates.unfiltered.contains(contact.id) ? nil : candidateFilter?.refusal(of: contact.record)
     }
 
     /// Whether the id carries the proof of work that this node demands. The operator's peers are exempt.
     func hasEnoughWork(_ id: NodeID) -> Bool {
-        limits.minNodeIDWork <= 0 || trusted.contains(id) || isStatic(id) || id.work >= limits.minNodeIDWork
+        limits.minNodeIDWork <= 0 || isOperatorPeer(id) || id.work >= limits.minNodeIDWork
     }
 
     /// - Returns: `hearsayFull` if the share of hearsay is used up.

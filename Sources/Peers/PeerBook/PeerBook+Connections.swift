@@ -6,6 +6,8 @@ package import SansIO
 
 // From the key exchange to a peer.
 extension PeerBook {
+    private var duplicates: DuplicateRule { DuplicateRule(limits: limits, localID: localID) }
+
     /// The key exchange of a connection is done.
     ///
     /// If both nodes have dialed each other, both keep the connection that the node with the lower id has dialed.
@@ -16,6 +18,12 @@ extension PeerBook {
     ) -> DisconnectReason? {
         guard let link = connections[connection] else { return .requested }
         let id = key.nodeID
+        if link.deferral != nil { provisional.chargeHandshake(to: link.endpoint.ip, now: now) }
+        if let deferral = link.deferral, !isOperatorPeer(id) {
+            emit(.inboundRefused(link.endpoint, deferral.refusal))
+            end(connection, .local(.tooManyPeers), isExplained: true, now: now)
+            return .tooManyPeers
+        }
         if let refusal = identityRefusal(of: id, link, now: now) {
             if refusal == .alreadyConnected { checkOldSessions(of: id, now: now) }
             return refuse(connection, id, refusal, now: now)
@@ -28,7 +36,7 @@ extension PeerBook {
         candidates.setBusy(id)
         if !link.isInbound { candidates.noteReached(id, at: link.endpoint) }
         for other in connections.links(of: id)
-        where other.connection != connection && isWinner(link, over: other, node: id, now: now) {
+        where other.connection != connection && duplicates.isWinner(link, over: other, node: id, now: now) {
             close(other.connection, .alreadyConnected, now: now)
         }
         return nil
@@ -41,12 +49,13 @@ extension PeerBook {
     package mutating func greeted(_ connection: ConnectionID, now: Instant) -> DisconnectReason? {
         guard let link = connections[connection], let id = link.node else { return .requested }
         guard link.phase == .identified else { return nil }
-        if link.isInbound, !trusted.contains(id), makeRoom(for: link.endpoint.ip, in: .session, now: now) != nil {
+        if link.isInbound, !isOperatorPeer(id), makeRoom(for: link.endpoint.ip, in: .session, now: now) != nil {
             return refuse(connection, id, .tooManyPendingSessions, now: now)
         }
         connections.greet(connection, now: now)
         // Only now is it known that the key exchange wasn't a replay.
-        for old in connections.links(of: id) where hasMoved(from: old, to: link, now: now) {
+        if link.isInbound { expect(id, at: link.endpoint.ip) }
+        for old in connections.links(of: id) where duplicates.hasMoved(from: old, to: link, now: now) {
             close(old.connection, .alreadyConnected, now: now)
         }
         return nil
@@ -94,8 +103,8 @@ extension PeerBook {
         if let refusal = reputationRefusal(of: id, link, now: now) { return refusal }
         let others = connections.links(of: id).filter { $0.connection != link.connection }
         return others.allSatisfy {
-            isWinner(link, over: $0, node: id, now: now) || $0.phase == .opening
-                || hasMoved(from: $0, to: link, now: now)
+            duplicates.isWinner(link, over: $0, node: id, now: now) || $0.phase == .opening
+                || duplicates.hasMoved(from: $0, to: link, now: now)
         } ? nil : .alreadyConnected
     }
 
@@ -134,27 +143,5 @@ extension PeerBook {
         for old in connections.links(of: id) where old.isReady(for: limits.duplicateGrace, now: now) {
             demandAnswer(of: old.connection)
         }
-    }
-
-    /// Whether a node that connects again must have lost its old session: it has dialed twice, or it has another address.
-    private func hasMoved(from old: ConnectionTable.Link, to link: ConnectionTable.Link, now: Instant) -> Bool {
-        limits.followsMovedPeers && link.isInbound && !link.endpoint.ip.isLAN && !link.isRelayed
-            && old.isReady(for: limits.duplicateGrace, now: now)
-            && (old.isInbound || old.endpoint.ip != link.endpoint.ip)
-    }
-
-    /// Whether a connection that was just identified replaces another one to the same node.
-    ///
-    /// Both ends get the same answer, since it depends on the ids and directions only. Once a session has been open for
-    /// `PeerLimits.duplicateGrace`, it stays: then a duplicate is a mistake, or the old connection is dead
-    /// (`checkOldSessions`). A dial without a TCP connection (`opening`) neither wins nor loses: it may never connect.
-    private func isWinner(
-        _ link: ConnectionTable.Link, over other: ConnectionTable.Link, node id: NodeID, now: Instant
-    ) -> Bool {
-        guard link.isInbound != other.isInbound, !other.isReady(for: limits.duplicateGrace, now: now) else {
-            return false
-        }
-        let dialer = link.isInbound ? id : localID
-        return dialer == min(id, localID)
     }
 }

@@ -46,7 +46,8 @@ extension PeerBook {
 
     /// Why a candidate isn't dialed now; nil if it may be.
     ///
-    /// For a static candidate only the first two reasons count, and for one that is trusted too only the second.
+    /// For a static candidate only the first two reasons count, and for one that is trusted too only the second. No
+    /// subnet limit applies to a trusted candidate.
     package func checkDial(_ id: NodeID, now: Instant) -> DialRefusal? {
         guard let candidate = candidates[id] else { return .notCandidate(.notDialable) }
         let ip = candidate.contact.ip
@@ -56,6 +57,7 @@ extension PeerBook {
         if let refusal = candidateRefusal(of: candidate.contact, from: .discv4, now: now) {
             return .notCandidate(refusal)
         }
+        if isOperatorPeer(id) { return nil }
         if standings[id]?.state(table, now: now) == .excluded { return .excluded }
         let maxPeers = contacts.isProven(id) ? limits.maxPeersPerSubnet : maxPeersPerSubnet(at: ip, now: now)
         if connections.subnets.count(of: ip) >= maxPeers { return .subnetFull }
@@ -74,7 +76,8 @@ extension PeerBook {
             guard let id = candidates.drawStatic(random: &random) ?? drawCandidate(now: now) else { return nil }
             switch checkDial(id, now: now) {
             case nil: return candidates[id]
-            case .noSlot: return nil
+            // A static node that waits for a slot must not block trusted ones, which need none.
+            case .noSlot: return candidates.firstReadyStatic { trusted.contains($0) && checkDial($0, now: now) == nil }
             case .alreadyConnected: candidates.setBusy(id)
             case .notCandidate(let refusal):
                 emit(.candidateRefused(id, refusal))

@@ -29,6 +29,9 @@ extension PeerBook {
                 _ = judge(offence, by: id, at: link.endpoint.ip, now: now)
             } else if link.isInbound, !link.isPunched {
                 chargeSubnet(of: link.endpoint.ip, table[offence].points, now: now)
+                if link.deferral != nil, offence == .badHandshake {
+                    provisional.chargeHandshake(to: link.endpoint.ip, now: now)
+                }
             }
         }
         end(connection, cause, now: now)
@@ -76,9 +79,9 @@ extension PeerBook {
         if hasRestarted(link, id, setback, now: now) { readyAt = min(readyAt, now + limits.restartDelay) }
         if let ban = standings.ban(of: id, now: now) { readyAt = max(readyAt, ban.until) }
         let isStatic = isStatic(id)
-        if isStatic { readyAt = min(readyAt, now + (link.endpoint.ip.isLAN ? .seconds(5) : .seconds(35))) }
-        emit(.backedOff(id, setback, until: readyAt))
         let failures = backoff.failures(of: id)
+        if isStatic { readyAt = min(readyAt, now + setback.staticDelay(after: link, failures, limits, now: now)) }
+        emit(.backedOff(id, setback, until: readyAt))
         // Nothing proves an address that is hearsay: if the node isn't there, a peer may name it anew.
         let isUnfounded = !wasReached && candidates.isHearsay(id, at: link.endpoint)
         if !wasReached { candidates.noteMissed(id, at: link.endpoint) }

@@ -89,7 +89,7 @@ extension PeerBook {
         var reputations: [ConnectionID: PeerReputation] = [:]
         for peer in peers {
             reputations[peer.connection] = PeerReputation(
-                score: score(of: peer.id, now: now), parts: parts(of: peer.id, now: now),
+                score: score(of: peer.id, now: now), parts: standings[peer.id]?.parts(table, now: now) ?? [],
                 subnetScore: peer.ip.isLAN ? nil : subnetScore(of: peer.ip, now: now), isIgnored: peer.isIgnored,
                 usefulness: peer.usefulness.summary(table, now: now),
                 isProtected: peer.isExempt || protected.contains(peer.connection))
@@ -111,10 +111,12 @@ extension PeerBook {
             $0.until == $1.until ? "\($0.subject)" < "\($1.subject)" : $0.until < $1.until
         }
     }
+}
 
-    private func parts(of id: NodeID, now: Instant) -> [PeerReputation.Part] {
+extension Standing {
+    fileprivate func parts(_ table: ReputationTable, now: Instant) -> [PeerReputation.Part] {
         let point = table.point.nanoseconds
-        return (standings[id]?.marks(now: now) ?? []).map { mark in
+        return marks(now: now).map { mark in
             PeerReputation.Part(
                 mark.offence, count: mark.count, last: mark.last, points: mark.points,
                 left: Int(mark.left / point))

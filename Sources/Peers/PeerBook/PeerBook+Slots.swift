@@ -17,7 +17,7 @@ extension PeerBook {
             guard let id = link.node else { return nil }
             return SlotHolder(
                 connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
-                since: link.since, isExempt: trusted.contains(id) || isStatic(id), isIgnored: isIgnored(id, now: now),
+                since: link.since, isExempt: isOperatorPeer(id), isIgnored: isIgnored(id, now: now),
                 usefulness: link.usefulness, sessionContribution: link.usefulness.contribution(table, now: now),
                 contribution: contribution(of: link, now: now))
         }

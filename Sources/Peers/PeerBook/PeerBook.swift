@@ -1,6 +1,6 @@
 package import DevP2P
 import EthCrypto
-import NodeRecord
+package import NodeRecord
 package import Primitives
 package import SansIO
 
@@ -37,7 +37,10 @@ package struct PeerBook: Sendable {
     var standings: Standings
     var subnetScores: SubnetScores
     var removalQuota: RemovalQuota
-    var trusted: Set<NodeID> = []
+    package internal(set) var trusted: Set<NodeID> = []
+    /// The static nodes that were given by host name. They are candidates only once the name is resolved.
+    var namedStatics: Set<NodeID> = []
+    var provisional: ProvisionalAdmission = ProvisionalAdmission()
     private var effects = Outbox<PeerBookEffect>()
 
     /// An empty book.
@@ -73,6 +76,8 @@ package struct PeerBook: Sendable {
     /// The number of accepted connections with Hellos whose session isn't open.
     package var pendingSessionCount: Int { connections.pendingInboundCount(in: .session) }
     package var candidateCount: Int { candidates.count }
+    /// The static nodes that have an address, ordered by id.
+    package var staticContacts: [NodeContact] { candidates.statics.sorted().compactMap { candidates[$0]?.contact } }
     /// Whether there are free slots for dialed peers.
     package var lacksDialedPeers: Bool {
         connections.dialedCount < dialedSlots && connections.peerCount < limits.maxPeers
@@ -83,7 +88,10 @@ package struct PeerBook: Sendable {
     package func isTrusted(_ id: NodeID) -> Bool { trusted.contains(id) }
 
     /// Whether the operator wants the node as a peer.
-    package func isStatic(_ id: NodeID) -> Bool { candidates[id]?.isStatic == true }
+    package func isStatic(_ id: NodeID) -> Bool { candidates[id]?.isStatic == true || namedStatics.contains(id) }
+
+    /// Whether the node is trusted or static, which exempts it from all limits on addresses and subnets.
+    package func isOperatorPeer(_ id: NodeID) -> Bool { isTrusted(id) || isStatic(id) }
 
     // MARK: Progress of the chain
 

@@ -16,7 +16,8 @@ public enum PeerEvent: Hashable, Sendable {
     case dialFailed(Endpoint, NodeID?)
     /// A node isn't dialed until the given time.
     case backedOff(NodeID, Setback, until: Instant)
-    /// An accepted connection was closed before anything was read from it.
+    /// An accepted connection was closed because of its address: at once, or after the key exchange had shown that it
+    /// wasn't from a trusted or static node.
     case inboundRefused(Endpoint, InboundRefusal)
     /// A pending connection gave way to a newcomer, which would have been refused otherwise for the given reason.
     case evicted(Endpoint, NodeID?, for: InboundRefusal)
@@ -70,7 +71,7 @@ public enum DialReason: String, CaseIterable, Hashable, Sendable {
     case discovered
 }
 
-/// Why an accepted connection is closed before anything is read from it.
+/// Why an accepted connection is closed because of its address. None of these applies to a trusted or static node.
 public enum InboundRefusal: String, CaseIterable, Hashable, Sendable {
     /// The host has connected less than 30 s ago.
     case throttled

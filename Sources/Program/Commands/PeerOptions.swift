@@ -27,13 +27,14 @@ struct PeerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs of nodes to stay connected to.", valueName: "enode,…"))
+            "Comma-separated enode URLs or ENRs of nodes to stay connected to. They need a free slot, but are exempt "
+                + "from subnet limits and connection throttling.", valueName: "enode,…"))
     var staticnodes: String?
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs of nodes that can always connect, even above --maxpeers.",
-            valueName: "enode,…"))
+            "Comma-separated enode URLs or ENRs of nodes that can always connect: above --maxpeers, from any address, "
+                + "and regardless of subnet limits and connection throttling.", valueName: "enode,…"))
     var trustednodes: String?
 
     @Option(

@@ -1,5 +1,6 @@
 import DevP2P
 import Discovery
+import EthCrypto
 package import NodeRecord
 import PeerBook
 import Primitives
@@ -20,9 +21,13 @@ extension NodeCore {
             dns.hosts.removeStatic(contact.id)
             peers.addStatic(contact, now: now)
         case .named(let url):
-            dns.hosts.add(url, .staticPeer, now: now)
+            addStatic(url)
             resolveNames()
         }
+    }
+
+    private mutating func addStatic(_ url: EnodeURL) {
+        if dns.hosts.add(url, .staticPeer, now: now) { peers.addStatic(named: url.publicKey.nodeID, now: now) }
     }
 
     mutating func removePeer(_ id: NodeID) {
@@ -33,7 +38,7 @@ extension NodeCore {
     /// Adds the bootnodes and static peers that the configuration gives by name.
     mutating func addConfiguredNames() {
         for url in configuration.bootnodes.compactMap(\.name) { dns.hosts.add(url, .bootnode, now: now) }
-        for url in configuration.staticPeers.compactMap(\.name) { dns.hosts.add(url, .staticPeer, now: now) }
+        for url in configuration.staticPeers.compactMap(\.name) { addStatic(url) }
         resolveNames()
     }
 

@@ -100,6 +100,11 @@ struct CandidatePool: Sendable {
     /// A random ready static node.
     func drawStatic(random: inout NodeRandom) -> NodeID? { readyStatic.randomElement(using: &random) }
 
+    /// The first ready static node that satisfies the condition.
+    func firstReadyStatic(where matches: (NodeID) -> Bool) -> Candidate? {
+        readyStatic.first(where: matches).flatMap { candidates[$0] }
+    }
+
     /// A random ready node that has delivered blocks.
     func drawUseful(random: inout NodeRandom) -> NodeID? { readyUseful.randomElement(using: &random) }
 

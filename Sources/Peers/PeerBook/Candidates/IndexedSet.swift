@@ -1,6 +1,6 @@
 /// A set with an order of its own, from which a random element can be drawn deterministically.
 ///
-/// - Complexity: O(1) for each method.
+/// - Complexity: O(1) unless noted.
 struct IndexedSet<Element: Hashable & Sendable>: Sendable {
     private var elements: [Element] = []
     private var indices: [Element: Int] = [:]
@@ -25,6 +25,9 @@ struct IndexedSet<Element: Hashable & Sendable>: Sendable {
             indices[last] = index
         }
     }
+
+    /// - Complexity: O(n).
+    func first(where matches: (Element) -> Bool) -> Element? { elements.first(where: matches) }
 
     func randomElement(using random: inout some RandomNumberGenerator) -> Element? {
         elements.randomElement(using: &random)

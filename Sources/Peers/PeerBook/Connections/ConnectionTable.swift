@@ -31,6 +31,8 @@ struct ConnectionTable: Sendable {
             case handshake
             /// The handshake of a capability, for instance `eth`'s Status.
             case session
+            /// The key exchange of a connection that stays only if it is from a trusted or static node.
+            case provisional(isExpected: Bool)
         }
 
         let connection: ConnectionID
@@ -46,6 +48,8 @@ struct ConnectionTable: Sendable {
         /// Whether it counts as inbound although this node may have opened it, to an address that a peer has named. Then nothing
         /// is held against that address before a node has proved to be there.
         var isPunched = false
+        /// Set while the connection is provisional. It then counts towards no limit other than that of its queue.
+        var deferral: ProvisionalAdmission.Deferral?
 
         init(connection: ConnectionID, endpoint: Endpoint, isInbound: Bool, node: NodeID? = nil, since: Instant) {
             self.connection = connection
@@ -62,7 +66,7 @@ struct ConnectionTable: Sendable {
         /// Nil for a peer.
         var stage: Stage? {
             switch phase {
-            case .opening, .identified: .handshake
+            case .opening, .identified: deferral.map { .provisional(isExpected: $0.isExpected) } ?? .handshake
             case .greeted: .session
             case .ready: nil
             }
@@ -83,7 +87,7 @@ struct ConnectionTable: Sendable {
     /// Hosts that have connected lately.
     private var recentHosts: RecentSet<IPAddress>
 
-    /// All connections by subnet.
+    /// All connections by subnet, except provisional ones.
     private(set) var subnets = PrefixCounter<Subnet>()
     /// Dialed connections by subnet.
     private(set) var dialedSubnets = PrefixCounter<Subnet>()
@@ -124,11 +128,10 @@ struct ConnectionTable: Sendable {
             .sorted { ($0.opened, $0.connection) < ($1.opened, $1.connection) }
     }
 
-    /// The pending connections of a stage that are from the most crowded network group, in it from the most crowded
-    /// subnet, and in that from the most crowded address. The oldest first.
-    func mostCrowdedPendingInbound(in stage: Link.Stage) -> [Link] {
-        var crowd = pendingInbound { $0.stage == stage }
-        crowd = Self.largestGroup(of: crowd) { NetworkGroup($0.endpoint.ip) }
+    /// The connections that are from the most crowded network group, in it from the most crowded subnet, and in that
+    /// from the most crowded address. Their order is kept.
+    static func mostCrowded(of links: [Link]) -> [Link] {
+        var crowd: [Link] = Self.largestGroup(of: links) { NetworkGroup($0.endpoint.ip) }
         crowd = Self.largestGroup(of: crowd) { Subnet($0.endpoint.ip) }
         return Self.largestGroup(of: crowd) { $0.endpoint.ip }
     }
@@ -159,9 +162,9 @@ struct ConnectionTable: Sendable {
         guard links.updateValue(link, forKey: link.connection) == nil else { return }
         let ip = link.endpoint.ip
         if let node = link.node { byNode[node, default: []].append(link.connection) }
-        subnets.add(ip)
         if link.isInbound {
-            if !ip.isLAN, !link.isRelayed, !link.isPunched { recentHosts.insert(ip.host, now: link.opened) }
+            let startsThrottle: Bool = !ip.isLAN && !link.isRelayed && !link.isPunched && link.deferral == nil
+            if startsThrottle { recentHosts.insert(ip.host, now: link.opened) }
         } else {
             dialedSubnets.add(ip)
         }
@@ -171,10 +174,22 @@ struct ConnectionTable: Sendable {
     mutating func identify(_ connection: ConnectionID, as node: NodeID, now: Instant) {
         guard var link = links[connection] else { return }
         if link.node == nil { byNode[node, default: []].append(connection) }
+        count(link, -1)
         link.node = node
         link.phase = .identified
         link.since = now
+        link.deferral = nil
         links[connection] = link
+        count(link, 1)
+    }
+
+    /// Moves a connection whose key exchange isn't done to a provisional queue.
+    mutating func makeProvisional(_ connection: ConnectionID, _ deferral: ProvisionalAdmission.Deferral) {
+        guard var link = links[connection] else { return }
+        count(link, -1)
+        link.deferral = deferral
+        links[connection] = link
+        count(link, 1)
     }
 
     mutating func greet(_ connection: ConnectionID, now: Instant) { enter(.greeted, connection, now: now) }
@@ -195,7 +210,6 @@ struct ConnectionTable: Sendable {
     mutating func close(_ connection: ConnectionID) -> Link? {
         guard let link = links.removeValue(forKey: connection) else { return nil }
         count(link, -1)
-        subnets.remove(link.endpoint.ip)
         if !link.isInbound { dialedSubnets.remove(link.endpoint.ip) }
         if let node = link.node {
             byNode[node]?.removeAll { $0 == connection }
@@ -211,6 +225,9 @@ struct ConnectionTable: Sendable {
     }
 
     private mutating func count(_ link: Link, _ change: Int) {
+        if link.deferral == nil {
+            if change > 0 { subnets.add(link.endpoint.ip) } else { subnets.remove(link.endpoint.ip) }
+        }
         switch (link.stage, link.isInbound) {
         case (nil, true): inboundCount += change
         case (nil, false): dialedCount += change
@@ -226,7 +243,7 @@ struct ConnectionTable: Sendable {
 
 extension IPAddress {
     /// The address itself for IPv4, the first one of its /64 for IPv6: one host can use all addresses of a /64.
-    fileprivate var host: IPAddress {
+    var host: IPAddress {
         switch self {
         case .v4: self
         case .v6(let high, _): .v6(high, 0)

@@ -1,4 +1,5 @@
 import DevP2P
+import Primitives
 import SansIO
 
 /// Why a dial or a connection to a node ended. It decides the delay before the next dial.
@@ -66,6 +67,18 @@ public enum Setback: String, CaseIterable, Hashable, Sendable {
 
     /// Whether it happens to honest nodes while this machine has no network.
     var mayBeOfNetwork: Bool { self == .unreachable || self == .badHandshake || self == .closed }
+
+    /// The longest delay before a static node is dialed again.
+    ///
+    /// It is 35 s only where the node may throttle this one (see `delay`), or has been down for a while. No throttle
+    /// applies on a private network, after a session that outlasted it, or while the port refuses connections, as
+    /// during a restart.
+    func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
+    {
+        let hasOutlastedThrottle: Bool = self == .closed && link.isReady(for: limits.inboundThrottle, now: now)
+        let isRestarting: Bool = self == .unreachable && now - link.opened < .seconds(2) && failures <= 6
+        return link.endpoint.ip.isLAN || hasOutlastedThrottle || isRestarting ? .seconds(5) : .seconds(35)
+    }
 
     /// The delay after the first failure, and the limit for its doubling.
     ///

@@ -1,0 +1,60 @@
+import DevP2P
+import Primitives
+import SansIO
+
+/// Whether there is capacity for one more pending inbound connection.
+enum PendingRoom {
+    case free
+    /// Another connection is evicted. Otherwise the newcomer would be refused with this reason.
+    case replacing(ConnectionTable.Link, InboundRefusal)
+    case none(InboundRefusal)
+
+    /// The oldest pending connection of the most crowded network group is evicted. A newcomer from the same group must
+    /// wait until that connection has had `PeerLimits.handshakeGrace`, so that a burst of honest nodes doesn't evict
+    /// itself.
+    ///
+    /// - Parameter isExempt: whether a node is trusted or static. Its connections are never evicted.
+    init(
+        for ip: IPAddress, in stage: ConnectionTable.Link.Stage, _ connections: ConnectionTable, _ limits: PeerLimits,
+        now: Instant, isExempt: (NodeID) -> Bool
+    ) {
+        func evictable(_ matches: (ConnectionTable.Link) -> Bool) -> [ConnectionTable.Link] {
+            connections.pendingInbound { $0.deferral == nil && matches($0) && $0.node.map(isExempt) != true }
+        }
+        let refusal: InboundRefusal
+        let crowd: [ConnectionTable.Link]
+        let limit: Int = stage == .handshake ? limits.maxPendingInbound : limits.maxPendingSessions
+        if connections.pendingInboundCount(in: stage, from: ip) >= limits.maxPendingInboundPerAddress {
+            refusal = .tooManyPendingFromAddress
+            crowd = evictable { $0.stage == stage && $0.endpoint.ip == ip }
+        } else if stage == .handshake, !ip.isLAN, connections.subnets.count(of: ip) >= limits.maxPeersPerSubnet {
+            // After Hello, the newcomer itself is already counted in its subnet.
+            refusal = .subnetFull
+            crowd = evictable { Subnet($0.endpoint.ip) == Subnet(ip) }
+        } else if connections.pendingInboundCount(in: stage) >= limit {
+            refusal = .tooManyPending
+            crowd = ConnectionTable.mostCrowded(of: evictable { $0.stage == stage })
+        } else {
+            self = .free
+            return
+        }
+        guard let victim = crowd.first else {
+            self = .none(refusal)
+            return
+        }
+        let began: Instant = stage == .session ? victim.since : victim.opened
+        let isSafe: Bool = NetworkGroup(ip) == NetworkGroup(victim.endpoint.ip) && now - began < limits.handshakeGrace
+        self = isSafe ? .none(refusal) : .replacing(victim, refusal)
+    }
+
+    /// The connection to evict before another one enters a queue of `ProvisionalAdmission`; nil if there is capacity.
+    ///
+    /// There is no grace period: with one, a steady flood from a trusted node's own address would keep it out.
+    static func provisionalVictim(
+        isExpected: Bool, _ connections: ConnectionTable, capacity: Int
+    ) -> ConnectionTable.Link? {
+        let stage: ConnectionTable.Link.Stage = .provisional(isExpected: isExpected)
+        guard connections.pendingInboundCount(in: stage) >= capacity else { return nil }
+        return ConnectionTable.mostCrowded(of: connections.pendingInbound { $0.stage == stage }).first
+    }
+}
