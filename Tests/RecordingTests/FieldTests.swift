@@ -63,6 +63,7 @@ struct FieldTests {
             .removePeer(key.nodeID), .trust(key.nodeID, false), .controlSent(128), .clockSet(offset: .milliseconds(-5)),
             .deadlineReached, .stop, .reach(.woke), .reach(.addresses([place.ip], reachable: .v6)),
             .reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9))), .reach(.notForwarded(.v4, "why")),
+            .command(TrustedAddresses.name, TrustedAddresses(key.nodeID, [place.ip])),
         ])
     }
 

@@ -121,6 +121,8 @@ public struct NodeCore: Sendable {
         case .textsResolved(let lookup, let texts): textsResolved(lookup, texts)
         case .multicast(let bytes, let source): multicast(bytes, from: source)
         case .command(ReachCapability.name, let input as ReachInput): handle(input)
+        case .command(TrustedAddresses.name, let node as TrustedAddresses):
+            for ip in node.addresses { peers.expect(node.id, at: ip) }
         case .command(let name, let command): self.command(command, to: name)
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.note(control: bytes, now: now)

@@ -108,6 +108,9 @@ extension NodeCore {
         }
     }
 
+    /// The number of trusted nodes, which may connect in addition to `NodeConfiguration.maxPeers`.
+    package var trustedCount: Int { peers.trusted.count }
+
     /// The table of discovery; nil if discovery is off.
     package var discoveryTable: KademliaTable? { configuration.discoveryEnabled ? discovery.table : nil }
 

@@ -229,7 +229,8 @@ struct NodeSetup {
         if let why = staticNodes.lazy.compactMap(\.dialObstacle).first { throw SetupError("--staticnodes: \(why)") }
         configuration.node.bootnodes = bootnodes
         configuration.node.staticPeers = staticNodes
-        configuration.node.trustedPeers = try nodes(peers.trustednodes, "--trustednodes").map(\.publicKey)
+        configuration.trustedNodes = try nodes(peers.trustednodes, "--trustednodes")
+        configuration.node.trustedPeers = configuration.trustedNodes.map(\.publicKey)
         let names = (bootnodes + staticNodes).count { $0.name != nil }
         guard names <= NodeConfiguration.maxNames else {
             throw SetupError(

@@ -241,7 +241,8 @@ final class TestNode: NodeAccess {
 
     func removePeer(_ id: NodeID) async throws(RPCError) { change { $0.removed.append(id) } }
 
-    func trust(_ id: NodeID, _ isTrusted: Bool) async throws(RPCError) {
+    func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
+        let id: NodeID = node.publicKey.nodeID
         change { if isTrusted { $0.trusted.insert(id) } else { $0.trusted.remove(id) } }
     }
 

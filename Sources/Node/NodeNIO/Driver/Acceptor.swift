@@ -14,11 +14,15 @@ final class Acceptor: Sendable {
     private let accepted = Atomic<UInt64>(0)
     private let open = Atomic<Int>(0)
     private let limit: Int
+    private let trusted: Atomic<Int> = Atomic(0)
 
     /// The maximum number of open connections that aren't peers: those in a handshake or about to be closed.
     private static let handshakes = 256
 
     init(maxPeers: Int) { limit = maxPeers + Self.handshakes }
+
+    /// Raises the limit by the number of trusted nodes, which don't count towards the maximum number of peers.
+    func setTrustedCount(_ count: Int) { trusted.store(count, ordering: .relaxed) }
 
     /// Passes further connections to the driver; nil refuses them all.
     func hand(to driver: NodeDriver?) { self.driver.withLock { $0 = driver } }
@@ -33,7 +37,7 @@ final class Acceptor: Sendable {
         }
         let count = open.add(1, ordering: .relaxed).newValue
         channel.closeFuture.whenComplete { _ in self.open.subtract(1, ordering: .relaxed) }
-        guard count <= limit else { return nil }
+        guard count - trusted.load(ordering: .relaxed) <= limit else { return nil }
         let number = accepted.add(1, ordering: .relaxed).newValue
         let handler = ConnectionHandler(
             id: ConnectionID(accepted: number), role: role, on: channel.eventLoop, setup: driver.setup,

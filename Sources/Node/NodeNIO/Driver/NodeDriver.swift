@@ -1,10 +1,12 @@
 import DevP2P
+import EthCrypto
 import Files
 import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
 import NodeLists
+import NodeRecord
 import Primitives
 import Reach
 import SansIO
@@ -180,6 +182,17 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
                     "name looked up", metadata: ["host": "\(lookup.host)", "addresses": "\(addresses)"])
                 self.handle(.resolved(lookup, addresses))
             }
+        }
+    }
+
+    /// Passes the addresses in a trusted node's URL to the node. With a proxy, host names are not resolved locally.
+    func expect(_ node: NodeReference) {
+        let id: NodeID = node.publicKey.nodeID
+        if let ip = node.contact?.ip { return handle(.command(TrustedAddresses.name, TrustedAddresses(id, [ip]))) }
+        guard case .name(let host)? = node.name?.host, setup.proxy == nil else { return }
+        Task {
+            let found: TrustedAddresses = TrustedAddresses(id, await self.resolver.addresses(host))
+            self.home.execute { if !self.isStopping { self.handle(.command(TrustedAddresses.name, found)) } }
         }
     }
 

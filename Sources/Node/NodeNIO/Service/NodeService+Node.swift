@@ -1,4 +1,5 @@
 public import DevP2P
+import EthCrypto
 public import NodeCore
 public import NodeRecord
 public import Primitives
@@ -63,8 +64,11 @@ extension NodeService {
     /// Begins or ceases to trust a node, which may connect then even if all slots are taken.
     ///
     /// - Throws: `notRunning`.
-    package func trust(_ id: NodeID, _ isTrusted: Bool) throws(NodeServiceError) {
-        try running().handle(.trust(id, isTrusted))
+    package func trust(_ node: NodeReference, _ isTrusted: Bool) throws(NodeServiceError) {
+        let driver: NodeDriver = try running()
+        driver.handle(.trust(node.publicKey.nodeID, isTrusted))
+        if isTrusted { driver.expect(node) }
+        acceptor.setTrustedCount(driver.core.trustedCount)
     }
 
     /// Reports that this process has no file descriptors left, as `NodeEvent.descriptorsLacking`, at most once a

@@ -36,6 +36,7 @@ public actor NodeService {
     private(set) var names: Set<CapabilityName>
     private var attachments: [any RelayAttachment] = []
     private var state = State.idle
+    let acceptor: Acceptor
 
     private enum State {
         case idle
@@ -50,7 +51,6 @@ public actor NodeService {
         let listener: Listener
         let socket: DatagramSocket?
         let multicast: MulticastSocket?
-        let acceptor: Acceptor
     }
 
     /// Set by `start`, and kept after `stop`, so that the node can still be read.
@@ -70,6 +70,7 @@ public actor NodeService {
         names = Set(hosts.flatMap(\.capabilities)).union(NodeCore.builtIn)
         if configuration.node.reach != nil { names.insert(ReachCapability.name) }
         self.store = store
+        acceptor = Acceptor(maxPeers: configuration.node.maxPeers)
         loops = EventLoops(count: configuration.threads)
         home = loops.group.next()
         executor = home.executor
@@ -120,7 +121,6 @@ public actor NodeService {
         guard case .idle = state else { throw .alreadyStarted }
         state = .starting
         do throws(NodeServiceError) {
-            let acceptor = Acceptor(maxPeers: configuration.node.maxPeers)
             let (listener, socket) = try await bind(acceptor)
             do throws(NodeServiceError) {
                 // `stop` may have been called in the meantime.
@@ -132,9 +132,7 @@ public actor NodeService {
                     multicast?.close()
                     throw .notRunning
                 }
-                run(
-                    Running(
-                        driver: driver, listener: listener, socket: socket, multicast: multicast, acceptor: acceptor))
+                run(Running(driver: driver, listener: listener, socket: socket, multicast: multicast))
             } catch {
                 try? await listener.close().get()
                 try? await socket?.close().get()
@@ -243,9 +241,11 @@ public actor NodeService {
         running.socket?.faults = configuration.faults
         running.driver.surroundings = surroundings(of: running)
         running.listener.sharesPort = running.driver.surroundings != nil
-        running.acceptor.hand(to: running.driver)
+        acceptor.hand(to: running.driver)
         running.listener.open()
         running.driver.start(socket: running.socket, multicast: running.multicast)
+        for node in configuration.trustedNodes { running.driver.expect(node) }
+        acceptor.setTrustedCount(running.driver.core.trustedCount)
         state = .running(running)
         configuration.logger.debug(
             "listening",
@@ -266,7 +266,7 @@ public actor NodeService {
             ) { [weak driver = running.driver] in driver?.handle(.reach($0)) }
         }
         return Surroundings(
-            listening: listening, acceptor: running.acceptor, watch: NetworkWatch(bound: listening.ip), mapper: mapper)
+            listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mapper: mapper)
     }
 
     /// Disconnects from all peers, writes the node's state, closes the sockets and waits for running jobs, for
@@ -281,7 +281,7 @@ public actor NodeService {
         case .running(let running):
             let stopped = home.makePromise(of: Void.self)
             state = .stopping(stopped.futureResult)
-            running.acceptor.hand(to: nil)
+            acceptor.hand(to: nil)
             try? await running.listener.close().get()
             try? await running.driver.stop(within: TimeAmount(configuration.stopTimeout)).get()
             try? await running.socket?.close().get()

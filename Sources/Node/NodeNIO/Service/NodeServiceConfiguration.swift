@@ -1,6 +1,7 @@
 public import DevP2P
 public import Logging
 public import NodeCore
+package import NodeRecord
 
 /// How a node runs on this machine.
 public struct NodeServiceConfiguration: Sendable {
@@ -10,6 +11,8 @@ public struct NodeServiceConfiguration: Sendable {
     package var recorder: (any NodeRecorder)?
     /// Looks up the host names of bootnodes and static peers.
     public var resolver = HostResolver.system
+    /// The URLs of `NodeConfiguration.trustedPeers`, if known. Connections from their addresses have reserved capacity.
+    package var trustedNodes: [NodeReference] = []
     /// The faults of a node in a cluster.
     package var faults: FaultBoard?
     /// Has the router forward the ports of a node with `NodeConfiguration.reach`.

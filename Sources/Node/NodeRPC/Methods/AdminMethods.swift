@@ -57,7 +57,7 @@ extension RPCMethod {
 
     private static func trust(_ name: String, _ isTrusted: Bool, _ summary: String) -> RPCMethod {
         RPCMethod(name, ["url"], summary, changesNode: true) { (context, arguments) async throws(RPCError) in
-            try await context.node.trust(try NodeReference(peer: try arguments.text(0)).publicKey.nodeID, isTrusted)
+            try await context.node.trust(try NodeReference(peer: try arguments.text(0)), isTrusted)
             return true
         }
     }

@@ -75,7 +75,7 @@ package protocol NodeAccess: Sendable {
     func removePeer(_ id: NodeID) async throws(RPCError)
 
     /// Begins or ceases to trust a node, which may connect then even if all slots are taken (admin_addTrustedPeer).
-    func trust(_ id: NodeID, _ isTrusted: Bool) async throws(RPCError)
+    func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError)
 }
 
 // For nodes of tests, whose pool is small, and which have neither peers nor other blocks.
@@ -83,7 +83,7 @@ extension NodeAccess {
     package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
     package func badBlocks() async -> [Block] { [] }
     package func setHead(_ hash: Hash32) async throws(RPCError) { throw .failed("this chain can't be set back") }
-    package func trust(_ id: NodeID, _ isTrusted: Bool) async throws(RPCError) {
+    package func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
         throw .failed("this node has no peers")
     }
 

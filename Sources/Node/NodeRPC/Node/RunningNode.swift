@@ -143,8 +143,8 @@ extension RunningNode: NodeAccess {
         if let error { throw .failed("\(error)") }
     }
 
-    package func trust(_ id: NodeID, _ isTrusted: Bool) async throws(RPCError) {
-        do throws(NodeServiceError) { try await service.trust(id, isTrusted) } catch { throw .failed("\(error)") }
+    package func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.trust(node, isTrusted) } catch { throw .failed("\(error)") }
     }
 
     package func addPeer(_ node: NodeReference) async throws(RPCError) {

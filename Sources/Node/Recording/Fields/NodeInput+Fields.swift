@@ -12,7 +12,7 @@ extension NodeInput {
         guard case .command(let name, let command) = self else { return nil }
         let kind: Any.Type = type(of: command)
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
-            || kind == ReachInput.self
+            || kind == ReachInput.self || kind == TrustedAddresses.self
         {
             return nil
         }
@@ -40,6 +40,7 @@ extension NodeInput {
         case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
         case .command(let name, let batch as SubmissionBatch): out.byte(20).put(name).put(batch)
         case .command(_, let input as ReachInput): out.byte(21).put(input)
+        case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -72,6 +73,7 @@ extension NodeInput {
         case 19: .stop
         case 20: try .command(fields.take(), fields.take(SubmissionBatch.self))
         case 21: try .reach(fields.take())
+        case 32: try .command(TrustedAddresses.name, TrustedAddresses(fields.take(), fields.take()))
         default: throw MalformedField()
         }
     }
