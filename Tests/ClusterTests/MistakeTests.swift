@@ -55,6 +55,8 @@ struct MistakeTests {
         (["node", "--datadir", "@/d", "--bootnodes", "enode://12@1.2.3.4:1"], "128 hex"),
         (["node", "--datadir", "@/d", "--nat", "extip:x"], "extip:203"),
         (["node", "--datadir", "@/d", "--nat", "upnp"], "--addr ::"),
+        (["node", "--datadir", "@/d", "--nat", "pmp:router"], "pmp:192.168.1.1"),
+        (["node", "--datadir", "@/d", "--nat", "pmp:127.0.0.1"], "--addr ::"),
         (["node", "--datadir", "@/d", "--relay"], "--addr ::"),
         (["node", "--datadir", "@/d", "--proxy", "http://127.0.0.1:1"], "socks5://HOST:PORT"),
         (["node", "--datadir", "@/d", "--proxy", "socks5://me:secret@127.0.0.1:1"], "passwords"),

@@ -4,7 +4,6 @@
 #include <netdb.h>
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -45,37 +44,3 @@ long starling_datagram_ask(int socket, const uint8_t *request, size_t length, ui
 }
 
 void starling_datagram_close(int socket) { close(socket); }
-
-// Reads a line of the kernel's table. Returns the metric of a default route by a gateway, or -1 for any other line.
-static long read_route(bool ipv6, const char *line, char *gateway) {
-    char device[17], hex[33];
-    unsigned target, next, metric;
-    if (!ipv6) {
-        if (sscanf(line, "%*s %x %x %*x %*d %*d %u", &target, &next, &metric) != 3 || target != 0 || next == 0) return -1;
-        inet_ntop(AF_INET, &next, gateway, ROUTER_ADDRESS_TEXT);
-        return metric;
-    }
-    if (sscanf(line, "%*s %x %*s %*x %32s %x %*x %*x %*x %16s", &target, hex, &metric, device) != 4 || target != 0
-        || strlen(hex) != 32 || strspn(hex, "0") == 32) {
-        return -1;
-    }
-    char *end = gateway;
-    for (int group = 0; group < 8; group++) end += sprintf(end, "%s%.4s", group ? ":" : "", hex + 4 * group);
-    if (strncmp(hex, "fe80", 4) == 0) sprintf(end, "%%%s", device);
-    return metric;
-}
-
-bool starling_default_gateway(bool ipv6, char *gateway) {
-    FILE *table = fopen(ipv6 ? "/proc/net/ipv6_route" : "/proc/net/route", "re");
-    if (!table) return false;
-    char line[256], candidate[ROUTER_ADDRESS_TEXT];
-    long least = -1;
-    while (fgets(line, sizeof line, table)) {
-        long metric = read_route(ipv6, line, candidate);
-        if (metric < 0 || (least >= 0 && metric >= least)) continue;
-        least = metric;
-        strcpy(gateway, candidate);
-    }
-    fclose(table);
-    return least >= 0;
-}

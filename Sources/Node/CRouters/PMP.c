@@ -31,7 +31,7 @@ static void *symbol(const char *name) {
 }
 
 // Asks for the address if `protocol` is 0, otherwise for a mapping. The library would go on for two minutes.
-static int ask(int protocol, uint16_t port, uint16_t outer, uint32_t seconds, response *answer) {
+static int ask(uint32_t gateway, int protocol, uint16_t port, uint16_t outer, uint32_t seconds, response *answer) {
     int (*begin)(client *, int, uint32_t) = symbol("initnatpmp");
     int (*ask_address)(client *) = symbol("sendpublicaddressrequest");
     int (*ask_mapping)(client *, int, uint16_t, uint16_t, uint32_t) = symbol("sendnewportmappingrequest");
@@ -39,7 +39,7 @@ static int ask(int protocol, uint16_t port, uint16_t outer, uint32_t seconds, re
     int (*end)(client *) = symbol("closenatpmp");
     if (!begin || !ask_address || !ask_mapping || !receive || !end) return ROUTER_NO_LIBRARY;
     client state = {.socket = -1};
-    int code = begin(&state, 0, 0);
+    int code = begin(&state, 1, htonl(gateway));
     if (code == 0 && (protocol ? ask_mapping(&state, protocol, port, outer, seconds) : ask_address(&state)) > 0) {
         code = TRY_AGAIN;
         for (int round = 0; round < 20 && code == TRY_AGAIN; round++) {
@@ -53,16 +53,16 @@ static int ask(int protocol, uint16_t port, uint16_t outer, uint32_t seconds, re
     return code == 0 ? 0 : answer->code > 0 ? answer->code : ROUTER_SILENT;
 }
 
-int starling_pmp_address(uint32_t *address) {
+int starling_pmp_address(uint32_t gateway, uint32_t *address) {
     response answer = {0};
-    int code = ask(0, 0, 0, 0, &answer);
+    int code = ask(gateway, 0, 0, 0, 0, &answer);
     *address = ntohl(answer.address);
     return code;
 }
 
-int starling_pmp_map(bool tcp, uint16_t port, uint16_t *outer, uint32_t *seconds) {
+int starling_pmp_map(uint32_t gateway, bool tcp, uint16_t port, uint16_t *outer, uint32_t *seconds) {
     response answer = {0};
-    int code = ask(tcp ? TCP : UDP, port, *outer, *seconds, &answer);
+    int code = ask(gateway, tcp ? TCP : UDP, port, *outer, *seconds, &answer);
     if (code == 0) *outer = answer.outer, *seconds = answer.seconds;
     return code;
 }

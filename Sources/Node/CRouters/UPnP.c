@@ -23,7 +23,7 @@ struct starling_upnp {
 
 static void *symbol(const char *name) {
     static const char *const files[] = {"libminiupnpc.so.17", "libminiupnpc.so.18", "libminiupnpc.so.21"};
-    static void *library;
+    static void *_Atomic library;
     for (size_t index = 0; !library && index < sizeof files / sizeof *files; index++) library = dlopen(files[index], RTLD_NOW);
     return library ? dlsym(library, name) : NULL;
 }

@@ -11,7 +11,8 @@ struct ReachFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
-            How others find this node behind a router. any, upnp, pmp or pcp ask the router to forward the port. \
+            How others find this node behind a router. any, upnp, pmp or pcp ask the router to forward the port; \
+            pmp:<ip> and pcp:<ip> name the router. \
             stun:<host>[:<port>] asks a STUN server for the address. extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, gives \
             it. none announces the address that ten other nodes see, and that of --addr until then.
             """, valueName: "method"))
@@ -72,21 +73,42 @@ struct ReachFlags: ParsableArguments {
     }
 
     private func setAddresses(in configuration: inout NodeServiceConfiguration) throws {
-        let methods: [String: PortMapping] = ["any": .any, "upnp": .upnp, "pmp": .pmp, "pcp": .pcp]
         let stun = nat.hasPrefix("stun:") ? Self.server(nat.dropFirst(5), port: 3478) : nil
-        configuration.portMapping = methods[nat] ?? stun.map { .stun(host: $0.host, port: $0.port) }
+        configuration.portMapping = try routerMapping() ?? stun.map { .stun(host: $0.host, port: $0.port) }
         guard nat != "none", configuration.portMapping == nil else { return }
         let texts = nat.hasPrefix("extip:") ? HTTPOptions.list(String(nat.dropFirst(6))) : []
         let addresses = texts.compactMap { IPAddress($0) }
         let families = Set(addresses.map { AddressFamilies(of: $0) })
         guard !addresses.isEmpty, addresses.count == texts.count, addresses.count == families.count else {
             throw SetupError(
-                "--nat \(nat) is not supported; use none, any, upnp, pmp, pcp, stun:HOST, or an IPv4 address, an IPv6 address "
-                    + "or one of each, such as extip:203.0.113.7,2001:db8::7")
+                "--nat \(nat) is not supported; use none, any, upnp, pmp[:IP], pcp[:IP], stun:HOST, or an IPv4 address, "
+                    + "an IPv6 address or one of each, such as extip:203.0.113.7,2001:db8::7")
         }
         configuration.node.advertisedIP = addresses.first { $0.isV4 } ?? addresses[0]
         configuration.node.addresses.ipv6 = addresses.count == 2 ? addresses.first { !$0.isV4 } : nil
         configuration.node.addresses.learned.subtract(AddressFamilies(families))
+    }
+
+    /// Parses the methods that ask the router, with go-ethereum's spellings; nil for any other value.
+    private func routerMapping() throws(SetupError) -> PortMapping? {
+        let parts: [Substring] = nat.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        let gateway: IPAddress? = parts.dropFirst().first.flatMap { IPAddress(String($0)) }
+            .flatMap { $0.isUnspecified || $0.isMulticast ? nil : $0 }
+        switch parts[0].lowercased() {
+        case "any", "auto", "on": return parts.count == 1 ? .any : nil
+        case "upnp": return parts.count == 1 ? .upnp : nil
+        case "pmp", "natpmp", "nat-pmp":
+            guard parts.count == 1 || gateway?.isV4 == true else {
+                throw SetupError("--nat \(nat): give the router's IPv4 address, such as pmp:192.168.1.1")
+            }
+            return .pmp(gateway: gateway)
+        case "pcp":
+            guard parts.count == 1 || gateway != nil else {
+                throw SetupError("--nat \(nat): give the router's IP address, such as pcp:192.168.1.1")
+            }
+            return .pcp(gateway: gateway)
+        default: return nil
+        }
     }
 
     private func setProxy(_ url: String, isLocal: Bool, in configuration: inout NodeServiceConfiguration) throws {

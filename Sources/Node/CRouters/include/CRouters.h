@@ -1,5 +1,5 @@
 // Asks the router to forward ports. libminiupnpc and libnatpmp are loaded at the first call, so that the program runs without them.
-// All functions block, and are for one thread at a time.
+// All functions block. A `starling_upnp` is for one thread at a time.
 
 #ifndef STARLING_CROUTERS_H
 #define STARLING_CROUTERS_H
@@ -32,12 +32,12 @@ int starling_upnp_open(
     uint16_t *_Nonnull pinhole);
 int starling_upnp_close(const starling_upnp *_Nonnull router, uint16_t pinhole);
 
-// MARK: NAT-PMP, with the default gateway
+// MARK: NAT-PMP
 
-// `address` is in host byte order.
-int starling_pmp_address(uint32_t *_Nonnull address);
+// `gateway` and `address` are in host byte order.
+int starling_pmp_address(uint32_t gateway, uint32_t *_Nonnull address);
 // `outer` and `seconds` are wishes, and get what the router grants. 0 seconds remove the mapping.
-int starling_pmp_map(bool tcp, uint16_t port, uint16_t *_Nonnull outer, uint32_t *_Nonnull seconds);
+int starling_pmp_map(uint32_t gateway, bool tcp, uint16_t port, uint16_t *_Nonnull outer, uint32_t *_Nonnull seconds);
 
 // MARK: Datagrams, for PCP and STUN
 
@@ -48,7 +48,12 @@ int starling_datagram_open(
 long starling_datagram_ask(int socket, const uint8_t *_Nonnull request, size_t length, uint8_t *_Nonnull response, size_t capacity);
 void starling_datagram_close(int socket);
 
-// The default gateway as text, with its zone for IPv6; false if there is none.
-bool starling_default_gateway(bool ipv6, char *_Nonnull gateway);
+// MARK: Routes
+
+// Looks up the route to an address of 4 or 16 bytes, without sending a packet. Returns false if there is none. `gateway` and
+// `source` have the same length, and are left unchanged if the route doesn't have them.
+bool starling_route(
+    const uint8_t *_Nonnull destination, size_t length, uint8_t *_Nonnull gateway, uint8_t *_Nonnull source,
+    uint32_t *_Nonnull interface);
 
 #endif

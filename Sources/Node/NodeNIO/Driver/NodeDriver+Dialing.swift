@@ -53,7 +53,7 @@ extension NodeDriver {
         guard let input = surroundings?.watch.look(at: NodeClock.systemTime()) else { return }
         handle(.reach(input))
         // Routes come a moment after the address.
-        surroundings?.mapper?.renew(in: .milliseconds(500))
+        for mapper in surroundings?.mappers ?? [] { mapper.renew(in: .milliseconds(500)) }
     }
 }
 
@@ -63,5 +63,6 @@ struct Surroundings {
     let listening: Endpoint
     let acceptor: Acceptor
     var watch: NetworkWatch
-    let mapper: PortMapper?
+    /// One for each address family; empty without port mapping.
+    let mappers: [PortMapper]
 }

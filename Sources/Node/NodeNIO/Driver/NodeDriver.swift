@@ -261,7 +261,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         }
         idle.futureResult.whenComplete { _ in alarm.cancel() }
         checkIdle()
-        return surroundings?.mapper?.stop().flatMap { idle.futureResult } ?? idle.futureResult
+        let unmapped: [EventLoopFuture<Void>] = surroundings?.mappers.map { $0.stop() } ?? []
+        return EventLoopFuture<Void>.andAllSucceed(unmapped + [idle.futureResult], on: home)
     }
 
     func checkIdle() {

@@ -1,29 +1,28 @@
 import Primitives
 import Reach
 
-/// The default gateway, by the Port Control Protocol (RFC 6887), which neither of the libraries has.
+/// A router, by the Port Control Protocol (RFC 6887), which neither of the libraries has.
 final class PCPRouter: Router {
     private static let port: UInt16 = 5351
 
-    private let family: AddressFamilies
+    private let address: IPAddress
     private let nonce: [UInt8]
     /// In the order of `Ports.all`.
     private var granted: [Endpoint] = []
 
     /// - Parameter nonce: 12 secret bytes. Only who knows them can change a mapping, so they must outlive a restart.
-    init(_ family: AddressFamilies, nonce: [UInt8]) { (self.family, self.nonce) = (family, nonce) }
+    init(gateway: IPAddress, nonce: [UInt8]) { (address, self.nonce) = (gateway, nonce) }
 
     func map(_ ports: Ports) throws(RouterError) -> Lease {
         let gateway = try connect()
         let wishes = granted.map(\.port) + ports.all.dropFirst(granted.count).map(\.port)
         var least = Lease.wantedSeconds
-        granted = []
-        for ((isTCP, port), wish) in zip(ports.all, wishes) {
+        for (index, (isTCP, port)) in ports.all.enumerated() {
             let request = Self.request(
-                from: Endpoint(ip: gateway.local, port: port), isTCP: isTCP, outer: wish, seconds: Lease.wantedSeconds,
-                nonce: nonce)
+                from: Endpoint(ip: gateway.local, port: port), isTCP: isTCP, outer: wishes[index],
+                seconds: Lease.wantedSeconds, nonce: nonce)
             let (outer, seconds) = try Self.read(gateway.ask(request), to: request)
-            granted.append(outer)
+            if index < granted.count { granted[index] = outer } else { granted.append(outer) }
             least = min(least, seconds)
         }
         return Lease(.pcp, ip: granted[0].ip, ports: granted.map(\.port), seconds: least)
@@ -40,8 +39,8 @@ final class PCPRouter: Router {
 
     /// The gateway of IPv6 has a link-local address, but the request must come from the address that it is for.
     private func connect() throws(RouterError) -> Datagrams {
-        guard let gateway = defaultGateway(family) else { throw .noRoute }
-        return try Datagrams(family, host: gateway, port: Self.port, from: family == .v6 ? Datagrams.globalIPv6 : nil)
+        let source: IPAddress? = address.isV4 ? nil : Datagrams.globalIPv6
+        return try Datagrams(AddressFamilies(of: address), host: address.description, port: Self.port, from: source)
     }
 
     /// A MAP request (sections 7.1 and 11.1).

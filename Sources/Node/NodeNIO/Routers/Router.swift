@@ -2,15 +2,6 @@ import CRouters
 import Primitives
 import Reach
 
-/// How a node learns its outer address, and has its ports forwarded.
-package enum PortMapping: Hashable, Sendable {
-    /// PCP, NAT-PMP or UPnP, whichever the router answers first.
-    case any
-    case upnp, pmp, pcp
-    /// Only the address, from a STUN server.
-    case stun(host: String, port: UInt16)
-}
-
 /// A way to have ports forwarded. Its calls block for some seconds at most.
 protocol Router: AnyObject {
     /// Has the ports forwarded, or renews that.
@@ -46,6 +37,10 @@ struct Lease {
 enum RouterError: Error, Hashable {
     case silent
     case noRoute
+    /// The route has no gateway, and none can be guessed.
+    case noGateway
+    /// A socket can't be connected to the host.
+    case unreachableHost
     /// The Debian package with the library.
     case lacks(String)
     case refused(code: Int32)
@@ -61,10 +56,12 @@ enum RouterError: Error, Hashable {
     var words: String {
         switch self {
         case .silent: "no answer"
-        case .noRoute: "this machine has no default route"
+        case .noRoute: "this machine has no route"
+        case .noGateway: "the router's address is unknown"
+        case .unreachableHost: "the host has no address, or this machine has no route to it"
         case .lacks(let package): "install \(package)"
         case .refused(let code): "refused with code \(code)"
-        case .behindNAT(let ip): "its own address \(ip) is behind another NAT"
+        case .behindNAT(let ip): "the external address \(ip) is private, so it is behind another NAT"
         }
     }
 }
@@ -80,12 +77,6 @@ func addressText<Failure: Error>(_ write: (UnsafeMutablePointer<CChar>) throws(F
     return String(cString: buffer)
 }
 
-/// The router's address, with its zone if it has one; nil without a default route.
-func defaultGateway(_ family: AddressFamilies) -> String? {
-    let gateway = addressText { _ = starling_default_gateway(family == .v6, $0) }
-    return gateway.isEmpty ? nil : gateway
-}
-
 /// A UDP socket to one server.
 final class Datagrams {
     private let socket: Int32
@@ -99,7 +90,7 @@ final class Datagrams {
                 source.map { starling_datagram_open(family == .v6, host, port, $0.description, local) }
                 ?? starling_datagram_open(family == .v6, host, port, nil, local)
         }
-        guard socket >= 0 else { throw .silent }
+        guard socket >= 0 else { throw .unreachableHost }
         (self.socket, local) = (socket, IPAddress(text) ?? .unspecified)
     }
 

@@ -257,16 +257,16 @@ public actor NodeService {
 
     private func surroundings(of running: Running) -> Surroundings? {
         guard configuration.node.reach != nil, let listening = running.listener.endpoint else { return nil }
-        let mapper = configuration.portMapping.map { mapping in
-            PortMapper(
-                mapping, ports: Ports(tcp: listening.port, udp: running.socket?.port ?? 0),
-                families: listening.ip == .v6(0, 0) ? .all : AddressFamilies(of: listening.ip),
-                key: configuration.node.key,
-                home: home
-            ) { [weak driver = running.driver] in driver?.handle(.reach($0)) }
+        let families: [AddressFamilies] = listening.ip == .v6(0, 0) ? [.v4, .v6] : [AddressFamilies(of: listening.ip)]
+        let ports: Ports = Ports(tcp: listening.port, udp: running.socket?.port ?? 0)
+        let mappers: [PortMapper] = families.compactMap { family in
+            guard let mapping = configuration.portMapping else { return nil }
+            return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: home) {
+                [weak driver = running.driver] in driver?.handle(.reach($0))
+            }
         }
         return Surroundings(
-            listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mapper: mapper)
+            listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
     }
 
     /// Disconnects from all peers, writes the node's state, closes the sockets and waits for running jobs, for
