@@ -89,6 +89,12 @@ struct StandstillTests {
         #expect(early.isEmpty)
     }
 
+    @Test func aLocalCauseReplacesGuessesAboutOtherNodes() {
+        var facts: Standstill.Facts = well()
+        (facts.peerCount, facts.localCauses) = (0, ["the proxy is down; start it"])
+        #expect(said(facts, until: 60).map(\.text) == ["no peers: the proxy is down; start it"])
+    }
+
     @Test func aKeyThatMayNotSign() {
         var facts = well()
         let own = DevAccounts.address(0)

@@ -35,6 +35,13 @@ struct ObstaclesTests {
         #expect(said == ["2 unreachable", "1 full (too many peers)", "1 of another genesis block"])
     }
 
+    @Test func nodesThatDiscoveryFindsOnAnotherChainCount() {
+        #expect(
+            counts([(0, .candidateRefused(node(1), .wrongFork))]) == [
+                "1 on another chain or fork, according to discovery"
+            ])
+    }
+
     @Test func onlyTheLastMinutesCount() {
         #expect(counts([(300, .dialFailed(endpoint, node(1)))]).isEmpty)
         #expect(counts([(299, .dialFailed(endpoint, node(1)))]) == ["1 unreachable"])

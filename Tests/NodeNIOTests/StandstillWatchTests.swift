@@ -67,7 +67,7 @@ struct StandstillWatchTests {
         #expect(
             lines.map(\.text) == [
                 "no peers: the given node isn't connected; of the nodes tried in the last 5 minutes 1 was of another genesis "
-                    + "block"
+                    + "block; start both nodes with the same --network or --genesis"
             ])
         await service.stop()
         await stranger.stop()

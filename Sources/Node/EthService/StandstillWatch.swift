@@ -50,9 +50,11 @@ public struct StandstillWatch: Sendable {
         var facts = chain.standstill
         facts.unixTime = node.unixTime.unixSeconds
         facts.peerCount = node.status.peerCount
-        facts.givenNodes = service.configuration.givenNodes
+        facts.givenNodes = max(service.configuration.givenNodes, node.staticCount)
         facts.usesDNS = service.configuration.node.hearsay != HearsayOptions()
         facts.obstacles = node.obstacles
+        facts.obstacleRemedy = facts.peerCount == 0 ? node.obstacleRemedy : nil
+        facts.localCauses = node.sockets.localCauses
         facts.onlyDiscovery = service.configuration.onlyDiscovery
         // Behind a proxy the address is hidden on purpose, and port mapping has warnings of its own.
         let isUpToOperator = service.configuration.proxy == nil && service.configuration.portMapping == nil
@@ -73,8 +75,11 @@ public struct StandstillWatch: Sendable {
 }
 
 extension NodeServiceConfiguration {
-    /// The number of bootnodes and static peers that the operator has given.
-    fileprivate var givenNodes: Int { node.bootnodes.count + node.staticPeers.count }
+    /// The number of bootnodes and static peers that the operator has given. Without discovery, bootnodes don't count
+    /// beside static peers.
+    fileprivate var givenNodes: Int {
+        node.staticPeers.count + (node.discoveryEnabled || node.staticPeers.isEmpty ? node.bootnodes.count : 0)
+    }
 
     /// The version of discovery, if the node speaks only one.
     fileprivate var onlyDiscovery: String? {

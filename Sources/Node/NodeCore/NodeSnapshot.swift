@@ -33,6 +33,9 @@ public struct NodeSnapshot: Sendable {
     /// Whether others can reach the node; nil for one that doesn't find that out.
     package var reach: ReachStatus?
 
+    /// The number of static nodes that have an address, including those added at run time.
+    package var staticCount: Int = 0
+
     private var parts: [ObjectIdentifier: any Sendable] = [:]
 
     /// Creates the snapshot of a node without peers.
@@ -69,6 +72,11 @@ public struct NodeSnapshot: Sendable {
     /// - Complexity: O(n log n) for n entries of the journal, some thousands.
     public var obstacles: [(reason: String, count: Int)] { Obstacles(journal, now: takenAt).counts }
 
+    /// The remedy for the first of `obstacles`.
+    ///
+    /// - Complexity: as `obstacles`.
+    package var obstacleRemedy: String? { Obstacles(journal, now: takenAt).remedy }
+
     /// The addresses of the peers, and of the nodes that were dialed in the last five minutes.
     ///
     /// - Complexity: as `obstacles`.
@@ -100,6 +108,7 @@ extension NodeCore {
         snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
         snapshot.upload = uploadStatus
         snapshot.journal = journal
+        snapshot.staticCount = peers.staticContacts.count
         snapshot.reach = reach?.status
         for host in hosts.registered {
             if let part = host.snapshotPart { snapshot.add(part) }

@@ -45,7 +45,8 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
     case forwarded(Forwarding)
     case notForwarded(String)
     case met(NodeID, Way)
-    case proxyFailed(String, reason: String)
+    /// A connection can't be made; the text has the cause and the remedy.
+    case cannotConnect(String)
     /// The node checks its peers, and dials again.
     case networkChanged(Change)
 
@@ -59,10 +60,8 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .judged(let reachability): reachability.description
         case .forwarded(let forwarding): forwarding.description
-        case .notForwarded(let why): why
+        case .notForwarded(let why), .cannotConnect(let why): why
         case .met(let id, let way): "peer \(id.short) is connected by \(way == .relay ? "a relay" : "hole punching")"
-        case .proxyFailed(let proxy, let reason):
-            "the proxy at \(proxy) can't be reached (\(reason)); start it, or correct --proxy. Nothing is dialed without it"
         case .networkChanged(let change): "\(change.rawValue); connecting again"
         }
     }

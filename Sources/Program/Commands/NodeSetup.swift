@@ -206,8 +206,11 @@ struct NodeSetup {
         try command.reach.apply(to: &configuration)
     }
 
-    /// Why the bootnodes may not answer in the version of discovery that was chosen.
+    /// Why the bootnodes aren't used, or may not answer in the version of discovery that was chosen.
     private static func bootnodeWarning(_ options: PeerOptions, _ node: NodeConfiguration) -> String? {
+        if !node.discoveryEnabled, options.bootnodes != nil, !node.bootnodes.isEmpty {
+            return "--bootnodes has no effect with --nodiscover; give nodes to connect to with --staticnodes"
+        }
         guard node.discoveryEnabled, node.discovery == .v5, options.bootnodes != nil, !node.bootnodes.isEmpty,
             node.bootnodes.allSatisfy({ $0.contact?.record == nil })
         else { return nil }

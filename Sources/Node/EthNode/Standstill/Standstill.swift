@@ -17,6 +17,10 @@ public struct Standstill: Sendable {
         /// Why the nodes that were tried recently aren't peers, with the number of nodes. Each reason completes a
         /// sentence that begins with "were".
         public var obstacles: [(reason: String, count: Int)] = []
+        /// The remedy for the first of `obstacles`.
+        package var obstacleRemedy: String?
+        /// The causes in this node's configuration, machine or proxy that prevent connections, each with its remedy.
+        package var localCauses: [String] = []
         /// The number of the head.
         public var headNumber: UInt64 = 0
         /// The timestamp of the head, in seconds of Unix time.
@@ -143,10 +147,15 @@ public struct Standstill: Sendable {
         // The only signer of a chain needs no peers.
         let isAlone = facts.givenNodes == 0 && facts.signers.map { $0.count == 1 && $0.includesSealer } ?? false
         guard facts.peerCount == 0, !isAlone else { return nil }
+        let reasons = facts.obstacles.prefix(5).map { "\($0.count) \($0.count == 1 ? "was" : "were") \($0.reason)" }
+        let tried: String = "the nodes tried in the last 5 minutes " + reasons.joined(separator: ", ")
+        guard facts.localCauses.isEmpty else {
+            return "no peers: " + facts.localCauses.joined(separator: ". Also, ")
+                + (reasons.isEmpty ? "" : ". Of \(tried)")
+        }
         guard facts.givenNodes > 0 || facts.usesDNS else {
             return "no peers: no nodes are given; name some by --bootnodes, --staticnodes or --dns"
         }
-        let reasons = facts.obstacles.prefix(5).map { "\($0.count) \($0.count == 1 ? "was" : "were") \($0.reason)" }
         let nodes =
             switch facts.givenNodes {
             case 0: "none of the nodes named in DNS is"
@@ -157,7 +166,7 @@ public struct Standstill: Sendable {
             + (reasons.isEmpty
                 ? "nobody has answered lately: are they running, is UDP let through, and is this clock right?"
                     + (facts.onlyDiscovery.map { " And do they speak \($0)? If not, use --discovery both." } ?? "")
-                : "of the nodes tried in the last 5 minutes " + reasons.joined(separator: ", "))
+                : "of \(tried)" + (facts.obstacleRemedy.map { "; \($0)" } ?? ""))
     }
 
     private func unknownBlock(_ facts: Facts) -> String? {

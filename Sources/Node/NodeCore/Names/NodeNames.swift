@@ -24,6 +24,15 @@ struct NodeNames: Sendable {
         case nothing
     }
 
+    /// The state of a name, for diagnostics.
+    struct Name: Sendable {
+        let url: EnodeURL
+        let host: String
+        let ip: IPAddress?
+        /// Whether lookups have failed, and none has ever succeeded.
+        let isUnresolved: Bool
+    }
+
     private struct Entry: Sendable {
         let url: EnodeURL
         let host: String
@@ -66,6 +75,13 @@ struct NodeNames: Sendable {
 
     private var entries: [Entry] = []
     private var lastNumber: UInt64 = 0
+
+    /// The names with this use.
+    func names(_ use: Use) -> [Name] {
+        entries.filter { $0.use == use }.map {
+            Name(url: $0.url, host: $0.host, ip: $0.ip, isUnresolved: $0.ip == nil && $0.failures > 0)
+        }
+    }
 
     /// Whether `add` has room for the node.
     func hasRoom(for url: EnodeURL, _ use: Use) -> Bool {

@@ -1,9 +1,9 @@
 import DevP2P
+import EthCrypto
 import Logging
 import NIOCore
 import NodeCore
 import Primitives
-import Reach
 
 // Events of connections, which come from their event loops and go to the home loop.
 extension NodeDriver: ConnectionOwner {
@@ -44,7 +44,7 @@ extension NodeDriver: ConnectionOwner {
     func connectionClosed(_ connection: ConnectionHandler) {
         home.execute {
             guard let link = self.links.removeValue(forKey: connection.id) else { return }
-            if !link.hasEnded { self.endedUnopened(connection) }
+            if !link.hasEnded { self.endedUnopened(connection, dialed: link.dialed) }
             self.checkIdle()
         }
     }
@@ -55,14 +55,17 @@ extension NodeDriver: ConnectionOwner {
         handler.eventLoop.execute { handler.pause(isPaused) }
     }
 
-    private func endedUnopened(_ connection: ConnectionHandler) {
-        guard !connection.id.isAccepted else { return handle(.connection(connection.id, [.closed(.network)])) }
-        traffic.dialsFailed += 1
-        if let failure = connection.failure, isScarcity(failure) { return postpone(connection.id) }
-        guard let failure = connection.failure as? SOCKSProxy.Failure, let proxy = setup.proxy else {
-            return handle(.dialFailed(connection.id))
+    private func endedUnopened(_ connection: ConnectionHandler, dialed ip: IPAddress?) {
+        guard let ip, case .initiator(let key) = connection.role else {
+            return handle(.connection(connection.id, [.closed(.network)]))
         }
-        notice(.capability(ReachCapability.name, ReachEvent.proxyFailed("\(proxy)", reason: failure.reason)))
-        handle(.dialPostponed(connection.id))
+        traffic.dialsFailed += 1
+        guard let error = connection.failure, !connection.isAborted else { return handle(.dialFailed(connection.id)) }
+        let ofProxy: Obstacle? = (error as? SOCKSProxy.Failure).flatMap { setup.proxy?.obstacle($0) }
+        let obstacle: Obstacle = ofProxy ?? .ofDial(error, to: ip)
+        diagnostics.dialFailed(to: key.nodeID, obstacle, in: core, now: now)
+        if obstacle.scope != .transient { diagnose() }
+        if isScarcity(error) { return postpone(connection.id) }
+        handle(obstacle.scope == .proxy ? .dialPostponed(connection.id) : .dialFailed(connection.id))
     }
 }

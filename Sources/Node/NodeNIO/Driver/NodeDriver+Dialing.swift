@@ -16,7 +16,7 @@ extension NodeDriver {
         setup.logger.trace("dialing", metadata: ["connection": "\(id)", "endpoint": "\(endpoint)"])
         let handler = ConnectionHandler(
             id: id, role: .initiator(to: key), on: loops.group.next(), setup: setup, owner: self)
-        links[id] = Link(handler: handler)
+        links[id] = Link(handler: handler, dialed: endpoint.ip)
         if let proxy = setup.proxy {
             let target = proxiedNames.target(endpoint)
             handler.eventLoop.execute { proxy.dial(target, for: handler).whenFailure(handler.connectionFailed) }

@@ -35,6 +35,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     var surroundings: Surroundings?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
+    var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: nil)
     private let resolver: HostResolver
     private let texts: TextResolver
     var runningJobs = 0
@@ -59,6 +60,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         let handler: ConnectionHandler
         /// The local end of the socket; nil before it is open.
         var localEndpoint: Endpoint?
+        /// The address that was dialed; nil for an accepted connection.
+        var dialed: IPAddress?
         /// Whether the node was told that the connection has ended.
         var hasEnded = false
     }
@@ -107,6 +110,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         clockTimer = home.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             self.checkClock()
             self.watchNetwork()
+            self.diagnose()
         }
     }
 
@@ -166,7 +170,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .event(.capability(ReachCapability.name, let order as ReachOrder)): carryOut(order)
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
-        case .event(let event): events.emit(event)
+        case .event(let event):
+            if case .peerBook(let decision) = event { diagnostics.note(decision, in: core, now: now) }
+            events.emit(event)
         }
     }
 
@@ -213,15 +219,21 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         handle(.dialPostponed(id))
     }
 
-    /// Emits the event `descriptorsLacking`. Called on any thread.
-    func lackedDescriptors() { home.execute { self.notice(.descriptorsLacking(limit: FileDescriptors.limit)) } }
-
-    /// Emits an event about what the machine lacks, at most one a minute.
-    func notice(_ event: @autoclosure () -> NodeEvent) {
-        guard now >= nextShortageNotice else { return }
-        nextShortageNotice = now + Self.shortageInterval
-        events.emit(event())
+    /// Emits the event `descriptorsLacking`, at most once a minute. Called on any thread.
+    func lackedDescriptors() {
+        home.execute {
+            guard self.now >= self.nextShortageNotice else { return }
+            self.nextShortageNotice = self.now + Self.shortageInterval
+            self.events.emit(.descriptorsLacking(limit: FileDescriptors.limit))
+        }
     }
+
+    /// Emits the warnings about connection failures that are due.
+    func diagnose() {
+        for text in diagnostics.warnings(for: core, now: now, hasRoute: { Route.to($0) != nil }) { warn(text) }
+    }
+
+    func warn(_ text: String) { events.emit(.capability(ReachCapability.name, ReachEvent.cannotConnect(text))) }
 
     private func run(_ id: JobID, _ job: Job) {
         runningJobs += 1

@@ -19,6 +19,7 @@ extension NodeService {
             sockets.listening = listening
             sockets.localEndpoints = driver.links.compactMapValues(\.localEndpoint)
             sockets.traffic = driver.measuredTraffic
+            sockets.localCauses = driver.diagnostics.localCauses
             var snapshot = driver.core.snapshot(now: driver.now)
             snapshot.sockets = sockets
             return snapshot
@@ -51,6 +52,7 @@ extension NodeService {
     public func addPeer(_ node: NodeReference) throws(NodeServiceError) {
         let driver = try running()
         guard driver.core.hasRoom(for: node) else { throw .tooManyNames(limit: NodeConfiguration.maxNames) }
+        if let text = ConnectionDiagnostics.ownIDWarning(for: node, in: driver.core) { driver.warn(text) }
         driver.handle(.addPeer(node))
     }
 

@@ -238,6 +238,7 @@ public actor NodeService {
 
     private func run(_ running: Running) {
         driver = running.driver
+        running.driver.diagnostics = ConnectionDiagnostics(bound: running.listener.endpoint?.ip)
         running.socket?.faults = configuration.faults
         running.driver.surroundings = surroundings(of: running)
         running.listener.sharesPort = running.driver.surroundings != nil
@@ -245,6 +246,7 @@ public actor NodeService {
         running.listener.open()
         running.driver.start(socket: running.socket, multicast: running.multicast)
         for node in configuration.trustedNodes { running.driver.expect(node) }
+        if let text = ConnectionDiagnostics.ownIDWarning(in: running.driver.core) { running.driver.warn(text) }
         acceptor.setTrustedCount(running.driver.core.trustedCount)
         state = .running(running)
         configuration.logger.debug(

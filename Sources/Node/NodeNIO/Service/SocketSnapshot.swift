@@ -10,6 +10,8 @@ public struct SocketSnapshot: Sendable {
     public package(set) var localEndpoints: [ConnectionID: Endpoint] = [:]
     /// What has gone over the sockets since the start.
     public package(set) var traffic = Traffic()
+    /// The causes on this node's side that may explain why it has no peers, each with its remedy.
+    package var localCauses: [String] = []
 
     package init() {}
 }

@@ -133,7 +133,8 @@ struct NodeLog {
     private func line(of event: ReachEvent) -> LogLine {
         switch event {
         case .judged, .forwarded: .limited(.info, "reachability", "\(event)")
-        case .notForwarded, .proxyFailed: .unlimited(.warning, "\(event)")
+        case .notForwarded: .unlimited(.warning, "\(event)")
+        case .cannotConnect: .limited(.warning, "can't connect", "\(event)")
         case .met(let id, _): .limited(.info, "peer met", about: LogSubject(peer: id), "\(event)")
         case .networkChanged: .limited(.info, "network", "\(event)")
         }
@@ -152,6 +153,11 @@ struct NodeLog {
             .limited(peer.isInbound ? .debug : .info, "peer left", of: peer, "peer \(peer) left: \(cause)")
         case .connectionRefused(let endpoint, let reason):
             .limited(.debug, "connection refused", "connection with \(endpoint) refused: \(reason)")
+        case .offence(let peer, .wrongFork):
+            .limited(
+                .warning, Offence.wrongFork.words, of: peer,
+                "peer \(peer): \(Offence.wrongFork.words): its network id, genesis block or fork schedule differs; if it "
+                    + "belongs to this network, compare --network, --genesis and --networkid")
         case .offence(let peer, let offence):
             .limited(.warning, offence.words, of: peer, "peer \(peer): \(offence.words)")
         case .peerBook(let decision):
@@ -171,7 +177,9 @@ struct NodeLog {
             .unlimited(
                 .warning, "no file descriptors are left for connections (\(limit) in all): raise the limit (ulimit -n)")
         case .nameNotFound(let why, let again):
-            .unlimited(.warning, "\(why); next attempt in \(again.components.seconds) s")
+            .limited(
+                .warning, "name lookup failed",
+                "\(why); check the name and this machine's DNS settings; next attempt in \(again.components.seconds) s")
         }
     }
 

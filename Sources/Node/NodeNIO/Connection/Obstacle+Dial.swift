@@ -1,0 +1,44 @@
+import NIOCore
+import NodeCore
+import Primitives
+
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
+
+extension Obstacle {
+    /// The obstacle behind a failed dial without a proxy.
+    static func ofDial(_ error: any Error, to ip: IPAddress) -> Obstacle {
+        let family: String = ip.isV4 ? "IPv4" : "IPv6"
+        if isScarcity(error) {
+            return Obstacle(
+                .local, "this process is out of file descriptors or memory", remedy: "raise the limit (ulimit -n)")
+        }
+        if case ChannelError.connectTimeout = error {
+            return Obstacle(
+                .transient, Dialer.reason(error),
+                remedy: "check the address, that the host is up, and that firewalls on both sides allow the TCP port")
+        }
+        switch (error as? IOError)?.errnoCode {
+        case ECONNREFUSED?:
+            return Obstacle(
+                .transient, "connection refused",
+                remedy: "check that the other node is running, and listens on that address and port (--addr, --port)")
+        case ENETUNREACH?, EADDRNOTAVAIL?, EAFNOSUPPORT?:
+            return Obstacle(
+                .local, "this machine has no \(family) route to the dialed address",
+                remedy: "set up \(family) routing on this machine, or use an address that it can reach")
+        case EPERM?, EACCES?:
+            return Obstacle(
+                .local, "this machine's firewall or routing policy prohibits the connection",
+                remedy: "allow outgoing TCP connections to other nodes")
+        default:
+            return Obstacle(
+                .transient, Dialer.reason(error), remedy: "check the address, the route to it, and that the host is up")
+        }
+    }
+}
