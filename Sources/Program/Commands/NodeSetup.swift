@@ -207,8 +207,11 @@ struct NodeSetup {
         try command.reach.apply(to: &configuration)
     }
 
-    /// Why the bootnodes may not answer in the version of discovery that was chosen.
+    /// Why the bootnodes aren't used, or may not answer in the version of discovery that was chosen.
     private static func bootnodeWarning(_ options: PeerOptions, _ node: NodeConfiguration) -> String? {
+        if !node.discoveryEnabled, options.bootnodes != nil, !node.bootnodes.isEmpty {
+            return "--bootnodes has no effect with --nodiscover; give nodes to connect to with --staticnodes"
+        }
         guard node.discoveryEnabled, node.discovery == .v5, options.bootnodes != nil, !node.bootnodes.isEmpty,
             node.bootnodes.allSatisfy({ $0.contact?.record == nil })
         else { return nil }
@@ -230,7 +233,8 @@ struct NodeSetup {
         if let why = staticNodes.lazy.compactMap(\.dialObstacle).first { throw SetupError("--staticnodes: \(why)") }
         configuration.node.bootnodes = bootnodes
         configuration.node.staticPeers = staticNodes
-        configuration.node.trustedPeers = try nodes(peers.trustednodes, "--trustednodes").map(\.publicKey)
+        configuration.trustedNodes = try nodes(peers.trustednodes, "--trustednodes")
+        configuration.node.trustedPeers = configuration.trustedNodes.map(\.publicKey)
         let names = (bootnodes + staticNodes).count { $0.name != nil }
         guard names <= NodeConfiguration.maxNames else {
             throw SetupError(

@@ -1,10 +1,12 @@
 import DevP2P
+import EthCrypto
 import Files
 import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
 import NodeLists
+import NodeRecord
 import Primitives
 import Reach
 import SansIO
@@ -33,6 +35,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     var surroundings: Surroundings?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
+    var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: nil)
     private let resolver: HostResolver
     private let texts: TextResolver
     var runningJobs = 0
@@ -57,6 +60,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         let handler: ConnectionHandler
         /// The local end of the socket; nil before it is open.
         var localEndpoint: Endpoint?
+        /// The address that was dialed; nil for an accepted connection.
+        var dialed: IPAddress?
         /// Whether the node was told that the connection has ended.
         var hasEnded = false
     }
@@ -105,6 +110,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         clockTimer = home.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             self.checkClock()
             self.watchNetwork()
+            self.diagnose()
         }
     }
 
@@ -164,7 +170,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .event(.capability(ReachCapability.name, let order as ReachOrder)): carryOut(order)
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
-        case .event(let event): events.emit(event)
+        case .event(let event):
+            if case .peerBook(let decision) = event { diagnostics.note(decision, in: core, now: now) }
+            events.emit(event)
         }
     }
 
@@ -180,6 +188,17 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
                     "name looked up", metadata: ["host": "\(lookup.host)", "addresses": "\(addresses)"])
                 self.handle(.resolved(lookup, addresses))
             }
+        }
+    }
+
+    /// Passes the addresses in a trusted node's URL to the node. With a proxy, host names are not resolved locally.
+    func expect(_ node: NodeReference) {
+        let id: NodeID = node.publicKey.nodeID
+        if let ip = node.contact?.ip { return handle(.command(TrustedAddresses.name, TrustedAddresses(id, [ip]))) }
+        guard case .name(let host)? = node.name?.host, setup.proxy == nil else { return }
+        Task {
+            let found: TrustedAddresses = TrustedAddresses(id, await self.resolver.addresses(host))
+            self.home.execute { if !self.isStopping { self.handle(.command(TrustedAddresses.name, found)) } }
         }
     }
 
@@ -200,15 +219,21 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         handle(.dialPostponed(id))
     }
 
-    /// Emits the event `descriptorsLacking`. Called on any thread.
-    func lackedDescriptors() { home.execute { self.notice(.descriptorsLacking(limit: FileDescriptors.limit)) } }
-
-    /// Emits an event about what the machine lacks, at most one a minute.
-    func notice(_ event: @autoclosure () -> NodeEvent) {
-        guard now >= nextShortageNotice else { return }
-        nextShortageNotice = now + Self.shortageInterval
-        events.emit(event())
+    /// Emits the event `descriptorsLacking`, at most once a minute. Called on any thread.
+    func lackedDescriptors() {
+        home.execute {
+            guard self.now >= self.nextShortageNotice else { return }
+            self.nextShortageNotice = self.now + Self.shortageInterval
+            self.events.emit(.descriptorsLacking(limit: FileDescriptors.limit))
+        }
     }
+
+    /// Emits the warnings about connection failures that are due.
+    func diagnose() {
+        for text in diagnostics.warnings(for: core, now: now, hasRoute: { Route.to($0) != nil }) { warn(text) }
+    }
+
+    func warn(_ text: String) { events.emit(.capability(ReachCapability.name, ReachEvent.cannotConnect(text))) }
 
     private func run(_ id: JobID, _ job: Job) {
         runningJobs += 1
@@ -248,7 +273,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         }
         idle.futureResult.whenComplete { _ in alarm.cancel() }
         checkIdle()
-        return surroundings?.mapper?.stop().flatMap { idle.futureResult } ?? idle.futureResult
+        let unmapped: [EventLoopFuture<Void>] = surroundings?.mappers.map { $0.stop() } ?? []
+        return EventLoopFuture<Void>.andAllSucceed(unmapped + [idle.futureResult], on: home)
     }
 
     func checkIdle() {

@@ -1,4 +1,5 @@
 public import DevP2P
+import EthCrypto
 public import NodeCore
 public import NodeRecord
 public import Primitives
@@ -18,6 +19,7 @@ extension NodeService {
             sockets.listening = listening
             sockets.localEndpoints = driver.links.compactMapValues(\.localEndpoint)
             sockets.traffic = driver.measuredTraffic
+            sockets.localCauses = driver.diagnostics.localCauses
             var snapshot = driver.core.snapshot(now: driver.now)
             snapshot.sockets = sockets
             return snapshot
@@ -50,6 +52,7 @@ extension NodeService {
     public func addPeer(_ node: NodeReference) throws(NodeServiceError) {
         let driver = try running()
         guard driver.core.hasRoom(for: node) else { throw .tooManyNames(limit: NodeConfiguration.maxNames) }
+        if let text = ConnectionDiagnostics.ownIDWarning(for: node, in: driver.core) { driver.warn(text) }
         driver.handle(.addPeer(node))
     }
 
@@ -63,8 +66,11 @@ extension NodeService {
     /// Begins or ceases to trust a node, which may connect then even if all slots are taken.
     ///
     /// - Throws: `notRunning`.
-    package func trust(_ id: NodeID, _ isTrusted: Bool) throws(NodeServiceError) {
-        try running().handle(.trust(id, isTrusted))
+    package func trust(_ node: NodeReference, _ isTrusted: Bool) throws(NodeServiceError) {
+        let driver: NodeDriver = try running()
+        driver.handle(.trust(node.publicKey.nodeID, isTrusted))
+        if isTrusted { driver.expect(node) }
+        acceptor.setTrustedCount(driver.core.trustedCount)
     }
 
     /// Reports that this process has no file descriptors left, as `NodeEvent.descriptorsLacking`, at most once a
