@@ -18,11 +18,11 @@ import Storage
 /// **Why it goes on.** The time of a round begins when a quorum has entered it. So a validator without a connection to the
 /// others stays in its round, and rounds don't drift apart. Besu's validators do go on alone; whoever sees that more
 /// validators than may be faulty have reached a later round, joins them. A round whose proposer is already in a later one is
-/// left at once, because the time of a late round is up to a minute.
+/// left at once. If fewer validators are ahead, but the quorum needs them, the others catch up in steps (`RoundObstacle`).
 struct HeightAgreement: Sendable {
     /// What the driver has to do, in this order.
     enum Action: Hashable, Sendable {
-        /// A round has begun. It must be on disk before any message of the round is sent.
+        /// A round has begun.
         case entered(round: UInt64)
         /// Call `expired` when the time of this round is over.
         case startTimer(round: UInt64)
@@ -32,7 +32,7 @@ struct HeightAgreement: Sendable {
         case judge(Block)
         /// Write the lock to disk, and call `saved`.
         case save(PreparedBlock)
-        /// Send to the other validators.
+        /// Send to the other validators, once the disk protects it (`VotingJournal`).
         case send(QBFTMessage)
         /// Send what was said in this round to a validator in an earlier one.
         case inform(Address)
@@ -42,7 +42,7 @@ struct HeightAgreement: Sendable {
     }
 
     private enum Phase: Hashable, Sendable {
-        /// The block period isn't over. The round is the last one in which this validator may have voted before it was
+        /// The block period isn't over. The round is the last one that this validator had voted in or left before it was
         /// restarted.
         case waiting(spent: UInt64?)
         case deciding
@@ -88,13 +88,17 @@ struct HeightAgreement: Sendable {
     private var lock: PreparedBlock?
     /// The validators in earlier rounds that were informed, with the round.
     private var informed: [Address: UInt64] = [:]
+    /// The last round that was given up because of an obstacle, until a message of it or of an earlier round arrives.
+    private var abandoned: UInt64?
+    /// How often such a message has arrived: a validator that seemed absent was only slow.
+    private(set) var lateArrivals: UInt64 = 0
     /// For the driver, which removes them.
     var actions: [Action] = []
 
     /// - Parameters:
     ///   - key: the key of this node, which only listens if it isn't a validator's.
-    ///   - spent: the last round in which this validator may have voted before it was restarted. It doesn't vote in that
-    ///     round again.
+    ///   - spent: the last round that this validator had voted in or left before it was restarted. It resumes in the next
+    ///     one.
     ///   - lock: the block that it had prepared before.
     init(
         parent: ChainHead, validators: ValidatorSet, key: PrivateKey?, spent: UInt64? = nil, lock: PreparedBlock? = nil
@@ -117,6 +121,7 @@ struct HeightAgreement: Sendable {
     var isWaiting: Bool { if case .waiting = phase { true } else { false } }
     /// The proposer of the current round.
     var proposer: Address? { validators.proposer(after: parent.header, round: round) }
+    var hasProposal: Bool { current.candidate != nil }
     /// The messages of this validator in the current round.
     var said: [QBFTMessage] { current.said }
 
@@ -146,7 +151,10 @@ struct HeightAgreement: Sendable {
 
     /// The time of a round is over.
     mutating func expired(round: UInt64) {
-        if round == self.round, phase == .deciding { change(to: round + 1) }
+        guard round == self.round, phase == .deciding else { return }
+        let obstacle: RoundObstacle? = RoundObstacle(self)
+        if obstacle != nil { abandoned = round }
+        if case .quorumAhead(let target) = obstacle { change(to: target) } else { change(to: round + 1) }
     }
 
     /// The block of the last `commit` can't be added to the chain.
@@ -266,6 +274,7 @@ struct HeightAgreement: Sendable {
     /// Takes what another validator has said.
     mutating func received(_ statement: Statement, by author: Address) {
         guard author != address, phase != .decided else { return }
+        if let last = abandoned, statement.round <= last { (abandoned, lateArrivals) = (nil, lateArrivals + 1) }
         guard statement.round >= round else { return inform(author) }
         switch statement {
         case .proposal(let proposal, let digest): received(proposal.signed.content, digest, by: author)

@@ -68,6 +68,7 @@ public struct QBFT: ConsensusPlugin {
     private(set) var useless = UselessChecks()
     private var isChecking = false
     private var timer = Timer.open
+    private var roundTimer: RoundTimer
     /// The votes and locks on disk, and the messages that wait for them.
     var journal = VotingJournal()
     /// The block that is being built.
@@ -87,6 +88,7 @@ public struct QBFT: ConsensusPlugin {
     init(_ rules: QBFTRules, key: PrivateKey?) {
         self.rules = rules
         self.key = key
+        roundTimer = RoundTimer(rules.config)
     }
 
     public var producer: Address? { key?.publicKey.address }
@@ -142,7 +144,8 @@ public struct QBFT: ConsensusPlugin {
             setTimer(.open, at: node.now + Self.retryDelay, &node)
         case .success(let state):
             tally = state.tally
-            journal.saved(state.record)
+            journal.reset(to: state.record)
+            roundTimer = RoundTimer(rules.config)
             agreement = HeightAgreement(
                 parent: opening.parent, validators: ValidatorSet(tally.validators), key: key,
                 spent: state.isResumed ? state.record.round : nil, lock: state.isResumed ? state.record.lock : nil)
@@ -270,28 +273,35 @@ extension QBFT {
             agreement?.actions.removeFirst()
             carryOut(action, &node)
         }
+        updateRoundTimer(&node)
         save(&node)
+    }
+
+    private mutating func updateRoundTimer(_ node: inout CapabilityContext<Self>) {
+        guard let agreement else { return }
+        roundTimer.update(RoundObstacle(agreement), lateArrivals: agreement.lateArrivals, now: node.now)
+        if let deadline = roundTimer.deadline { setTimer(.expired(round: agreement.round), at: deadline, &node) }
     }
 
     private mutating func carryOut(_ action: HeightAgreement.Action, _ node: inout CapabilityContext<Self>) {
         guard let agreement else { return }
         switch action {
         case .entered(let round):
-            journal.enter(agreement.height, round)
+            roundTimer.stop(now: node.now)
             draft = nil
             node.deadline = nil
             guard round > 0 else { break }
             node.emit(history.entered(agreement))
             awaitAnswers(&node)
-        case .startTimer(let round):
-            setTimer(.expired(round: round), at: node.now + .seconds(Int64(rules.config.timeout(of: round))), &node)
+        case .startTimer: roundTimer.start(now: node.now)
         case .build: build(&node)
         case .judge(let block): chain.judge(block)
         case .save(let lock): journal.lock(lock)
-        case .send(let message): if journal.holds(message) { journal.append(message) } else { send(message, &node) }
+        case .send(let message): if journal.submit(message) { send(message, &node) }
         case .inform(let validator):
             repeatAll(to: node.peers.filter { $0.publicKey.address == validator }, &node)
         case .commit(let block):
+            roundTimer.stop(now: node.now)
             node.deadline = nil
             chain.commit(block)
         case .accuse(let validator, let kind, let round): accuse(validator, kind, round: round, &node)

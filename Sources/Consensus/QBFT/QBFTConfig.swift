@@ -7,7 +7,7 @@ public struct QBFTConfig: Hashable, Sendable {
     /// The time after which a block without transactions is proposed, in seconds (`emptyblockperiodseconds` in GoQuorum; Besu has an x
     /// in front). It has no effect if it is shorter than `period`.
     public var emptyPeriod: UInt64 = 0
-    /// How long round 0 may take, in seconds (`requesttimeoutseconds`). Each further round may take twice as long.
+    /// How long round 0 may take, in seconds (`requesttimeoutseconds`). The timeout doubles with each round that times out.
     public var requestTimeout: UInt64 = 1
     /// The number of blocks after which votes about validators expire (`epochlength`; `epoch` in GoQuorum).
     public var epoch: UInt64 = 30_000
@@ -17,8 +17,8 @@ public struct QBFTConfig: Hashable, Sendable {
     static let maxTimeout: UInt64 = 60
 
     /// How long a round may take, in seconds, from when a quorum has entered it.
-    func timeout(of round: UInt64) -> UInt64 {
-        min(requestTimeout << min(round, 16), max(requestTimeout, Self.maxTimeout))
+    func timeout(afterFailures failures: UInt64) -> UInt64 {
+        min(requestTimeout << min(failures, 16), max(requestTimeout, Self.maxTimeout))
     }
 
     /// The section's name, which is also that of the consensus.

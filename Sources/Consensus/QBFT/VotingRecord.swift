@@ -8,7 +8,8 @@ struct VotingRecord: Hashable, Sendable {
 
     /// The number of the block that was being decided.
     var height: UInt64
-    /// The last round in which the validator may have voted.
+    /// The last round in which the validator must not vote after a restart: it may have voted in it, or has left it with a round
+    /// change. A higher value is always safe; earlier releases stored the round that they had entered.
     var round: UInt64
     /// The block that it had prepared last.
     var lock: PreparedBlock?

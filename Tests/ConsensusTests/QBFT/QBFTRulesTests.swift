@@ -123,9 +123,9 @@ struct QBFTRulesTests {
     func timeouts() throws {
         var config = try QBFTFixture(validators: 1).rules.config
         #expect(config.requestTimeout == 2 && config.period == 1)
-        #expect((0..<7).map(config.timeout) == [2, 4, 8, 16, 32, 60, 60] && config.timeout(of: .max) == 60)
+        #expect((0..<7).map(config.timeout) == [2, 4, 8, 16, 32, 60, 60] && config.timeout(afterFailures: .max) == 60)
         config.requestTimeout = 100
-        #expect(config.timeout(of: 0) == 100 && config.timeout(of: 9) == 100)
+        #expect(config.timeout(afterFailures: 0) == 100 && config.timeout(afterFailures: 9) == 100)
     }
 
     @Test("a chain with rules that are missing here is refused with the reason")

@@ -17,47 +17,96 @@ struct VotingJournalTests {
         QBFTMessage(Signed(Prepare(height: height, round: round, digest: .zero), by: fixture.keys[0]))
     }
 
+    private func roundChange(_ round: UInt64) -> QBFTMessage {
+        let signed = Signed(RoundChange(height: 1, round: round, prepared: nil), by: fixture.keys[0])
+        return JustifiedRoundChange(signed: signed, prepared: nil).message
+    }
+
+    private func lock(_ round: UInt64) throws -> PreparedBlock {
+        PreparedBlock(round: round, block: try fixture.block(by: fixture.address(0)), prepares: [])
+    }
+
+    private func opened(round: UInt64) -> VotingJournal {
+        var journal = VotingJournal()
+        journal.reset(to: VotingRecord(height: 1, round: round))
+        return journal
+    }
+
     private func next(_ journal: inout VotingJournal) -> VotingRecord? { journal.next() }
+
+    private func submit(_ message: QBFTMessage, _ journal: inout VotingJournal) -> Bool { journal.submit(message) }
+
+    private func finish(_ record: VotingRecord, _ journal: inout VotingJournal) -> [QBFTMessage] {
+        journal.end()
+        return journal.saved(record)
+    }
 
     @Test("a vote waits until its round is written")
     func rounds() throws {
-        var journal = VotingJournal()
-        #expect(journal.holds(vote(0)), "nothing was read yet")
-        journal.saved(VotingRecord(height: 1, round: 0))
+        #expect(VotingJournal().holds(vote(0)), "nothing was read yet")
+        var journal = opened(round: 0)
         #expect(!journal.holds(vote(0)) && journal.holds(vote(1)) && journal.holds(vote(0, height: 2)))
-        journal.enter(1, 0)
+        #expect(submit(vote(0), &journal))
         #expect(next(&journal) == nil, "the disk has it")
-        journal.enter(1, 1)
-        for round in [1, 2] as [UInt64] { journal.append(vote(round)) }
+        #expect(!submit(vote(1), &journal))
         let record = try #require(next(&journal))
         #expect(record == VotingRecord(height: 1, round: 1))
-        journal.enter(1, 2)
+        #expect(!submit(vote(2), &journal))
         let (isFree, other) = (journal.begin(), journal.next())
         #expect(!isFree && other == nil, "a job writes already")
-        journal.end()
-        let released = journal.saved(record)
-        #expect(released == [vote(1)])
+        #expect(finish(record, &journal) == [vote(1)])
         #expect(next(&journal)?.round == 2)
+    }
+
+    @Test("a round change closes the earlier rounds, and leaves its own open")
+    func roundChanges() throws {
+        var journal = opened(round: 3)
+        #expect(submit(roundChange(4), &journal))
+        #expect(next(&journal) == nil, "a restart writes nothing")
+        #expect(!submit(roundChange(9), &journal))
+        let record = try #require(next(&journal))
+        #expect(record.round == 8)
+        #expect(finish(record, &journal) == [roundChange(9)])
+        #expect(journal.holds(vote(9)))
+    }
+
+    @Test("a round change waits for its lock, or a restart would sign a different one")
+    func roundChangeAfterLock() throws {
+        var journal = opened(round: 0)
+        journal.lock(try lock(0))
+        #expect(!submit(roundChange(1), &journal))
+        let record = try #require(next(&journal))
+        #expect(finish(record, &journal) == [roundChange(1)])
     }
 
     @Test("a lock is written, and stays until the next height")
     func locks() throws {
-        var journal = VotingJournal()
-        journal.saved(VotingRecord(height: 1, round: 0))
-        let lock = PreparedBlock(round: 0, block: try fixture.block(by: fixture.address(0)), prepares: [])
+        var journal = opened(round: 0)
+        let lock = try lock(1)
         journal.lock(lock)
         let record = try #require(next(&journal))
-        #expect(record.lock == lock)
-        journal.end()
-        journal.saved(record)
-        journal.enter(1, 1)
+        #expect(record == VotingRecord(height: 1, round: 1, lock: lock))
+        #expect(finish(record, &journal).isEmpty)
+        #expect(!submit(vote(2), &journal))
         #expect(next(&journal)?.lock == lock)
         journal.end()
-        journal.append(vote(1))
-        let released = journal.saved(VotingRecord(height: 2, round: 0))
-        #expect(released.isEmpty, "a vote of the last height")
-        journal.enter(2, 1)
+        journal.reset(to: VotingRecord(height: 2, round: 0))
+        #expect(!submit(vote(1, height: 2), &journal))
         #expect(next(&journal) == VotingRecord(height: 2, round: 1))
+    }
+
+    @Test("a vote whose write has failed is never sent")
+    func failedWrite() throws {
+        var journal = opened(round: 0)
+        #expect(!submit(vote(1), &journal))
+        #expect(next(&journal) != nil)
+        journal.end()
+        journal.reset(to: VotingRecord(height: 1, round: 0))
+        let other = QBFTMessage(
+            Signed(Prepare(height: 1, round: 1, digest: try fixture.head().hash), by: fixture.keys[0]))
+        #expect(!submit(other, &journal))
+        let record = try #require(next(&journal))
+        #expect(finish(record, &journal) == [other])
     }
 
     @Test("a validator that starts again knows whether it had begun with this block")
