@@ -18,6 +18,8 @@ private enum Flaw: Sendable {
     case trapsAtRestart
     case stuckAtRestart
     case restless
+    /// Waits 200 s after a restart.
+    case slowAfterRestart
     /// Blocks older than an hour are invalid.
     case forgetful
 }
@@ -74,7 +76,7 @@ private struct Chief: ConsensusPlugin {
     mutating func started(_ node: inout CapabilityContext<Self>) {
         if rules.flaw == .trapsAtRestart { _ = 0 - chain.head.number }
         while rules.flaw == .stuckAtRestart, chain.head.number > 0, !isReleased.load(ordering: .relaxed) {}
-        node.deadline = node.now + .seconds(1)
+        node.deadline = node.now + .seconds(rules.flaw == .slowAfterRestart && chain.head.number > 0 ? 200 : 1)
     }
 
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
@@ -145,6 +147,13 @@ struct VerdictTests {
         trial.limits.seconds = 1
         defer { isReleased.store(true, ordering: .relaxed) }
         #expect(trial.run().finding?.kind == .endless)
+    }
+
+    @Test func restartsDoNotExtendTheLivenessBound() throws {
+        let schedule = "4 heal=3000; stop A 1500-1600; cut A 2500-2600"
+        let failure = try ConsensusVerdict.repeat(schedule, with: Chief.with(.slowAfterRestart)).failure
+        #expect(failure?.kind == .standstill)
+        #expect(try ConsensusVerdict.repeat(schedule, with: Chief.with(.none)).failure == nil)
     }
 
     @Test(arguments: [(Flaw.restless, ConsensusVerdict.Failure.Kind.cost), (.forgetful, .disagreement)])

@@ -67,9 +67,9 @@ final class Trial: @unchecked Sendable {
         chart = terms.chartRows > 0 ? SequenceChart(maxRows: terms.chartRows) : nil
     }
 
-    /// How long the honest validators may take for each new block, in seconds of virtual time. Each restart may have cost a round, and
-    /// the late rounds of QBFT take a minute.
-    private var patience: Int { 180 + 60 * saboteur.schedule.faults.count { [.stop, .cut].contains($0.action) } }
+    /// The liveness bound: how long the honest validators may take for each new block after the healing, in seconds of virtual time.
+    /// It is the same for every schedule, so a consensus fails if its recovery time grows with the number of past faults.
+    private static let patience: Int = 180
 
     private var healing: Int { saboteur.schedule.healing }
 
@@ -173,13 +173,13 @@ final class Trial: @unchecked Sendable {
             return terms.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }
         }
         for number in base + 1...base + terms.blocks {
-            guard network.run(for: .seconds(patience), until: { isOver || hasReached(number) }) else {
+            guard network.run(for: .seconds(Self.patience), until: { isOver || hasReached(number) }) else {
                 let states = honest.prefix(8).map { replica in
                     "\(replica.name) has " + MessageNames.words(for: replica.chain.head.header)
                         + (terms.needsFinality ? ", final \(height(replica))" : "")
                 }
                 let what = terms.needsFinality ? "new final block" : "new block"
-                let text = "not all have a \(what) in \(patience) s without faults: "
+                let text = "not all have a \(what) in \(Self.patience) s without faults: "
                 return referee.find(
                     .standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
             }

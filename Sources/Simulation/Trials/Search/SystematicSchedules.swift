@@ -8,7 +8,7 @@ struct SystematicSchedules {
 
     private static let always = 0..<Fault.never
 
-    var all: [Schedule] { absences + partitions + clocks + restarts + losses + oversights }
+    var all: [Schedule] { absences + partitions + clocks + restarts + losses + oversights + crashLoops }
 
     /// As many faulty validators as there may be, neighbours in the order of their addresses. Of four, each is faulty once.
     private var setups: [Schedule] {
@@ -59,6 +59,23 @@ struct SystematicSchedules {
         waves.flatMap { wave in
             (Instances(first: 4).members + [.all]).map { nodes in
                 Schedule().adding(Fault(action: .cut, to: nodes, time: wave.start..<wave.start + 100))
+            }
+        }
+    }
+
+    /// One validator restarts twelve times while two others are unreachable. Only one of those two returns, so the quorum needs the
+    /// restarted validator.
+    private var crashLoops: [Schedule] {
+        (0..<4).map { index in
+            let (restarted, faulty, absent): (Instances, Instances, Instances) = (
+                Instances(validator: index), Instances(validator: (index + 1) % 4),
+                Instances(validator: (index + 2) % 4)
+            )
+            let outage: Schedule = Schedule(faulty: faulty)
+                .adding(Self.split(faulty, .lose, 1500..<Fault.never))
+                .adding(Fault(action: .stop, to: absent, time: 1500..<Fault.never))
+            return stride(from: 2500, to: 8500, by: 500).reduce(outage) { schedule, start in
+                schedule.adding(Fault(action: .cut, to: restarted, time: start..<start + 100))
             }
         }
     }
