@@ -56,7 +56,7 @@ struct LaboratoryTests {
             receiver.witness(.offence(id, .requestTimeout, score: 8), .standard)
             receiver.witness(.offence(id, .protocolBreach, score: 100), .standard)
         }
-        #expect(FaultReceiver.cases(in: folder.path).map(\.of) == [1, 2])
+        #expect(FaultReceiver.cases(in: folder.path).map(\.of) == [1, 1, 2, 2])
     }
 
     @Test func whatOnlyTheSimulatorCanIsRefusedByName() throws {

@@ -5,6 +5,7 @@ import Foundation
 import NodeRPC
 import Primitives
 import Synchronization
+import Scenarios
 import Testing
 
 @testable import Cluster
@@ -58,14 +59,14 @@ struct LoadTests {
         let rounds: [(due: Int?, nonces: [UInt64], responses: Outcomes, meaning: Outcomes)] = [
             // Somebody else has used nonce 0.
             (
-                4, [0, 1, 2, 3], [low, .unanswered, .refused("request timed out"), .acknowledged],
-                [low, .unanswered, .unanswered, .acknowledged]
+                4, [0, 1, 2, 3], [low, .unanswered, .refused("request timed out"), .accepted],
+                [low, .unanswered, .unanswered, .accepted]
             ),
             // After a failure, one at a time. The first attempt is in a block.
-            (6, [1], [.refused("nonce too low: next nonce 2")], [.acknowledged]),
-            (6, [2, 4], [.refused("txpool is full: try again"), .acknowledged], [full, .acknowledged]),
+            (6, [1], [.refused("nonce too low: next nonce 2")], [.accepted]),
+            (6, [2, 4], [.refused("txpool is full: try again"), .accepted], [full, .accepted]),
             // After the end the gap is closed, and nothing new is sent.
-            (nil, [2], [.refused("already known")], [.acknowledged]),
+            (nil, [2], [.refused("already known")], [.accepted]),
             (nil, [], [], []),
         ]
         var outbox = try Self.outbox()
@@ -79,7 +80,7 @@ struct LoadTests {
         var ledger = LoadLedger()
         let hashes = ["x", "y", "z"].map(Self.hash)
         ledger.sending(hashes, to: 0, at: 1)
-        ledger.received([.acknowledged, .acknowledged, .refused("full")], for: hashes)
+        ledger.received([.accepted, .accepted, .refused("full")], for: hashes)
         ledger.sending([hashes[2]], to: 0, at: 2)
         ledger.received([.refused("full")], for: [hashes[2]])
         ledger.saw([Self.block("aa", "y"), Self.block("a", "x", "foreign")], at: 0, time: 2)

@@ -144,10 +144,10 @@ struct BlockRelayTests {
         let lie = Block(header: chain.block.header, body: BlockBody(transactions: []))
         try chain.push(lie)
         // The first node has nothing to answer with.
-        #expect(chain.wire.offences == [.uselessResponse] && chain.heads == [0, 0, 0])
+        #expect(chain.wire.offences.isEmpty && chain.heads == [0, 0, 0])
         chain.wire.mayClose = true
         try chain.push(chain.block, given: Array(chain.block.transactions.indices))
         #expect(chain.heads == [0, 1, 1])
-        #expect(chain.wire.offences == [.uselessResponse, .falseCompactBlock], "the block tells who has lied")
+        #expect(chain.wire.offences == [.falseCompactBlock], "the block tells who has lied")
     }
 }

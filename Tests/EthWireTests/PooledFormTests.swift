@@ -29,6 +29,18 @@ struct PooledFormTests {
         #expect(elided.encoded(replacingBlobsBy: blobs) == pooled.encoded)
     }
 
+    /// Before Osaka a sidecar has one proof for each blob.
+    @Test(arguments: [EthVersion.eth71, .eth72]) func theSizeOfASidecarWithBlobProofsIsAllowed(_ version: EthVersion)
+        throws
+    {
+        let sidecar = try #require(pooled.sidecar)
+        let old = try PooledTransaction(
+            pooled.transaction, version: 0, blobs: sidecar.blobs.map(Array.init),
+            commitments: sidecar.commitments.map(Array.init),
+            proofs: sidecar.commitments.map(Array.init))
+        #expect(version.allows(announcedSize: UInt32(version.announcedSize(of: old)), of: old))
+    }
+
     /// The size of the transaction alone and go-ethereum's, from peers of either version, whichever form the transaction came in.
     @Test func bothReadingsOfTheAnnouncedSizeAreAllowed() throws {
         let elided = try PooledTransaction(rlp: EthVersion.eth72.item(pooled))

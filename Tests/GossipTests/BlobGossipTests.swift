@@ -84,6 +84,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [(PoolError.invalid(.invalidSidecar), false), (.falseProofs, true), (.falseBlobs, true)])
+    func proofsFromBeforeAForkAreNoOffence(error: PoolError, isOffence: Bool) throws {
+        var rounds = rounds()
+        let transaction = try wallet.blobs(0)
+        rounds.receive(announcement(transaction, by: peers[0]), from: peers[0])
+        let request = try #require(rounds.actions().requests.first)
+        rounds.receive(item(transaction, by: peers[0], request.id), from: peers[0])
+        rounds.gossip.validated(transaction.hash, error: error, from: peers[0], now: rounds.now)
+        #expect(rounds.actions().offences == (isOffence ? [1: [.protocolBreach]] : [:]))
+    }
+
     @Test func fromEth72OnTheCellsFollow() throws {
         var rounds = rounds()
         let transaction = try wallet.blobs(0, count: 2)

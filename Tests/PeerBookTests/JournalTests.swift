@@ -52,7 +52,7 @@ struct JournalTests {
     @Test func scores() {
         let story = story { rounds in
             let peer = rounds.accept(Node(1))
-            _ = rounds.book.report(.uselessResponse, by: peer.connection, now: rounds.now)
+            _ = rounds.book.report(.invalidTransaction, by: peer.connection, now: rounds.now)
             _ = rounds.book.report(.malformedMessage, by: peer.connection, now: rounds.now)
             rounds.book.addTrusted(Node(1).id, now: rounds.now)
         }

@@ -1,17 +1,55 @@
 import DevP2P
+import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
 import Testing
 
-@Suite("Late answers of peers with a limit")
+@Suite("Late and empty responses")
 struct LatenessTests {
     private static let late: [Offence] = [.uselessResponse, .requestTimeout, .brokenPromise]
 
+    /// A node with other peers, and the connection of the late one.
+    private func rounds(_ table: ReputationTable = .standard) -> (Rounds, ConnectionID) {
+        var rounds = Rounds(table: table)
+        _ = rounds.fill(3)
+        let peer = rounds.accept(Node(1)).connection
+        return (rounds, peer)
+    }
+
+    @Test("they are no offences, and enough of them only end the connection", arguments: late)
+    func areNoOffences(lapse: Offence) {
+        var (rounds, peer) = rounds()
+        for _ in 0..<20 { #expect(rounds.book.report(lapse, by: peer, now: rounds.now) == .excused) }
+        rounds.collect()
+        #expect(rounds.disconnects.map(\.1) == [.timeout] && !rounds.events.contains { $0.kind == .offence })
+        #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 0)
+        #expect(rounds.book.subnetScore(of: Node(1).contact.ip, now: rounds.now) == 0)
+    }
+
+    @Test("neither is a connection that falls silent", arguments: [CloseCause.timeout(.idle), .outputOverflow])
+    func silence(cause: CloseCause) {
+        var (rounds, peer) = rounds()
+        rounds.book.disconnected(peer, cause, now: rounds.now)
+        #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 0)
+    }
+
+    @Test("they decay, so a peer with a timeout each minute stays")
+    func decay() {
+        var (rounds, peer) = rounds()
+        for _ in 0..<100 {
+            rounds.now = rounds.now + .seconds(60)
+            _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now)
+        }
+        #expect(rounds.book.peerCount == 4)
+    }
+
     @Test("what a peer has sent explains for a while why it owes the rest", arguments: late)
     func isExplained(offence: Offence) {
-        var rounds = Rounds()
-        let peer = rounds.accept(Node(1)).connection
+        // As facts they have a score, which shows whether they count.
+        var table = ReputationTable.standard
+        table[offence].isSubjective = false
+        var (rounds, peer) = rounds(table)
         rounds.book.credit(.usefulResponse, to: peer, bytes: 100 << 10, latency: .seconds(1), now: rounds.now)
         for _ in 0..<5 {
             rounds.now = rounds.now + .seconds(5)
@@ -26,8 +64,9 @@ struct LatenessTests {
 
     @Test("a few bytes, or other offences, aren't explained by it")
     func isNotExplained() {
-        var rounds = Rounds()
-        let peer = rounds.accept(Node(1)).connection
+        var table = ReputationTable.standard
+        for offence in Self.late { table[offence].isSubjective = false }
+        var (rounds, peer) = rounds(table)
         rounds.book.credit(.usefulResponse, to: peer, bytes: 500, now: rounds.now)
         rounds.now = rounds.now + .seconds(1)
         _ = rounds.book.report(.uselessResponse, by: peer, now: rounds.now)

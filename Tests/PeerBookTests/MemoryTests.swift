@@ -192,13 +192,13 @@ struct MemoryTests {
 
     @Test("a record changes only when something happens, so that little is written")
     func quiet() {
-        var rounds = Rounds()
+        var rounds = Rounds(table: .eightPoints)
         rounds.book.isSyncing = true
         let peers = rounds.fill(5)
         rounds.book.addCandidate(Node(9).contact, now: rounds.now)
         for target in rounds.dials() { _ = rounds.complete(target) }
         rounds.now = Instant(unixSeconds: 1_700_000_400 + 100)
-        _ = rounds.book.report(.requestTimeout, by: peers[0], now: rounds.now)
+        _ = rounds.book.report(.backoffBreach, by: peers[0], now: rounds.now)
         let first = rounds.book.collectRecords(now: rounds.now)
         #expect(first.map(\.key[0]) == [1, 2, 4])
         #expect(rounds.book.collectRecords(now: rounds.now + .seconds(20)) == first)

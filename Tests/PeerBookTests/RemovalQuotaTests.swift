@@ -55,9 +55,9 @@ struct RemovalQuotaTests {
 
     @Test("who was spared and has behaved since stays")
     func decays() throws {
-        var rounds = Rounds()
+        var rounds = Rounds(table: .eightPoints)
         let peer = rounds.accept(Node(1))
-        for _ in 0..<13 { _ = rounds.book.report(.requestTimeout, by: peer.connection, now: rounds.now) }
+        for _ in 0..<13 { _ = rounds.book.report(.backoffBreach, by: peer.connection, now: rounds.now) }
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 104)
         rounds.now = rounds.now + .seconds(29)
         _ = rounds.accept(Node(2))
@@ -80,9 +80,9 @@ struct RemovalQuotaTests {
 
     @Test("a fact that tips a score made of judgements is no way around the share")
     func tipping() {
-        var rounds = Rounds(PeerLimits(maxPeers: 60))
+        var rounds = Rounds(PeerLimits(maxPeers: 60), table: .eightPoints)
         for peer in rounds.fill(40) {
-            for _ in 0..<11 { _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now) }
+            for _ in 0..<11 { _ = rounds.book.report(.backoffBreach, by: peer, now: rounds.now) }
             _ = rounds.book.report(.unsolicitedResponse, by: peer, now: rounds.now)
         }
         #expect(rounds.book.peerCount == 30)
@@ -100,12 +100,12 @@ struct RemovalQuotaTests {
         #expect(rounds.book.peerCount == 4)
     }
 
-    @Test("on a bad line everybody is late: half of the peers are heard all the same")
+    @Test("if everybody breaks a rule of judgement, half of the peers are heard all the same")
     func ignoring() {
-        var rounds = Rounds(PeerLimits(maxPeers: 60))
+        var rounds = Rounds(PeerLimits(maxPeers: 60), table: .eightPoints)
         let peers = rounds.fill(40)
         for _ in 0..<10 {
-            for peer in peers { _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now) }
+            for peer in peers { _ = rounds.book.report(.backoffBreach, by: peer, now: rounds.now) }
         }
         let ignored = (0..<40).count { rounds.book.isIgnored(Node(200 + $0).id, now: rounds.now) }
         #expect(ignored == 20)

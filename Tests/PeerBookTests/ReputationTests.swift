@@ -21,7 +21,8 @@ import Testing
         _ = rounds.fill(3)
         let peer = rounds.accept(Node(1)).connection
         let disconnected = (1...120).first { _ in
-            rounds.book.report(offence, by: peer, now: rounds.now) != .keep
+            _ = rounds.book.report(offence, by: peer, now: rounds.now)
+            return rounds.book.peerCount == 3
         }
         #expect(disconnected ?? 0 == disconnectAfter)
         #expect((rounds.book.ban(of: Node(1).id, now: rounds.now) != nil) == isBanned)
@@ -34,16 +35,16 @@ import Testing
     }
 
     @Test func scoresDecay() {
-        var rounds = Rounds()
+        var rounds = Rounds(table: .eightPoints)
         let (id, peer) = (Node(1).id, rounds.accept(Node(1)).connection)
-        for _ in 0..<5 { _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now) }
+        for _ in 0..<5 { _ = rounds.book.report(.backoffBreach, by: peer, now: rounds.now) }
         #expect(rounds.book.score(of: id, now: rounds.now) == 40)
         #expect(rounds.book.score(of: id, now: rounds.now + .seconds(60)) == 30)
         #expect(rounds.book.score(of: id, now: rounds.now + .seconds(239)) == 0)
-        // A slow peer with a time-out each minute stays.
+        // A peer with one of them each minute stays.
         for _ in 0..<500 {
             rounds.now = rounds.now + .seconds(60)
-            #expect(rounds.book.report(.requestTimeout, by: peer, now: rounds.now) == .keep)
+            #expect(rounds.book.report(.backoffBreach, by: peer, now: rounds.now) == .keep)
         }
     }
 
@@ -119,13 +120,13 @@ import Testing
     @Test func standingsAreBounded() {
         var limits = PeerLimits()
         limits.maxStandings = 10
-        var rounds = Rounds(limits)
+        var rounds = Rounds(limits, table: .eightPoints)
         _ = rounds.fill(1)
         let banned = Node(1).id
         _ = rounds.book.report(.invalidBlock, by: rounds.accept(Node(1)).connection, now: rounds.now)
         for number in UInt64(2)...60 {
             let peer = rounds.accept(Node(number)).connection
-            _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now)
+            _ = rounds.book.report(.backoffBreach, by: peer, now: rounds.now)
             rounds.book.disconnected(peer, .remote(.quitting), now: rounds.now)
         }
         #expect(rounds.book.ban(of: banned, now: rounds.now) != nil, "a flood of others doesn't lift a ban")

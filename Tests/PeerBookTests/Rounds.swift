@@ -94,3 +94,12 @@ struct Rounds {
         effects.compactMap { if case .disconnect(let id, let reason) = $0 { (id, reason) } else { nil } }
     }
 }
+
+extension ReputationTable {
+    /// The standard table, with a judgement of 8 points in `backoffBreach`.
+    static var eightPoints: ReputationTable {
+        var table = ReputationTable.standard
+        table[.backoffBreach].points = 8
+        return table
+    }
+}

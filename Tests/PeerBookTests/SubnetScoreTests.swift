@@ -113,11 +113,11 @@ struct SubnetScoreTests {
     func capacity() {
         var limits = PeerLimits(maxPeers: 90)
         limits.maxSubnetScores = 4
-        var rounds = Rounds(limits)
+        var rounds = Rounds(limits, table: .eightPoints)
         offend(&rounds, 5, from: "34.50.0")
         for number in 1...40 {
             let peer = rounds.accept(Node(UInt64(number)))
-            _ = rounds.book.report(.requestTimeout, by: peer.connection, now: rounds.now)
+            _ = rounds.book.report(.backoffBreach, by: peer.connection, now: rounds.now)
         }
         #expect(rounds.book.subnetScore(of: Node(1, ip: "34.50.0.1").contact.ip, now: rounds.now) == 250)
         #expect(rounds.book.subnetScore(of: Node(40).contact.ip, now: rounds.now) == 4)

@@ -88,16 +88,16 @@ struct ThresholdTests {
     }
 
     @Test func thePartsAddUpToTheScore() throws {
-        var rounds = Rounds()
+        var rounds = Rounds(table: .eightPoints)
         _ = rounds.fill(1)
         let peer = rounds.accept(Node(1))
-        for _ in 0..<3 { _ = rounds.book.report(.requestTimeout, by: peer.connection, now: rounds.now) }
+        for _ in 0..<3 { _ = rounds.book.report(.backoffBreach, by: peer.connection, now: rounds.now) }
         rounds.now = rounds.now + .seconds(60)
         _ = rounds.book.report(.unsolicitedResponse, by: peer.connection, now: rounds.now)
         let later = rounds.now + .seconds(12)
         let reputation = try #require(rounds.book.reputations(now: later)[peer.connection])
         #expect(reputation.score == 24 - 10 + 25 - 2)
-        #expect(reputation.parts.map(\.offence) == [.requestTimeout, .unsolicitedResponse], "the newest last")
+        #expect(reputation.parts.map(\.offence) == [.backoffBreach, .unsolicitedResponse], "the newest last")
         #expect(reputation.parts.map(\.count) == [3, 1])
         #expect(reputation.parts.map(\.points) == [24, 25])
         #expect(reputation.parts.map(\.left) == [12, 25], "the oldest decays first")

@@ -26,7 +26,7 @@ extension PeerBook {
         {
             // A key exchange proves no identity, since it can be replayed. A frame does.
             if link.phase != .opening, cause != .timeout(.hello), let id = link.node {
-                _ = judge(offence, by: id, at: link.endpoint.ip, now: now)
+                if !table.isLapse(offence) { _ = judge(offence, by: id, at: link.endpoint.ip, now: now) }
             } else if link.isInbound, !link.isPunched {
                 chargeSubnet(of: link.endpoint.ip, table[offence].points, now: now)
                 if link.deferral != nil, offence == .badHandshake {

@@ -5,6 +5,7 @@ import EthCrypto
 import EthNode
 import EthWire
 import NodeCore
+import PeerBook
 import Primitives
 import SansIO
 import Storage
@@ -41,7 +42,8 @@ struct ClockRuleTests {
     @Test("timers don't see the clock: what is awaited isn't late when it jumps")
     func timers() throws {
         let forge = try Forge(Forge.genesis(), blocks: 20)
-        var stage = try Stage(forge.genesis)
+        // As a fact, a timeout is reported.
+        var stage = try Stage(forge.genesis) { $0.node.reputation[.requestTimeout].isSubjective = false }
         try stage.join(1, sharing: [Stage.eth69], head: forge.heads[19])
         #expect(stage.ids(to: 1).contains(.getBlockHeaders))
         for offset in [Duration.seconds(3_600), .seconds(-3_600), .milliseconds(-3_599_999)] {

@@ -113,7 +113,7 @@ struct ConnectionRuleTests {
         #expect(stage.node.status.peerCount == 4, "it is no peer yet")
         stage.run(for: EthLimits.handshakeTimeout)
         #expect(stage.closed == [id: .timeout])
-        #expect(stage.offences(of: 9) == [.requestTimeout])
+        #expect(stage.offences(of: 9).isEmpty, "a bad link has the same effect")
     }
 
     @Test("a node that stops says goodbye to all, dials nobody and seals nothing")

@@ -237,6 +237,7 @@ struct TransactionFetcher: Sendable {
             guard let source = sources[connection], let flight = source.flight else { continue }
             if flight.isLate {
                 sources[connection]?.flight = nil
+                sources[connection]?.lacking = limits.maxLacking + 1
                 sources[connection]?.givenUp = source.givenUp.suffix(15) + [flight.id]
                 for hash in flight.hashes { abandon(hash, by: connection) }
             } else {

@@ -50,13 +50,13 @@ extension TransactionGossip {
     }
 
     /// Charges whoever has sent false blobs or proofs. They may be two peers: the proofs come with the transaction, the blobs
-    /// from any peer that has them.
+    /// from any peer that has them. Proofs of the wrong version are no offence: the peer may not have reached the fork.
     ///
     /// - Parameter peer: the peer that sent the blobs.
     mutating func judgeBlobs(of hash: Hash32, _ error: PoolError?, from peer: Peer?) {
         let prover = cells.takeProver(of: hash) ?? peer
         switch error {
-        case .falseBlobs, .invalid(.invalidSidecar): if let peer { actions.append(.offence(.protocolBreach, by: peer)) }
+        case .falseBlobs: if let peer { actions.append(.offence(.protocolBreach, by: peer)) }
         case .falseProofs: if let prover { actions.append(.offence(.protocolBreach, by: prover)) }
         default: break
         }

@@ -8,7 +8,7 @@ extension ReputationTable {
             "\n## Offences\n\n| offence | points | basis | the peer is told | | could somebody else have caused it? |\n|---|---|---|---|---|---|\n"
         for offence in Offence.allCases {
             let rule = self[offence]
-            let basis = rule.isSubjective ? "judgement" : "fact"
+            let basis = isLapse(offence) ? "judgement (lapse)" : rule.isSubjective ? "judgement" : "fact"
             let cells = [
                 "`\(offence.rawValue)`", "\(rule.points)", basis, "\(rule.reason)", offence.summary, offence.otherCause,
             ]
@@ -65,9 +65,13 @@ extension ReputationTable {
         of a message is kept with it until it is judged. The last column says for each offence whether a third party could have made
         an honest node commit it.
 
-        Late and empty answers, and broken promises, are no offence while a limit of the peer's upload may explain them: a node with the
-        lowest limit, 1 KiB/s, needs a second for each KiB that it has sent. That holds for five minutes at most, and each such answer
-        uses up eight seconds of it.
+        Timeouts, empty responses and slow reading happen between honest nodes whenever a link is bad. These *lapses* are not offences:
+        they add nothing to the score of the node or its subnet, and aren't logged. Their points count for the connection alone, which is
+        closed at `disconnectAt`, within the same limit on removals. The basis `fact` in a table file turns a lapse into an offence. Only a
+        timeout in the handshake of an inbound connection counts against its subnet.
+
+        A late or empty response doesn't count at all while the peer's upload limit can explain it: a node with the lowest limit, 1 KiB/s,
+        needs a second for each KiB that it has sent. That holds for five minutes at most, and each such response uses up eight seconds.
 
         `starling peers table` prints the table as a file. `starling node --reputation-table FILE` reads one, which needs only the
         lines that differ:

@@ -46,6 +46,8 @@ struct Usefulness: Sendable {
     private var latency: Duration?
     /// Until when the peer may owe answers because it has a limit, and has spent it on what it has sent.
     private var spentUntil: Instant?
+    /// What it has failed to deliver.
+    var lapses: Lapses = Lapses()
 
     /// The lowest limit of its upload that an operator can set, in bytes per second. An answer takes a node with this limit so long.
     private static let lowestLimit = 1_024.0

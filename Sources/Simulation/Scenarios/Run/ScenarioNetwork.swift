@@ -36,6 +36,7 @@ struct ScenarioNetwork {
     private let bootnodes: [NodeContact]
     /// The fixed peers of each node; nil if nodes use discovery.
     private let neighbours: [[Int]]?
+    private let blobVerifier: SharedBlobVerifier = SharedBlobVerifier()
 
     init(
         _ scenario: Scenario, roles: [Int: Scenario.Adversary], seed: UInt64, start: UInt64
@@ -137,6 +138,7 @@ struct ScenarioNetwork {
         // An eclipse attacker keeps as many sessions as it can.
         configuration.node.maxPeers = roles[index]?.kind == .eclipse ? 2 * scenario.nodes : scenario.maxPeers
         configuration.node.reach = scenario.reach
+        configuration.chain.blobVerifier = blobVerifier
         if scenario.isNewcomer(index) { configuration.chain.sync = .snap }
         if let slots = scenario.poolSlots(of: index) { configuration.chain.pool = Self.pool(slots) }
         (configuration.chain.targetGasLimit, configuration.chain.buildsWithBlobs) = (

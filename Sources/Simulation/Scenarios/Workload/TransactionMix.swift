@@ -34,7 +34,7 @@ struct TransactionMix: Sendable {
             let orders: [TransactionOrder] = Array(repeating: order, count: .random(in: 1...40, using: &random))
             order.value = Self.funding
             return .fund(order, then: orders)
-        case 6..<8 where hasBlobs:
+        case 6 where hasBlobs:
             order.hasBlob = true
             return .sendBlob(order)
         case 8: order.data = data(32_768...Self.maxDataBytes, &random)

@@ -29,7 +29,7 @@ extension EthVersion {
 
     /// Whether a peer of this version may announce this size. Some bytes are tolerated, as in go-ethereum.
     ///
-    /// In eth/72, this program's earlier releases announce the transaction alone, as devp2p's caps/eth.md has it. In older
+    /// In eth/72, this program's earlier releases announce the transaction alone, as devp2p's caps/eth.md has it. In all
     /// versions, the proofs may be those of either version of the sidecar.
     public func allows(announcedSize size: UInt32, of transaction: PooledTransaction) -> Bool {
         let plain = transaction.transaction.size
@@ -38,7 +38,7 @@ extension EthVersion {
             blobs == 0
             ? [plain]
             : hasCells
-                ? [plain, Self.size(plain, version: 1, commitments: blobs, blobs: 0)]
+                ? [plain] + [0, 1].map { Self.size(plain, version: $0, commitments: blobs, blobs: 0) }
                 : [0, 1].map { Self.size(plain, version: $0, commitments: blobs, blobs: blobs) }
         return sizes.contains { abs(Int(size) - $0) <= EthLimits.announcedSizeTolerance }
     }

@@ -1,0 +1,32 @@
+import DevP2P
+import SansIO
+
+/// The timeouts and empty responses on one connection.
+///
+/// A partition, a slow link or an overloaded host causes them between honest nodes, so they are no offences. They affect
+/// neither the node's score nor its subnet, and are forgotten with the connection. But a connection with many of them is
+/// of no use, and its slot goes to another peer.
+struct Lapses: Sendable {
+    /// When their points will have decayed to zero.
+    private var clearAt: Instant?
+
+    /// Adds a lapse with its points from the table. Returns whether the sum has reached `disconnectAt`.
+    mutating func add(_ lapse: Offence, _ table: ReputationTable, now: Instant) -> Bool {
+        let perPoint: Duration = .seconds(table[.pointSeconds])
+        let limit: Instant = now + perPoint * table[.disconnectAt]
+        let sum: Instant = min(limit, max(clearAt ?? now, now) + perPoint * table[lapse].points)
+        clearAt = sum
+        return sum == limit
+    }
+}
+
+extension ReputationTable {
+    /// Whether something counts as one of `Lapses`, and not as an offence. An operator can make it one by the basis `fact`.
+    func isLapse(_ offence: Offence) -> Bool {
+        switch offence {
+        case .requestTimeout, .uselessResponse, .brokenPromise, .handshakeTimeout, .connectionTimeout, .slowReader:
+            self[offence].isSubjective
+        default: false
+        }
+    }
+}
