@@ -67,12 +67,14 @@ struct QBFTRecoveryTests {
         #expect(result.round > rounds.max() ?? 0 && result.recovery < .seconds(seconds), "\(result)")
     }
 
-    @Test("a power cut at any step of a later round causes no equivocation", arguments: ["B", "C", "A,B,C"])
-    func cutInLaterRound(nodes: String) throws {
-        // Round 0 ends with locks and without a block. Round 1 begins at 3 s.
+    @Test(
+        "a power cut at any step of a later round causes no equivocation",
+        arguments: [("B", "proposal"), ("C", "commit"), ("A,B,C", "commit")])
+    func cutInLaterRound(nodes: String, lost: String) throws {
+        // Round 0 ends without a block, and with locks if only its commits are lost. Round 1 begins at 3 s.
         for time in [3000, 3001, 3011, 3012, 3013, 3014, 3024, 3025, 3026, 3036, 3037, 3038] {
             let result = try run(
-                "4 faulty=D heal=3200; stop D 0-; lose commit all>all 0-2000; cut \(nodes) \(time)-\(time + 50)")
+                "4 faulty=D heal=3200; stop D 0-; lose \(lost) all>all 0-2000; cut \(nodes) \(time)-\(time + 50)")
             #expect(result.recovery < .seconds(5), "cut at \(time): \(result)")
         }
     }
