@@ -159,7 +159,8 @@ import Testing
 
     @Test func refusalsSayWhatHappened() {
         let rows: [(PoolError, String)] = [
-            (.queueFull, "txpool is full: too many transactions wait"), (.poolFull, "txpool is full: too many"),
+            (.queueFull, "txpool is full: too many transactions wait"),
+            (.poolFull, "txpool is full: the node has no capacity"),
             (.blockedWhenFull(baseFee: 7), "transaction underpriced: the pool is full, and it or an earlier one"),
             (.senderShareReached(slots: 16), "account limit exceeded: the pool is full, and the sender has its share"),
         ]

@@ -93,7 +93,8 @@ extension Wallet {
         rounds.newBlock(9)
         rounds.wait(.seconds(1))
         let sent = rounds.actions()
-        #expect(sent.announced[1] == [wallet.transfer(0).hash] && sent.transactions[1]?.count == 1)
+        let offered = (sent.announced[1] ?? []) + (sent.transactions[1] ?? [])
+        #expect(Set(offered) == [wallet.transfer(0).hash, Wallet(2).transfer(0).hash])
     }
 
     @Test(arguments: [false, true]) func aClaimAloneHoldsTransactionsBackForAMinute(isSyncing: Bool) {

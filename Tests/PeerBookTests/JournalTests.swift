@@ -58,10 +58,10 @@ struct JournalTests {
         }
         #expect(
             story == [
-                "connected: it dialed us", "offence: useless response, score 5",
-                "offence: malformed message, score 105",
+                "connected: it dialed us", "offence: invalid transaction, score 2",
+                "offence: malformed message, score 102",
                 "disconnected: we said: breach of protocol", "backedOff: this node ended the session for an offence",
-                "pardoned: the operator wants it, its score was 105, score 0",
+                "pardoned: the operator wants it, its score was 102, score 0",
             ])
     }
 

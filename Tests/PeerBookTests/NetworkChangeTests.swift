@@ -27,7 +27,7 @@ struct NetworkChangeTests {
         rounds.book.disconnected(targets[0].connection, .timeout(.idle), now: rounds.now)
         #expect(rounds.dials().count == (hasChanged ? 2 : 0))
         #expect(rounds.effects.contains(.demandAnswer(targets[0].connection)) == hasChanged)
-        #expect((rounds.book.score(of: targets[0].id, now: rounds.now) == 0) == hasChanged)
+        #expect(rounds.book.score(of: targets[0].id, now: rounds.now) == 0)
     }
 
     @Test func aNodeThatHasMovedReplacesItsSessionOnlyAfterHello() {

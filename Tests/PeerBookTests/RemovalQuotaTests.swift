@@ -20,7 +20,7 @@ struct RemovalQuotaTests {
         let peers = rounds.fill(40)
         #expect(ReputationTable.standard[offence].isSubjective)
         let times = 110 / ReputationTable.standard[offence].points + 1
-        for minute in 0..<40 {
+        for minute in 0...40 {
             for peer in peers {
                 for _ in 0..<times { _ = rounds.book.report(offence, by: peer, now: rounds.now) }
             }

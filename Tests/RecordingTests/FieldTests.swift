@@ -155,7 +155,7 @@ struct FieldTests {
             .block(Self.hash), .snap, 200, 69, .max
         )
         chain.pool = PoolLimits(accountSlots: 3, globalSlots: 400, accountQueue: 5, globalQueue: 60)
-        chain.hasPrivateTransactions = true
+        (chain.hasPrivateTransactions, chain.buildsWithBlobs) = (true, true)
         var again = try Self.copy(RecordedChain(chain)).configuration(consensus) { false }
         #expect(again.genesis == chain.genesis)
         chain.genesis = .devnet()
@@ -171,7 +171,7 @@ struct FieldTests {
         let consensus = try #require(Clique(Genesis.devnet().config))
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
         let counts: [(Any, Int)] = [
-            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.hearsay, 2), (chain, 14), (chain.pool, 17),
+            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.hearsay, 2), (chain, 15), (chain.pool, 17),
             (chain.pool.unchecked, 5),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

@@ -80,6 +80,7 @@ struct CheckerTests {
         #expect(
             failed.map(\.name) == [
                 "no honest node is charged with a fact by an honest one",
+                "no honest node records an offence against an honest one",
                 "no honest node ends a session with an honest one for an offence",
             ])
         #expect(failed.allSatisfy { $0.found.contains("node4 charges node8 with protocolBreach") })

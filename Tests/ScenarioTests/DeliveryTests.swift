@@ -46,7 +46,7 @@ struct DeliveryTests {
         let loss = isLate ? ", { kind: \"loss\", at: 32, for: 6, share: 1 }" : ""
         let report = try Self.report(
             """
-            faults: [{ kind: "crash", at: 26, for: 3, share: 0.2, spare_signers: true }\(loss)],
+            addresses: "private", faults: [{ kind: "crash", at: 26, for: 3, share: 0.2, spare_signers: true }\(loss)],
             limits: { delivery_seconds: 2, delivery_share: 0.99, recovery_seconds: 5, lag_blocks: 50, progress: 0 }
             """)
         let recovery = try #require(report.recovery)

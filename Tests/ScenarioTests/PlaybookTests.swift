@@ -83,6 +83,18 @@ struct PlaybookTests {
         #expect(report.exitCode == 1 && report.verdicts.summary == "broken: test.json5:4")
     }
 
+    /// Without `expect` or `lost`, the run goes on for the backlog. A node that has no peer even then fails it.
+    @Test(arguments: [true, false]) func transactionsAreAwaitedAfterTheEnd(isConnected: Bool) throws {
+        let scenario = try Self.small("transactions: { mix: 'uniform', per_second: 20, nodes: 2, from: 30, until: 40 }")
+        let run = try ScenarioRun(scenario, seed: 1, crypto: .plain)
+        run.simulation.block(from: 1, to: 0)
+        try run.run { if !isConnected, $0.elapsed >= 35 { $0.simulation.setSide(1, of: $0.simulation.nodes[1]) } }
+        var report = run.report(realSeconds: 1)
+        #expect(!run.audit().unmined.isEmpty && report.exitCode == 0)
+        try run.runOvertime(adding: &report)
+        #expect(report.verdicts.filter { !$0.holds }.map(\.name) == (isConnected ? [] : [Judge.inclusionName]))
+    }
+
     @Test func whatANodeAcknowledgesAndKeepsToItselfIsLost() throws {
         let scenario = try Self.small(
             """
@@ -92,7 +104,7 @@ struct PlaybookTests {
         #expect(
             try Self.broken(scenario) == [
                 "nothing acknowledged is lost: 5 of 10 transactions aren't in the chain; the first is pending"
-                    + " (limit 0)"
+                    + ": the node has no peers (limit 0)"
             ])
     }
 

@@ -30,7 +30,7 @@ extension PeerBook {
     /// Charges a connected node with an offence. If the verdict is to disconnect, the connection no longer counts.
     ///
     /// Late and empty responses are excused if a relay, a network change or the peer's upload limit can explain them.
-    /// Otherwise they count as `Lapses` of the connection.
+    /// Otherwise they are `Lapses`, and too many close the connection, within the `RemovalQuota`.
     package mutating func report(_ offence: Offence, by connection: ConnectionID, now: Instant) -> Verdict {
         guard let link = connections[connection], let id = link.node else { return .excused }
         if offence.isLateness {
@@ -40,25 +40,15 @@ extension PeerBook {
             if isExplained { return .excused }
         }
         if table.isLapse(offence) {
-            noteLapse(offence, of: link, id, now: now)
+            guard connections.addLapse(offence, to: connection, table, now: now), !trusted.contains(id),
+                removalQuota.claim(offence, id, at: link.endpoint.ip, peerCount: connections.peerCount, now: now)
+            else { return .excused }
+            close(connection, .timeout, now: now)
             return .excused
         }
         let verdict = judge(offence, by: id, at: link.endpoint.ip, now: now)
         if case .disconnect(let reason) = verdict { end(connection, .local(reason), now: now) }
         return verdict
-    }
-
-    /// Closes a connection with too many lapses. If this node's own link is bad, all peers have them, so the removal
-    /// quota applies, and the last peer stays.
-    private mutating func noteLapse(_ lapse: Offence, of link: ConnectionTable.Link, _ id: NodeID, now: Instant) {
-        var isUseless: Bool = false
-        connections.updateUsefulness(of: link.connection) { [table] in isUseless = $0.lapses.add(lapse, table, now: now)
-        }
-        guard isUseless, !trusted.contains(id), connections.peerCount > 1,
-            removalQuota.permits(lapse, id, at: link.endpoint.ip, peerCount: connections.peerCount, now: now)
-        else { return }
-        removalQuota.recordRemoval(by: lapse, of: id, at: link.endpoint.ip, now: now)
-        close(link.connection, .timeout, now: now)
     }
 
     /// Credits a peer with something useful. Credit decays. It protects the most useful peers from rotation, and never

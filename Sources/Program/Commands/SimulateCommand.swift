@@ -232,6 +232,7 @@ struct SimulateCommand: ParsableCommand {
         let took = begin.duration(to: clock.now) / .seconds(1)
         var report = run.report(realSeconds: took)
         report.processorSeconds = Double(Foundation.clock() - processor) / Double(CLOCKS_PER_SEC)
+        try run.runOvertime(adding: &report)
         print(report.text(command: command(seed)), terminator: "")
         if let json { try Self.write(try report.json(), to: json) }
         if let html { try Self.write([UInt8](report.html(command: command(seed)).utf8), to: html) }

@@ -27,21 +27,25 @@ enum JournalFormat {
     }
 
     /// Returns the transactions without a later outcome, in the order of the file, and adds the outcomes to `outcomes`.
+    ///
+    /// A transaction that was sent again keeps its position, but its last line counts: the blob proofs may be newer.
     static func decode(_ text: [UInt8], outcomes: inout OutcomeHistory) -> [(
         line: Line, transaction: PooledTransaction
     )] {
-        var (found, latest): ([(line: Line, transaction: PooledTransaction)], [Hash32: Int]) = ([], [:])
+        var (found, places): ([(line: Line, transaction: PooledTransaction)], [Hash32: Int]) = ([], [:])
         for line in text.split(separator: lineFeed) {
             if let bytes = line.withUnsafeBufferPointer(Hex.decode),
                 let transaction = try? PooledTransaction(encoded: bytes[...])
             {
-                (latest[transaction.hash], outcomes[transaction.hash]) = (found.count, nil)
-                found.append((Line(hash: transaction.hash, range: line.indices), transaction))
+                let index: Int = places[transaction.hash] ?? found.count
+                (places[transaction.hash], outcomes[transaction.hash]) = (index, nil)
+                let item: (Line, PooledTransaction) = (Line(hash: transaction.hash, range: line.indices), transaction)
+                if index == found.count { found.append(item) } else { found[index] = item }
             } else if let (hash, status) = outcome(in: line) {
-                (latest[hash], outcomes[hash]) = (nil, status)
+                (places[hash], outcomes[hash]) = (nil, status)
             }
         }
-        return latest.values.sorted().map { found[$0] }
+        return places.values.sorted().map { found[$0] }
     }
 
     private static func outcome(in line: ArraySlice<UInt8>) -> (hash: Hash32, status: TransactionStatus)? {

@@ -156,9 +156,9 @@ public actor TransactionJournal {
         let all: [JournalFormat.Line] = (old.count == bytes ? lines : nil) ?? read().map(\.line)
         var text: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
         var kept: [JournalFormat.Line] = []
-        // Of several lines for one transaction the last one counts, because its blob proofs may be newer.
-        for line in all.reversed().filter({ omitted.insert($0.hash).inserted }).reversed()
-        where outcomes[line.hash] == nil {
+        let latest: [Hash32: JournalFormat.Line] = Dictionary(all.map { ($0.hash, $0) }) { $1 }
+        for first in all where omitted.insert(first.hash).inserted && outcomes[first.hash] == nil {
+            let line: JournalFormat.Line = latest[first.hash] ?? first
             kept.append(JournalFormat.Line(hash: line.hash, range: text.count..<text.count + line.range.count))
             text += old[line.range]
             text.append(JournalFormat.lineFeed)

@@ -8,12 +8,17 @@ import Primitives
 
 /// An `EthConfiguration` without its consensus, which the program makes of the genesis and the signer's key.
 struct RecordedChain {
+    /// What the node does with blob transactions.
+    private enum Blobs: UInt8, Field {
+        case refused, verified, built
+    }
+
     let genesis: Genesis
     private let networkID: UInt64
     private let executes: Bool
     /// Whether the executor looks at the clock while it makes a block.
     private let isTimed: Bool
-    private let takesBlobs: Bool
+    private let blobs: Blobs
     private let trust: TrustSource?
     private let sync: SyncMode
     private let history: UInt64?
@@ -29,7 +34,8 @@ struct RecordedChain {
         if isTimed { executor.timer = { _ in isLate } }
         var chain = EthConfiguration(
             genesis: genesis, networkID: networkID, consensus: consensus, executor: executes ? executor : nil)
-        if !takesBlobs { chain.blobVerifier = nil }
+        if blobs == .refused { chain.blobVerifier = nil }
+        chain.buildsWithBlobs = blobs == .built
         (chain.trust, chain.sync, chain.history, chain.stateHistory) = (trust, sync, history, stateHistory)
         (chain.newestEth, chain.targetGasLimit, chain.pool) = (newestEth, targetGasLimit, pool)
         chain.hasPrivateTransactions = isPrivate
@@ -46,13 +52,13 @@ extension RecordedChain: Field {
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
             throw .unrecordable("the verifier of blobs \(type(of: verifier))")
         }
-        if chain.buildsWithBlobs { throw .unrecordable("a test network whose blocks have blobs") }
         guard Self.parse(GenesisFile.json(chain.genesis)) == chain.genesis else {
             throw .unrecordable("a genesis that no genesis file can express")
         }
         self.init(
             genesis: chain.genesis, networkID: chain.networkID, executes: chain.executor != nil,
-            isTimed: (chain.executor as? EVMExecutor)?.timer != nil, takesBlobs: chain.blobVerifier != nil,
+            isTimed: (chain.executor as? EVMExecutor)?.timer != nil,
+            blobs: chain.blobVerifier == nil ? .refused : chain.buildsWithBlobs ? .built : .verified,
             trust: chain.trust,
             sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
             targetGasLimit: chain.targetGasLimit, pool: chain.pool, isPrivate: chain.hasPrivateTransactions)
@@ -61,14 +67,14 @@ extension RecordedChain: Field {
     private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }
 
     func write(to out: FieldWriter) {
-        out.put(GenesisFile.json(genesis)).put(networkID).put(executes).put(isTimed).put(takesBlobs).put(trust)
+        out.put(GenesisFile.json(genesis)).put(networkID).put(executes).put(isTimed).put(blobs).put(trust)
         out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool).put(isPrivate)
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         try Self(
             genesis: required(parse(fields.take())), networkID: fields.take(), executes: fields.take(),
-            isTimed: fields.take(), takesBlobs: fields.take(), trust: fields.take(TrustSource?.self),
+            isTimed: fields.take(), blobs: fields.take(), trust: fields.take(TrustSource?.self),
             sync: fields.take(), history: fields.take(UInt64?.self), stateHistory: fields.take(),
             newestEth: fields.take(UInt64?.self), targetGasLimit: fields.take(), pool: fields.take(),
             isPrivate: fields.take())

@@ -102,6 +102,9 @@ struct TransactionWorth: Sendable {
         case spam
     }
 
+    /// How long the offers of a peer wait after the verdict `worthless`.
+    static let throttleTime: Duration = .seconds(5)
+
     private var useful: Int = 0
     private var worthless: Int = 0
     private var proved: Int = 0

@@ -150,6 +150,20 @@ struct TransactionEgress: Sendable {
         return EncodedList(encoded: items)
     }
 
+    /// Returns the task that answers a request for cells. Unknown transactions are left out, and all of them are if the
+    /// peer's allowance is used up.
+    ///
+    /// - Parameter pool: nil if the node serves no blobs.
+    func task(
+        _ id: UInt64, _ request: CellsRequest, of peer: inout GossipPeer, _ pool: TransactionPool?, now: Instant
+    ) -> CellsTask {
+        let visible: [Hash32] = request.hashes.filter { stem?.hides($0, from: peer.peer) != true }
+        let task: CellsTask = CellsTask(
+            requestID: id, transactions: visible.compactMap { pool?[$0]?.pooled }, cells: request.cells)
+        let isAllowed: Bool = peer.served.take(Double(min(task.bytes, EthLimits.softResponseBytes)), now: now)
+        return isAllowed ? task : CellsTask(requestID: id, transactions: [], cells: request.cells)
+    }
+
     /// Whether a peer is sent transactions now.
     ///
     /// - Parameter lag: the number of blocks by which this node may be behind the peer. One is usual while a block is imported.
@@ -157,6 +171,16 @@ struct TransactionEgress: Sendable {
         if !congested.isEmpty, congested.contains(peer.peer.connection) { return false }
         guard let since = peer.aheadSince, let head, peer.head?.isAhead(of: head, by: lag) ?? false else { return true }
         return !isSyncing && now - since >= Self.maxHold
+    }
+
+    /// Returns why a ready transaction isn't sent to all peers now; nil if it is.
+    func delay(of hash: Hash32, _ peers: GossipPeers, now: Instant) -> String? {
+        if peers.isEmpty { return "the node has no peers" }
+        if !peers.states.contains(where: { isOpen($0, now: now) }) {
+            return "not sent yet: the node is behind its peers, or they read too slowly"
+        }
+        guard stem?.isWithheld(hash) ?? false else { return nil }
+        return "private: sent to outbound peers only for now (--private-transactions)"
     }
 
     /// Pushes the announced successors of transactions that a peer has just fetched. Otherwise a sender that keeps

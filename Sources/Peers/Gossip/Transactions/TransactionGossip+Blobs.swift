@@ -34,21 +34,6 @@ extension TransactionGossip {
         advanceCells(now: now)
     }
 
-    /// Has a request for cells answered. Unknown transactions are left out, and everything is if the peer's allowance is used
-    /// up.
-    mutating func answer(
-        _ id: UInt64, _ request: CellsRequest, to peer: Peer, pool: TransactionPool, now: Instant
-    ) {
-        guard let index = peers.index(of: peer) else { return }
-        let visible: [Hash32] = request.hashes.filter { egress.stem?.hides($0, from: peer) != true }
-        let transactions = takesBlobs ? visible.compactMap { pool[$0]?.pooled } : []
-        let task = CellsTask(requestID: id, transactions: transactions, cells: request.cells)
-        let bytes = min(task.bytes, EthLimits.softResponseBytes)
-        let isAllowed = peers.states[index].served.take(Double(bytes), now: now)
-        actions.append(
-            .serve(isAllowed ? task : CellsTask(requestID: id, transactions: [], cells: request.cells), to: peer))
-    }
-
     /// Charges whoever has sent false blobs or proofs. They may be two peers: the proofs come with the transaction, the blobs
     /// from any peer that has them. Proofs of the wrong version are no offence: the peer may not have reached the fork.
     ///

@@ -31,7 +31,7 @@ extension TransactionGossip {
         for entry in announcements.entries {
             peers.states[index].known.insert(entry.hash)
             if hasBlobs { cells.announced(entry.hash, by: peer) }
-            guard isUnknown(entry.hash, pool: pool, now: now), isSupported(entry, hasBlobs),
+            guard isUnknown(entry.hash, pool: pool, now: now), entry.isSupported(withBlobs: takesBlobs && hasBlobs),
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
@@ -135,17 +135,6 @@ extension TransactionGossip {
         return !refused.contains(hash)
     }
 
-    /// Whether the pool could accept the announced transaction: a known type, and not oversized.
-    ///
-    /// - Parameter hasBlobs: whether the peer has enough of the blobs.
-    private func isSupported(_ entry: TransactionAnnouncements.Entry, _ hasBlobs: Bool) -> Bool {
-        guard let type = TransactionType(rawValue: entry.type), type != .blob || takesBlobs && hasBlobs else {
-            return false
-        }
-        let limit = type == .blob ? EthLimits.maxBlobTransactionBytes : EthLimits.maxPooledTransactionBytes
-        return entry.size <= limit + EthLimits.announcedSizeTolerance
-    }
-
     /// Decodes the items of a list; nil if one of them is malformed, which is the peer's offence.
     private mutating func decode<Item>(_ list: EncodedList<Item>, from peer: Peer) -> [Item]? {
         do throws(WireError) {
@@ -163,5 +152,16 @@ extension TransactionGossip {
             actions.append(
                 .send(.getPooledTransactions(requestID: request.id, request.hashes), to: [request.peer]))
         }
+    }
+}
+
+extension TransactionAnnouncements.Entry {
+    /// Whether a pool could accept the announced transaction: a known type, and not oversized.
+    ///
+    /// - Parameter withBlobs: whether its blobs could be fetched and verified.
+    fileprivate func isSupported(withBlobs: Bool) -> Bool {
+        guard let type = TransactionType(rawValue: type), type != .blob || withBlobs else { return false }
+        let limit: Int = type == .blob ? EthLimits.maxBlobTransactionBytes : EthLimits.maxPooledTransactionBytes
+        return size <= limit + EthLimits.announcedSizeTolerance
     }
 }

@@ -8,8 +8,6 @@ package import SansIO
 // Recovery from temporary refusals here, and from losses at other nodes.
 extension TransactionGossip {
     private static let retryInterval: Duration = .milliseconds(250)
-    /// The maximum number of offers in one peer's backlog, and in all together (about 23 MB). The oldest give way.
-    private static let maxBacklog: (perPeer: Int, total: Int) = (32_768, 524_288)
 
     // MARK: The chain
 
@@ -95,9 +93,7 @@ extension TransactionGossip {
     func takesOffers(of index: Int, now: Instant) -> Bool { isAccepting && !peers.states[index].isThrottled(now: now) }
 
     mutating func postpone(_ offer: GossipPeer.Offer, of index: Int, now: Instant) {
-        let limit: Int = min(Self.maxBacklog.perPeer, Self.maxBacklog.total / peers.ids.count)
-        peers.states[index].backlog.append(offer)
-        peers.states[index].backlog.removeFirst(max(0, peers.states[index].backlog.count - limit))
+        peers.appendToBacklog(offer, of: index)
         retryDue = retryDue ?? now + Self.retryInterval
     }
 
@@ -144,11 +140,6 @@ extension TransactionGossip {
         if let stall = stalled.first(where: { $0.sender == entry.sender }) {
             return "stalled: \(stall.blocks) blocks with spare capacity have left out the sender's nonce \(stall.nonce)"
         }
-        if peers.isEmpty { return "the node has no peers" }
-        if !peers.states.contains(where: { egress.isOpen($0, now: now) }) {
-            return "not sent yet: the node is behind its peers, or they read too slowly"
-        }
-        guard egress.stem?.isWithheld(entry.hash) ?? false else { return nil }
-        return "private: sent to outbound peers only for now (--private-transactions)"
+        return egress.delay(of: entry.hash, peers, now: now)
     }
 }

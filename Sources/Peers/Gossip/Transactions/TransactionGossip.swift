@@ -160,13 +160,10 @@ public struct TransactionGossip: Sendable {
         let isEvidence: Bool = egress.head.map { $0.hash == check?.head } ?? true
         switch peers.states[index].worth.note(error, isEvidence: isEvidence, window: limits.judgedTransactions) {
         case .spam?: actions.append(.offence(.spam, by: peer))
-        case .worthless?: peers.states[index].throttledUntil = now + Self.throttleTime
+        case .worthless?: peers.states[index].throttledUntil = now + TransactionWorth.throttleTime
         case nil: break
         }
     }
-
-    /// How long the offers of a peer wait after a run of worthless transactions.
-    private static let throttleTime: Duration = .seconds(5)
 
     /// Records transactions that are now in blocks.
     public mutating func included(_ hashes: [Hash32], now: Instant) {
@@ -194,7 +191,9 @@ public struct TransactionGossip: Sendable {
             egress.flush(&peers, pool, &actions, now: now)
         case .pooledTransactions(let id, let list):
             receivedAnswer(id, list, from: peer, pool: pool, now: now)
-        case .getCells(let id, let request): answer(id, request, to: peer, pool: pool, now: now)
+        case .getCells(let id, let request):
+            let source: TransactionPool? = takesBlobs ? pool : nil
+            actions.append(.serve(egress.task(id, request, of: &peers.states[index], source, now: now), to: peer))
         case .cells(let id, let response): receivedCells(id, response, from: peer, pool: pool, now: now)
         case .status, .newBlockHashes, .getBlockHeaders, .blockHeaders, .getBlockBodies, .blockBodies, .newBlock,
             .getReceipts, .receipts, .blockRangeUpdate, .getBlockAccessLists, .blockAccessLists:

@@ -20,6 +20,15 @@ struct Lapses: Sendable {
     }
 }
 
+extension ConnectionTable {
+    /// Adds a lapse to a connection. Returns whether it has too many.
+    mutating func addLapse(_ lapse: Offence, to id: ConnectionID, _ table: ReputationTable, now: Instant) -> Bool {
+        var hasTooMany: Bool = false
+        updateUsefulness(of: id) { hasTooMany = $0.lapses.add(lapse, table, now: now) }
+        return hasTooMany
+    }
+}
+
 extension ReputationTable {
     /// Whether something counts as one of `Lapses`, and not as an offence. An operator can make it one by the basis `fact`.
     func isLapse(_ offence: Offence) -> Bool {

@@ -59,6 +59,13 @@ struct RemovalQuota: Sendable {
         removals[rule] = recentRemovals(by: rule, now: now).suffix(Self.maxRemovals - 1) + [removal]
     }
 
+    /// Records a removal if the quota permits it and another peer remains. Returns whether it did.
+    mutating func claim(_ rule: Offence, _ id: NodeID, at ip: IPAddress, peerCount: Int, now: Instant) -> Bool {
+        guard peerCount > 1, permits(rule, id, at: ip, peerCount: peerCount, now: now) else { return false }
+        recordRemoval(by: rule, of: id, at: ip, now: now)
+        return true
+    }
+
     /// Notes a node to be reviewed.
     ///
     /// - Returns: whether to tell the operator: once for each node, and only if it is still there at a review. Many

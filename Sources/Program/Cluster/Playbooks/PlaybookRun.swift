@@ -79,6 +79,7 @@ package final class PlaybookRun: Sendable {
         defer { sending.cancel() }
         var (judge, failures, audit) = try await watch(control, status, start, users)
         try await conducted
+        let late: Report.Verdict? = try await playOvertime(control, status, start, users)
         let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
         for var found in cases.sorted(by: { $0.at < $1.at }) {
             found.at -= date.timeIntervalSince1970
@@ -86,7 +87,7 @@ package final class PlaybookRun: Sendable {
         }
         return Outcome(
             verdicts: judge.safety + [.noFailure(failures)] + judge.liveness + judge.inclusion(audit)
-                + judge.expectations)
+                + judge.expectations + (late.map { [$0] } ?? []))
     }
 
     /// Waits until all nodes answer. The cluster itself has a time limit for that.
@@ -147,6 +148,24 @@ package final class PlaybookRun: Sendable {
             audit = await users.audit(survey, isFinal: second >= scenario.seconds)
         }
         return (judge, failures, audit)
+    }
+
+    /// Waits for the remaining transactions, and returns the verdict on them; nil if the playbook has no `Overtime`.
+    private func playOvertime(
+        _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
+    ) async throws -> Report.Verdict? {
+        guard var overtime = Overtime(scenario), let users else { return nil }
+        let surveyor: Surveyor = Surveyor(first)
+        while true {
+            let survey: Survey = await surveyor.survey(try await control.reply(to: ControlRequest(.status)))
+            let audit: TransactionAudit = await users.audit(survey, isFinal: false)
+            let second: Double = (ContinuousClock.now - start).inSeconds
+            guard overtime.continues(after: audit, at: second) else {
+                return overtime.verdict(await users.audit(survey, isFinal: true))
+            }
+            tell(.survey(survey, second: second))
+            try await Task.sleep(for: .seconds(1))
+        }
     }
 }
 

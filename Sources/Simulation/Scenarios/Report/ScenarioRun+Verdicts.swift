@@ -13,10 +13,7 @@ extension ScenarioRun {
     typealias Verdict = Report.Verdict
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
-        let highest = running.max { $0.chain.status.head.number < $1.chain.status.head.number }
-        let audit: TransactionAudit? = highest.flatMap { users?.audit(at: $0, in: simulation) }
-        return safety(report, running) + liveness(report, running)
-            + judge.inclusion(audit ?? TransactionAudit()) + judge.expectations
+        safety(report, running) + liveness(report, running) + judge.inclusion(audit()) + judge.expectations
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {

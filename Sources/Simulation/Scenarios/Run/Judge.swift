@@ -5,6 +5,8 @@ package import Faults
 package struct Judge {
     package typealias Verdict = Report.Verdict
 
+    static let inclusionName: String = "nothing acknowledged is lost"
+
     private let scenario: Scenario
     package var agreement: Agreement
     package var blame = Blame()
@@ -85,7 +87,7 @@ package struct Judge {
     }
 
     /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they
-    /// must also be mined or replaced by the end, unless they were dropped for a true reason.
+    /// must also be mined or replaced by the end, unless they were dropped for a true reason. See also `Overtime`.
     package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
         guard scenario.load != nil else { return [] }
         let vanished: String? = audit.vanished.first.map {
@@ -98,14 +100,11 @@ package struct Judge {
             "no accepted transaction is dropped without a true reason", vanished == nil && untrue == nil,
             vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
         guard let limit = scenario.limits.lost else { return [honest] }
-        let lost: Int = audit.unmined.count
-        let first: String = audit.firstStatus.map { "; the first is \($0)" } ?? ""
-        let found: String? =
-            audit.accepted > 0 ? "\(lost) of \(audit.accepted) transactions aren't in the chain\(first)" : nil
+        let found: String? = audit.accepted > 0 ? audit.summary : nil
         let least: Double = scenario.leastForInclusion
         return [
             honest,
-            live("nothing acknowledged is lost", least: least, found: found, limit: "\(limit)") { lost <= limit },
+            live(Self.inclusionName, least: least, found: found, limit: "\(limit)") { audit.unmined.count <= limit },
         ]
     }
 

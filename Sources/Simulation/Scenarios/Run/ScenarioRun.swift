@@ -107,7 +107,7 @@ public final class ScenarioRun {
         judge.observe(survey(), at: scenario.seconds)
     }
 
-    private func advance(to second: Double) {
+    func advance(to second: Double) {
         let end = start + .nanoseconds(Int64(second * 1e9))
         if end > simulation.now { simulation.run(for: end - simulation.now) }
     }

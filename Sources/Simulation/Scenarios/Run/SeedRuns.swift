@@ -56,7 +56,9 @@ public enum SeedRuns {
         let begin = clock.now
         let run = try ScenarioRun(scenario, seed: seed, crypto: crypto)
         try run.run { _ in progress() }
-        return run.report(realSeconds: begin.duration(to: clock.now) / .seconds(1))
+        var report: Report = run.report(realSeconds: begin.duration(to: clock.now) / .seconds(1))
+        try run.runOvertime(adding: &report)
+        return report
     }
 
     /// The state that the threads share.

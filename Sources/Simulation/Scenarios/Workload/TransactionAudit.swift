@@ -24,6 +24,11 @@ package struct TransactionAudit: Sendable {
     package var firstStatus: String?
 
     package init() {}
+
+    var summary: String {
+        "\(unmined.count) of \(accepted) transactions aren't in the chain"
+            + (firstStatus.map { "; the first is \($0)" } ?? "")
+    }
 }
 
 extension Workload {

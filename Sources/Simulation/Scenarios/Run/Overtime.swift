@@ -1,0 +1,60 @@
+import EthNode
+import Simulator
+import Storage
+
+/// The time after the end of a run in which its remaining transactions must be mined.
+///
+/// It applies if the file sets no `lost` limit. Then a run needn't reserve time for its backlog, and is still checked.
+package struct Overtime {
+    /// It ends after this many seconds in which the number of unmined transactions hasn't fallen.
+    private static let patience: Double = 180
+
+    private var fewest: Int = .max
+    private var deadline: Double = .infinity
+
+    /// Returns nil if there is nothing to check, or if the scenario doesn't guarantee a path of honest nodes to a
+    /// validator: it has adversaries, or a fault that lasts to its end.
+    package init?(_ scenario: Scenario) {
+        guard scenario.limits.lost == nil, let load = scenario.load, load.until <= scenario.seconds,
+            scenario.adversaries.isEmpty, scenario.windows.allSatisfy({ $0.time.upperBound < scenario.seconds })
+        else { return nil }
+    }
+
+    /// Returns whether the run must go on.
+    package mutating func continues(after audit: TransactionAudit, at second: Double) -> Bool {
+        if audit.unmined.count < fewest { (fewest, deadline) = (audit.unmined.count, second + Self.patience) }
+        return !audit.unmined.isEmpty && second < deadline
+    }
+
+    /// The verdict on the last audit.
+    package func verdict(_ audit: TransactionAudit) -> Report.Verdict {
+        Report.Verdict(
+            name: Judge.inclusionName, kind: .liveness, outcome: audit.unmined.isEmpty ? .holds : .fails,
+            found: audit.summary, limit: "0")
+    }
+}
+
+extension ScenarioRun {
+    /// Runs the `Overtime`, if there is one, and adds its verdict. The rest of the report remains that of the scenario's end.
+    package func runOvertime(adding report: inout Report) throws(ScenarioError) {
+        guard var overtime = Overtime(scenario) else { return }
+        var last: TransactionAudit = audit()
+        while overtime.continues(after: last, at: elapsed) {
+            let end: Double = elapsed + 1
+            while let (at, action) = agenda.next(until: end) {
+                advance(to: at)
+                try perform(action)
+            }
+            advance(to: end)
+            last = audit()
+        }
+        report.verdicts.append(overtime.verdict(last))
+    }
+
+    /// Compares the accepted transactions with the chain of the highest honest node.
+    func audit() -> TransactionAudit {
+        let running: [SimulatedNode] = simulation.nodes.filter { $0.isRunning && isHonest($0.index) }
+        let highest: SimulatedNode? = running.max { $0.chain.status.head.number < $1.chain.status.head.number }
+        return highest.flatMap { users?.audit(at: $0, in: simulation) } ?? TransactionAudit()
+    }
+}
