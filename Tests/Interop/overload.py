@@ -46,10 +46,10 @@ def insert_geth(network: Network, manifest: dict[str, Any], left: Node, right: N
     genesis["config"]["terminalTotalDifficulty"] = 2**63 - 1
     geth = network.start_geth("geth", network.write("geth.json", genesis), network_id=manifest["networkId"])
     for one, other in (left, right), (right, left):
-        one.call("admin_removeTrustedPeer", other.enode())
-        one.call("admin_removePeer", other.enode())
-        one.call("admin_addTrustedPeer", geth.enode())
-        geth.call("admin_addPeer", one.enode())
+        one.call("admin_removeTrustedPeer", other.enode)
+        one.call("admin_removePeer", other.enode)
+        one.call("admin_addTrustedPeer", geth.enode)
+        geth.call("admin_addPeer", one.enode)
     wait_for(lambda: geth.peer_count() == 2 and left.peer_count() == 2 and right.peer_count() == 2, "the new links")
 
     def lead() -> None:
@@ -70,14 +70,14 @@ def run(given: argparse.Namespace, folder: str) -> bool:
     seconds, rate = (round(60 * given.minutes), round(given.factor * BLOCK_TRANSFERS / BLOCK_SECONDS))
     command = [given.starling, "cluster", "--nodes", str(given.nodes), "--signers", "1", "--topology", "line", "--metrics"]
     command += ["--datadir", f"{folder}/cluster", "--http.port", "0", "--json", str(path)]
-    command += ["--fork", "london"] if given.geth else []
+    command += ["--fork", "london", "--", "--http.api", "admin,eth,net,txpool,starling,web3"] if given.geth else []
     done = threading.Event()
     with Network(folder, geth=given.geth) as network:
         network.programs.append(subprocess.Popen(command, stdout=subprocess.DEVNULL))
         manifest = json.loads(wait_for(lambda: path.exists() and path.read_text(), "the cluster starts"))
         entries = manifest["nodes"]
         nodes = [attach(entry, folder) for entry in entries]
-        wait_for(lambda: nodes[-1].height() >= 2, "blocks reach the far end")
+        wait_for(lambda: nodes[-1].height >= 2, "blocks reach the far end")
         middle = nodes[given.nodes // 2 - 1 : given.nodes // 2 + 1]
         geth = insert_geth(network, manifest, middle[0], middle[1], done) if given.geth else None
         links = geth and sorted(peer["network"]["localAddress"] for peer in geth.call("admin_peers"))

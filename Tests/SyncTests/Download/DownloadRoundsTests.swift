@@ -155,6 +155,18 @@ struct DownloadRoundsTests {
         #expect(bench.work() == ["bodies 10 #2"], "the one that showed the headers comes first")
     }
 
+    @Test(arguments: [(90, true), (30, false)])
+    func aPeerWithoutBlockGossipIsPolled(claim: Int, isAsked: Bool) throws {
+        let bench = try Bench(Self.chain, upTo: 100)
+        _ = bench.join(b, at: claim)
+        _ = bench.work()
+        bench.downloader.poll(b)
+        #expect(bench.wait(.seconds(2)) == (isAsked ? ["headers 99+192 #2"] : []))
+        guard isAsked else { return }
+        _ = bench.answer(Self.chain.blocks[99...101])
+        #expect(bench.work() == ["bodies 1 #2"])
+    }
+
     @Test("a body that everything waits for is asked of another peer after two seconds; whichever comes first counts")
     func bodiesPatience() throws {
         for isLate in [false, true] {

@@ -38,12 +38,7 @@ extension BlockDownloader {
 
     /// When a peer without a better chain may be asked; nil if that isn't scheduled.
     private var nextProbeStart: Instant? {
-        guard let nextProbe, isInDoubt else { return nil }
-        var earliest: Instant?
-        for peer in peers.values where isProbable(peer) {
-            earliest = min(earliest ?? .distantFuture, max(peer.notBefore, nextProbe))
-        }
-        return earliest
+        nextProbe.flatMap { next in probable.map { max($0.notBefore, next) }.min() }
     }
 
     /// Whether a peer claims a better chain, but has failed to deliver it.
@@ -53,10 +48,15 @@ extension BlockDownloader {
         }
     }
 
-    /// Whether a peer that claims no better chain may have one by now. Not one that claims to have no block at all.
-    private func isProbable(_ entry: DownloadPeer) -> Bool {
-        entry.head.hash != known.genesis.hash
-            && !(entry.promise(over: local, slack: limits.behindSlack).map { $0 > .zero } ?? false)
+    /// The peers that claim no better chain, but may have one by now: those that don't announce blocks, unless they are
+    /// far behind, and if this node is in doubt, all that have any block.
+    private var probable: [DownloadPeer] {
+        let isInDoubt: Bool = isInDoubt
+        return (isInDoubt ? order : polled).compactMap { peers[$0] }.filter { entry in
+            if entry.promise(over: local, slack: limits.behindSlack).map({ $0 > .zero }) ?? false { return false }
+            if isInDoubt, entry.head.hash != known.genesis.hash { return true }
+            return polled.contains(entry.peer.connection) && entry.isNear(local)
+        }
     }
 
     func isKnown(_ head: PeerHead) -> Bool { known.contains(head.hash) }
@@ -101,8 +101,8 @@ extension BlockDownloader {
 
     /// A random peer that claims no better chain and is due to be asked.
     private mutating func probe(_ now: Instant) -> Peer? {
-        guard let nextProbe, nextProbe <= now, isInDoubt else { return nil }
-        let others = order.compactMap { peers[$0] }.filter { $0.notBefore <= now && isProbable($0) }
+        guard let nextProbe, nextProbe <= now else { return nil }
+        let others: [DownloadPeer] = probable.filter { $0.notBefore <= now }
         guard !others.isEmpty else { return nil }
         return others[Int(random.next() % UInt64(others.count))].peer
     }

@@ -58,6 +58,8 @@ public struct BlockDownloader: Sendable {
     var peers: [ConnectionID: DownloadPeer] = [:]
     /// The keys of `peers`, ascending.
     var order: [ConnectionID] = []
+    /// The peers that don't announce new blocks.
+    var polled: [ConnectionID] = []
     var requests: RequestTracker<Request>
     var session: DownloadSession?
     /// The blocks of the session. They are stored apart from it, so that copying the session doesn't copy the queue.
@@ -147,6 +149,7 @@ public struct BlockDownloader: Sendable {
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
         order.removeAll { $0 == peer.connection }
+        polled.removeAll { $0 == peer.connection }
         for failed in requests.peerLeft(peer) { giveBack(failed.pending.pending, now) }
         if session?.master == peer { stopHeaders(now) }
         proceed(now)

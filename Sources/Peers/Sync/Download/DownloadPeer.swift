@@ -56,6 +56,9 @@ struct DownloadPeer: Sendable {
         return isWanted ? .zero : nil
     }
 
+    /// Whether its claim is at most two range updates, of 32 blocks each (EIP-7642), behind the local head.
+    func isNear(_ local: ChainHead) -> Bool { head.number.map { local.number - min($0, local.number) <= 64 } ?? true }
+
     /// Records that the peer was useless as a source. It isn't followed for a while, longer each time.
     mutating func fail(_ limits: DownloadLimits, now: Instant) {
         var backOff = limits.backOff
@@ -69,6 +72,10 @@ struct DownloadPeer: Sendable {
 extension BlockDownloader {
     /// The head of a peer's chain as announced; nil for an unknown peer.
     public func head(of peer: Peer) -> PeerHead? { peers[peer.connection]?.head }
+
+    /// Marks a peer that doesn't announce new blocks. It is asked for them whenever the local head stays the same for
+    /// `DownloadLimits.probeInterval`.
+    package mutating func poll(_ peer: Peer) { polled.append(peer.connection) }
 
     /// Records the lowest block whose body a peer has. It isn't asked for older ones.
     public mutating func earliestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.earliest = number }
