@@ -169,7 +169,7 @@ struct TransactionJournalTests {
             }
         }
         _ = try await RunningNode(service, journal: Self.journal(path))
-        #expect(await Self.journal(path).transactions() == [all[1], all[3], all[0]])
+        #expect(await Self.journal(path).transactions() == [all[0], all[1], all[3]])
         await service.stop()
     }
 }

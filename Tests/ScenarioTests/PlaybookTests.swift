@@ -83,7 +83,7 @@ struct PlaybookTests {
         #expect(report.exitCode == 1 && report.verdicts.summary == "broken: test.json5:4")
     }
 
-    /// Without `expect` or `lost`, the run goes on for the backlog. A node that has no peer even then fails it.
+    /// Without `expect` or `lost`, the run continues for the backlog. A node that has no peer even then fails it.
     @Test(arguments: [true, false]) func transactionsAreAwaitedAfterTheEnd(isConnected: Bool) throws {
         let scenario = try Self.small("transactions: { mix: 'uniform', per_second: 20, nodes: 2, from: 30, until: 40 }")
         let run = try ScenarioRun(scenario, seed: 1, crypto: .plain)

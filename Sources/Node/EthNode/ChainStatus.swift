@@ -59,7 +59,7 @@ public struct ChainSnapshot: Sendable {
     package var behind: DownloadProgress?
     /// What is being downloaded, one entry for each kind of data.
     public package(set) var phases: [SyncPhase] = []
-    /// What is parked, deferred, stalled and dropped.
+    /// The parked, deferred, stalled and dropped transactions.
     package var transactions: TransactionActivity = TransactionActivity()
     /// The facts of the chain for `Standstill`. `StandstillWatch` adds those of the rest of the node.
     package var standstill = Standstill.Facts()

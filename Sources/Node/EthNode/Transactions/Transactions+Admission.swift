@@ -7,7 +7,7 @@ import Primitives
 import SansIO
 import Storage
 
-// The way into the pool, and what becomes of transactions that don't get in.
+// Admission to the pool, and the handling of refused transactions.
 extension Transactions {
     /// Queues a transaction for its check, unless a cheap test already rules it out.
     mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
@@ -32,7 +32,7 @@ extension Transactions {
         checks.run(batch.map { ($0, $0.sender) }, rules: pool.head, hasAccounts: hasAccounts(node), &node)
     }
 
-    /// A job has checked its part of a batch. What is valid enters the pool, and peers are told.
+    /// A job has checked its part of a batch. Valid transactions enter the pool, and are gossiped.
     mutating func checked(_ part: AdmissionResult, index: Int, _ node: inout ChainContext) {
         guard let result = checks.collect(part, index: index) else { return }
         guard result.head.map({ $0 == node.head.hash }) ?? true else {
@@ -145,7 +145,7 @@ extension Transactions {
             gossip.validated(transaction.hash, error: error, from: peer, now: node.now)
             if error == .queueFull { gossip.postpone(transaction, from: peer, now: node.now) }
         case .user(let ticket, let index):
-            // A user who is told "already known" relies on the node just as much.
+            // A user who gets "already known" relies on the node just as much.
             if error == .alreadyKnown { local.track(transaction, sender: nil, now: node.now) }
             let isKept: Bool = error.isTemporary && local.parked[transaction.hash] != nil
             return submissions.reply(.failure(isKept ? .alreadyKnown : error), at: index, of: ticket, &node)

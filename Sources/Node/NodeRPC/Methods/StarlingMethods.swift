@@ -39,7 +39,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_transactionStatus", ["hash"],
-            "What has become of a transaction. `status` is pending, queued, parked, mined, replaced, dropped or unknown; "
+            "The status of a transaction. `status` is pending, queued, parked, mined, replaced, dropped or unknown; "
                 + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/TRANSACTIONS.md)."
         ) { (context, arguments) async throws(RPCError) in
             let hash: Hash32 = try arguments.hash(0)

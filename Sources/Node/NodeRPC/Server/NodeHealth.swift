@@ -83,7 +83,7 @@ struct NodeHealth: Sendable {
 }
 
 extension NodeHealth.Thresholds {
-    /// Replaces the defaults by what a query asks for: `min_peers` and `max_stalled`, numbers, and `max_head_age`, in seconds.
+    /// Replaces the defaults with the parameters of a query: `min_peers` and `max_stalled`, numbers, and `max_head_age`, in seconds.
     mutating func apply(_ parameters: [(name: String, value: String)]) throws(NodeHealth.InvalidQuery) {
         for (name, value) in parameters {
             switch name {

@@ -8,7 +8,7 @@ import Primitives
 
 /// An `EthConfiguration` without its consensus, which the program makes of the genesis and the signer's key.
 struct RecordedChain {
-    /// What the node does with blob transactions.
+    /// The handling of blob transactions.
     private enum Blobs: UInt8, Field {
         case refused, verified, built
     }

@@ -14,7 +14,7 @@ struct KnownHashes: Sendable {
 
     var count: Int { young.count + old.count }
 
-    /// What a peer knows of a transaction.
+    /// A peer's knowledge of a transaction.
     enum Knowledge: Sendable {
         case unknown
         /// This node has announced the hash, and doesn't know whether the peer has fetched the transaction.

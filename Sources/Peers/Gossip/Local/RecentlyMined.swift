@@ -2,7 +2,7 @@ import Chain
 import DequeModule
 import Primitives
 
-/// What the node keeps of mined transactions until their blocks are final, so that a reorganization loses nothing:
+/// The data of mined transactions that the node keeps until their blocks are final, so that a reorganization loses nothing:
 /// which of them are local, and the blob sidecars, which blocks don't contain.
 package struct RecentlyMined: Sendable {
     /// On a chain without finality, a block counts as final at this depth.

@@ -1,7 +1,7 @@
 package import Chain
 package import Primitives
 
-/// What has become of a transaction.
+/// The status of a transaction.
 package enum TransactionStatus: Hashable, Sendable {
     /// In the pool and executable. The reason says why it isn't expected in the next blocks, if that is known.
     case pending(reason: String?)

@@ -16,7 +16,7 @@ struct DuplicateRule {
     /// Whether a connection that was just identified replaces another one to the same node.
     ///
     /// Both ends get the same answer, since it depends on the ids and directions only. Once a session has been open for
-    /// `PeerLimits.duplicateGrace`, it stays: then a duplicate is a mistake, or the old connection is dead
+    /// `PeerLimits.duplicateGrace`, it stays: then a duplicate is an error, or the old connection is dead
     /// (`checkOldSessions`). A dial without a TCP connection (`opening`) neither wins nor loses: it may never connect.
     func isWinner(
         _ link: ConnectionTable.Link, over other: ConnectionTable.Link, node id: NodeID, now: Instant

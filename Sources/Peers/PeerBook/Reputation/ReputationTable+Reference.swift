@@ -133,7 +133,7 @@ extension Offence {
         case .invalidResponse: "no: it is compared with its request; hashes and links prove it"
         case .falseCompactBlock:
             "no: the peer makes it from a block that it has validated; it is compared with the block that has the header's roots"
-        case .requestTimeout: "yes: whoever loads the peer, or the line of either node"
+        case .requestTimeout: "yes: anyone who overloads the peer, or either node's link"
         case .invalidHeader: "yes, at a fork: honest nodes validate headers by the rules that they know"
         case .invalidBlock:
             "yes, at a fork; errors that only execution finds aren't charged, since blocks are relayed before it"
@@ -147,8 +147,8 @@ extension Offence {
         case .handshakeTimeout: "as for `badHandshake`: a key exchange can be recorded and replayed"
         case .badFrame:
             "no: the MAC is valid. An invalid MAC is no offence: whoever can write into the TCP connection can cause it"
-        case .connectionTimeout: "yes: whoever cuts the line"
-        case .slowReader: "yes: whoever loads the line"
+        case .connectionTimeout: "yes: anyone who can cut the link"
+        case .slowReader: "yes: anyone who can congest the link"
         case .unreachable: "yes: anybody can announce a false address, so it has no points"
         }
     }

@@ -20,7 +20,7 @@ package struct Overtime {
         else { return nil }
     }
 
-    /// Returns whether the run must go on.
+    /// Returns whether the run must continue.
     package mutating func continues(after audit: TransactionAudit, at second: Double) -> Bool {
         if audit.unmined.count < fewest { (fewest, deadline) = (audit.unmined.count, second + Self.patience) }
         return !audit.unmined.isEmpty && second < deadline

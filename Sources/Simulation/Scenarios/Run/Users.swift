@@ -50,7 +50,7 @@ struct Users {
         for node in workload.nodes { submit(to: node, in: simulation, at: now) }
     }
 
-    /// Retries what was refused, and asks for the status of what is unmined.
+    /// Retries refused transactions, and asks for the status of unmined ones.
     mutating func tick(in simulation: Simulation, at now: Double) {
         let isPollDue: Bool = now >= nextPoll
         if isPollDue { nextPoll = now + Workload.pollSeconds }

@@ -1,7 +1,7 @@
 import Chain
 package import Primitives
 
-/// What has become of the transactions that nodes have accepted in a run.
+/// The outcomes of the transactions that nodes have accepted in a run.
 package struct TransactionAudit: Sendable {
     /// An accepted transaction whose nonce the chain hasn't reached.
     package struct Unmined: Sendable {
@@ -20,7 +20,7 @@ package struct TransactionAudit: Sendable {
     package internal(set) var unmined: [Unmined] = []
     /// Those of them that their running node doesn't know.
     package var vanished: [Hash32] = []
-    /// What its node says about the first of them.
+    /// The status of the first of them at its node.
     package var firstStatus: String?
 
     package init() {}

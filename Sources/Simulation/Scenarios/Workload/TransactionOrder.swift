@@ -3,7 +3,7 @@ import Curves
 import EthCrypto
 package import Primitives
 
-/// What a simulated user wants to send. It can be signed again: at a higher price, or for another fork.
+/// A transaction that a simulated user wants to send. It can be signed again: at a higher price, or for another fork.
 struct TransactionOrder: Sendable {
     var nonce: UInt64
     var recipient: Address

@@ -5,7 +5,7 @@ package import Primitives
 import SansIO
 
 /// The users of a scenario. It has no I/O, so the simulator and a cluster of processes get the same kind of load, and
-/// the same audit of what has become of it. Times are seconds since the start of the run.
+/// the same audit of the outcomes. Times are seconds since the start of the run.
 ///
 /// A uniform load consists of equal transfers at a steady rate. A mixed load adds what real networks see: sizes up to
 /// 128 kB, blobs, nonce chains of hundreds, replacements, senders that were funded a moment ago, and fee caps that a

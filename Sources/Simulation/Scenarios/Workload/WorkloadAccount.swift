@@ -28,7 +28,7 @@ struct WorkloadAccount: Sendable {
     private let chainID: UInt64
     /// The nonce of the next order.
     private(set) var nextNonce: UInt64 = 0
-    /// What the node hasn't accepted yet.
+    /// The transactions that the node hasn't accepted yet.
     private var outbox: Deque<Item> = []
     /// The batch that waits for its responses.
     private var sent: [Item] = []
