@@ -1,4 +1,4 @@
-"""How many transfers a cluster seals: the rate, the CPU time for each transaction, and the memory over time.
+"""How many transfers a cluster seals: the rate, the CPU time and bytes for each transaction, and the memory over time.
 
     ./Tools/interop load [--rate 5000] [--minutes 10] [--nodes 4] [--keep FOLDER]
 
@@ -11,10 +11,12 @@ before. A run of less than five minutes is too short to judge that.
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -31,6 +33,12 @@ class Sample:
     seconds: float
     cpu: list[float]
     megabytes: list[float]
+
+
+def metric(entry: dict[str, Any], pattern: str) -> int:
+    """The sum of a node's metrics whose name and labels match."""
+    with urllib.request.urlopen(entry["metrics"], timeout=30) as response:
+        return int(sum(float(value) for value in re.findall(rf"(?m)^{pattern}\S* (\S+)$", response.read().decode())))
 
 
 def watch(load: subprocess.Popen[bytes], nodes: list[int], seconds: float) -> tuple[list[Sample], float]:
@@ -50,10 +58,11 @@ def watch(load: subprocess.Popen[bytes], nodes: list[int], seconds: float) -> tu
         time.sleep(1)
 
 
-def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Report, list[Sample], float]:
+def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Report, list[Sample], float, int]:
+    """Returns the report of the load, the samples, the CPU time of the load, and the bytes that all nodes have sent."""
     datadir, manifest, report = (folder / "cluster", folder / "manifest.json", folder / "report.json")
     command = [given.starling, "cluster", "--nodes", str(given.nodes), "--datadir", str(datadir), "--http.port", "0"]
-    command += ["--block-time", "1", "--gas-limit", str(max(30_000_000, 4 * 21_000 * given.rate))]
+    command += ["--metrics", "--block-time", "1", "--gas-limit", str(max(30_000_000, 4 * 21_000 * given.rate))]
     # Behind a missing nonce, ten senders at this rate overflow the default queues at once.
     slots = max(16_384, 10 * given.rate)
     for name, count in ("globalslots", slots), ("globalqueue", slots // 2), ("accountqueue", slots // 10):
@@ -67,18 +76,19 @@ def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Re
             # Its output must go on being read.
             with subprocess.Popen(["cat"], stdin=cluster.stdout, stdout=subprocess.DEVNULL), report.open("w") as file:
                 try:
-                    nodes = [node["pid"] for node in json.loads(manifest.read_text())["nodes"]]
+                    entries = json.loads(manifest.read_text())["nodes"]
                     command = [given.starling, "load", "--cluster", str(datadir), "--json", "--tps", str(given.rate)]
                     command += ["--for", f"{round(60 * given.minutes)}s"]
                     with subprocess.Popen(command, stdout=file, stderr=subprocess.DEVNULL) as load:
-                        samples, cpu = watch(load, nodes, 60 * given.minutes)
+                        samples, cpu = watch(load, [entry["pid"] for entry in entries], 60 * given.minutes)
+                    sent = sum(metric(entry, "starling_tcp_sent_bytes_total") for entry in entries)
                 finally:
                     cluster.terminate()
         finally:
             cluster.terminate()
     if not report.read_text():
         sys.exit("the load couldn't begin")
-    return json.loads(report.read_text()), samples, cpu
+    return json.loads(report.read_text()), samples, cpu, sent
 
 
 def growth(samples: list[Sample]) -> float:
@@ -103,7 +113,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         if given.keep:
             given.keep.mkdir(parents=True)
-        report, samples, sender = run(given, options, given.keep or Path(folder))
+        report, samples, sender, sent = run(given, options, given.keep or Path(folder))
     sealed, grown = report["included"], growth(samples)
     each = [1e6 * (last - first) / max(1, sealed) for first, last in zip(samples[0].cpu, samples[-1].cpu, strict=True)]
     times = report.get("inclusion", {})
@@ -113,6 +123,7 @@ def main() -> None:
     print(f"known to all  after {report['seconds']:.1f} s" if is_known else "known to all  no")
     print("inclusion     " + ", ".join(f"{name} {times[name]:.2f} s" for name in ("p50", "p95", "max") if times))
     print(f"CPU a transaction: nodes {' '.join(f'{cpu:.0f}' for cpu in each)} us, sender {1e6 * sender / max(1, sealed):.0f} us")
+    print(f"upload        {sent / max(1, sealed) / given.nodes:.0f} bytes per transaction and node")
     print(f"memory        {100 * grown:+.0f} % in the last quarter" + ("" if seconds >= 300 else "; too short to judge"))
     holds = is_known and sealed == report["planned"] and report["seconds"] <= seconds + 10
     holds = holds and (seconds < 300 or grown <= 0.1)

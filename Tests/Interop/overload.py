@@ -10,17 +10,15 @@ tenth above its earlier peak. A run of less than five minutes is too short to ju
 
 import argparse
 import json
-import re
 import subprocess
 import sys
 import tempfile
 import threading
-import urllib.request
 from pathlib import Path
 from typing import Any
 
 from beacon import Engine
-from load import growth, watch
+from load import growth, metric, watch
 from nodes import Network, Node, wait_for
 
 BLOCK_SECONDS, BLOCK_TRANSFERS = (2, 30_000_000 // 21_000)
@@ -32,12 +30,6 @@ def attach(entry: dict[str, Any], folder: str) -> Node:
     node = Node(entry["name"], folder)
     node.http = int(entry["rpc"].rsplit(":", 1)[1])
     return node
-
-
-def metric(entry: dict[str, Any], pattern: str) -> int:
-    """The sum of a node's metrics whose name and labels match."""
-    with urllib.request.urlopen(entry["metrics"], timeout=30) as response:
-        return int(sum(float(value) for value in re.findall(rf"(?m)^{pattern}\S* (\S+)$", response.read().decode())))
 
 
 def insert_geth(network: Network, manifest: dict[str, Any], left: Node, right: Node, done: threading.Event) -> Node:
