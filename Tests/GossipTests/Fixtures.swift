@@ -89,12 +89,14 @@ extension TransactionPool {
 }
 
 /// Peer number `n`.
-func makePeer(_ number: UInt64, connection: UInt64? = nil, version: EthVersion = .eth69) -> Peer {
+func makePeer(_ number: UInt64, connection: UInt64? = nil, version: EthVersion = .eth69, client: String = "test")
+    -> Peer
+{
     var random = NodeRandom(seed: number, stream: 55)
     let key = PrivateKey.generate(using: &random).publicKey
     var peer = Peer(
         connection: ConnectionID(rawValue: connection ?? number), id: key.nodeID, publicKey: key, isInbound: false,
-        clientID: "test", endpoint: Endpoint(ip: .loopback, port: UInt16(number)))
+        clientID: client, endpoint: Endpoint(ip: .loopback, port: UInt16(number)))
     peer.version = version.number
     return peer
 }

@@ -35,6 +35,8 @@ struct GossipPeer: Sendable {
     var sync: PoolSync?
     /// Whether the peer needs a further pass: it is new, or one of its queues has overflowed.
     var needsSync: Bool = true
+    /// Nil if the peer needs no flow control.
+    var window: SendWindow?
     var served: TokenBucket
 
     /// The allowance for announcements that are processed.

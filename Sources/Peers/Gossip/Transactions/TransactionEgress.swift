@@ -12,6 +12,7 @@ import SansIO
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
 /// - A peer gets nothing while it doesn't read, or while this node is behind its head. Its queues wait.
+/// - go-ethereum gets long nonce chains only as fast as they are mined (`SendWindow`).
 struct TransactionEgress: Sendable {
     typealias Actions = Outbox<TransactionGossipAction>
 
@@ -81,6 +82,30 @@ struct TransactionEgress: Sendable {
                     .init(hash: hash, isRebroadcast: true), inFull: isDirect && isPushed, limit: limits.queuePerPeer)
             }
         }
+    }
+
+    /// Begins to send to a new peer.
+    mutating func start(_ peer: inout GossipPeer, head: ChainPosition?, _ pool: TransactionPool, now: Instant) {
+        peer.compare(head, with: self.head, now: now)
+        // Only new heads reopen a window.
+        if self.head != nil { peer.window = SendWindow(clientID: peer.peer.clientID) }
+        continueSync(&peer, pool, now: now)
+    }
+
+    /// Handles a new head of the node's chain, which reopens the send windows.
+    mutating func headChanged(
+        to head: ChainPosition, _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
+    ) {
+        self.head = head
+        var isReleased: Bool = false
+        for index in peers.states.indices {
+            peers.states[index].compare(peers.states[index].head, with: head, now: now)
+            for entry in peers.states[index].window?.reopen(pool) ?? [] {
+                peers.states[index].enqueue(.init(hash: entry.hash), inFull: false, limit: limits.queuePerPeer)
+                isReleased = true
+            }
+        }
+        if isReleased { flush(&peers, pool, &out, now: now) }
     }
 
     /// Begins or continues the pass over the pool for a peer that needs one.
@@ -174,12 +199,16 @@ struct TransactionEgress: Sendable {
     }
 
     /// Returns why a ready transaction isn't sent to all peers now; nil if it is.
-    func delay(of hash: Hash32, _ peers: GossipPeers, now: Instant) -> String? {
+    func delay(of entry: PoolEntry, _ peers: GossipPeers, now: Instant) -> String? {
         if peers.isEmpty { return "the node has no peers" }
         if !peers.states.contains(where: { isOpen($0, now: now) }) {
             return "not sent yet: the node is behind its peers, or they read too slowly"
         }
-        guard stem?.isWithheld(hash) ?? false else { return nil }
+        if peers.states.allSatisfy({ $0.window?.withholds(entry) ?? false }) {
+            return
+                "not sent yet: earlier transactions must be mined first, or the pools of go-ethereum peers would overflow"
+        }
+        guard stem?.isWithheld(entry.hash) ?? false else { return nil }
         return "private: sent to outbound peers only for now (--private-transactions)"
     }
 
@@ -249,7 +278,9 @@ struct TransactionEgress: Sendable {
         var hashes: [Hash32] = []
         var bytes: Int = 0
         while bytes < EthLimits.packetBytes, let item = peer.transactions.popFirst() {
-            guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash) else { continue }
+            guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash),
+                peer.window?.admits(entry, of: pool) ?? true
+            else { continue }
             let isInOrder: Bool = predecessor.map { peer.known[$0] == .held } ?? true
             guard uploadRoom > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
@@ -294,6 +325,9 @@ struct TransactionEgress: Sendable {
         let isInSync: Bool = peer.sync != nil || peer.needsSync
         while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = peer.announcements.popFirst() {
             guard pool.contains(item.hash) else { continue }
+            if peer.window != nil, let entry = pool[item.hash], peer.window?.admits(entry, of: pool) == false {
+                continue
+            }
             // The pass over the pool has yet to reach the sender's earlier transactions, and will announce this one after them.
             if isInSync, let previous = pool.entryWithPredecessor(item.hash)?.predecessor,
                 !peer.known.contains(previous)

@@ -29,10 +29,7 @@ extension TransactionGossip {
     package mutating func headChanged(to head: ChainPosition, block: BlockUsage, pool: TransactionPool, now: Instant) {
         let current: BlockUsage? = isAccepting ? block : nil
         guard let leftOut = rebroadcast?.blockArrived(current, pool: pool, now: now) else { return }
-        egress.head = head
-        for index in peers.states.indices {
-            peers.states[index].compare(peers.states[index].head, with: head, now: now)
-        }
+        egress.headChanged(to: head, &peers, pool, &actions, now: now)
         send(again: leftOut, pool: pool, now: now)
     }
 
@@ -140,6 +137,6 @@ extension TransactionGossip {
         if let stall = stalled.first(where: { $0.sender == entry.sender }) {
             return "stalled: \(stall.blocks) blocks with spare capacity have left out the sender's nonce \(stall.nonce)"
         }
-        return egress.delay(of: entry.hash, peers, now: now)
+        return egress.delay(of: entry, peers, now: now)
     }
 }

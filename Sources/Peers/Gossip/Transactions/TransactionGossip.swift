@@ -103,8 +103,7 @@ public struct TransactionGossip: Sendable {
     package mutating func peerJoined(_ peer: Peer, head: ChainPosition?, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
         var state: GossipPeer = GossipPeer(peer, limits: limits, now: now)
-        state.compare(head, with: egress.head, now: now)
-        egress.continueSync(&state, pool, now: now)
+        egress.start(&state, head: head, pool, now: now)
         peers.insert(state)
         fetcher.peerJoined(peer)
         egress.flush(&peers, pool, &actions, now: now)
