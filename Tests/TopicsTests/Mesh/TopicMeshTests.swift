@@ -98,6 +98,17 @@ struct TopicMeshTests {
         #expect(rounds.words().isEmpty && rounds.neighbours.isEmpty)
     }
 
+    @Test("a peer whose own prune was delayed grafts early by this node's clock, which is no offence")
+    func aDelayedPrune() {
+        var rounds = MeshRounds()
+        rounds.join(1)
+        rounds.prune(from: 1)
+        _ = rounds.words()
+        rounds.wait(.seconds(40))
+        rounds.graft(from: 1)
+        #expect(rounds.words() == ["prune 1 for 60"])
+    }
+
     @Test func aBackOffThatIsOverForTheOtherSideIsOver() {
         var rounds = MeshRounds()
         rounds.join(1)

@@ -43,6 +43,8 @@ struct TopicStanding: Sendable {
     /// When it left the mesh.
     var prunedAt: Instant?
     var backoffUntil: Instant?
+    /// The end of the backoff that this node's own prunes have demanded.
+    var demandedUntil: Instant?
 
     mutating func beginBeat(_ limits: TopicLimits) {
         firstDeliveries = (firstDeliveries * limits.firstDeliveryDecay).vanishing

@@ -12,7 +12,9 @@ extension TopicMesh {
         // of the backoff it may be over for the peer.
         if standing.isBackedOff(now + limits.graftGrace) {
             let hasCrossed = standing.prunedAt.map { now - $0 < limits.graftGrace } ?? false
-            if !hasCrossed { offend(slot, .backoffBreach, penalty: 1) }
+            // The peer's own prune proves nothing: a bad link may have delayed it by any time.
+            let isDemanded: Bool = standing.demandedUntil.map { now + limits.graftGrace < $0 } ?? false
+            if isDemanded, !hasCrossed { offend(slot, .backoffBreach, penalty: 1) }
             return prune(slot, from: topic, backoff: limits.pruneBackoff, now: now)
         }
         let hasRoom = state.mesh.count < limits.maxDegree || peers[slot].isOutbound
@@ -65,6 +67,7 @@ extension TopicMesh {
             standing.graftedAt = nil
             if wasIn { standing.prunedAt = now }
             standing.backoffUntil = max(standing.backoffUntil ?? now, now + backoff)
+            standing.demandedUntil = max(standing.demandedUntil ?? now, now + backoff)
         }
         actions.append(.prune(topic, connection, backoff: backoff, instead: instead))
     }
