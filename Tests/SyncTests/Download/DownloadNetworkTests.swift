@@ -227,6 +227,17 @@ struct DownloadNetworkTests {
         #expect(time >= .seconds(29) && time <= .seconds(31))
     }
 
+    @Test("sync resumes within seconds after the disk was full for minutes")
+    func fullDisk() throws {
+        let chain = TestChain(length: 60)
+        var network = try TestNetwork(local: chain, upTo: 10)
+        network.diskFullUntil = network.now + .seconds(180)
+        network.join(try TestPeer(1, chain: chain))
+        let time = try network.run(for: .seconds(600)) { $0.head?.number == 60 }
+        #expect(time >= .seconds(180) && time <= .seconds(190))
+        #expect(network.offences == [])
+    }
+
     @Test("a store that can't be read ends the session and blames nobody")
     func readsNothing() throws {
         var network = try TestNetwork(local: Self.chain, upTo: 10)

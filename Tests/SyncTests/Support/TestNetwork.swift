@@ -32,6 +32,8 @@ struct TestNetwork {
     var invalidBlock: Hash32?
     /// Blocks that are in the future until a moment.
     var futureBlock: (hash: Hash32, until: Instant)?
+    /// Until this time, imports fail with a full disk.
+    var diskFullUntil: Instant?
     /// Imports in place of `importBlocks`.
     var importer: ((_ blocks: [Block], _ now: Instant) -> ImportOutcome)?
     /// How long the importer takes for a block.
@@ -147,6 +149,10 @@ struct TestNetwork {
             }
             if let futureBlock, futureBlock.hash == block.hash, now < futureBlock.until {
                 outcome.failure = failure(.header(.futureBlock(until: futureBlock.until)))
+                return outcome
+            }
+            if let diskFullUntil, now < diskFullUntil {
+                outcome.failure = failure(.storage(.diskFull(reason: "a test")))
                 return outcome
             }
             var batch = WriteBatch()

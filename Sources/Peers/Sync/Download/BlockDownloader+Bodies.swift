@@ -154,7 +154,10 @@ extension BlockDownloader {
             peers[master.connection]?.isOfFuture = true
             end(now, backOff: false)
         case .local:
-            end(now, backOff: true)
+            guard case .storage = failure.error.reason else { return end(now, backOff: true) }
+            // A full disk isn't the peer's fault, and may be freed at any time, so the back-off doesn't grow.
+            peers[master.connection]?.notBefore = now + limits.backOff
+            end(now, backOff: false)
         }
     }
 
