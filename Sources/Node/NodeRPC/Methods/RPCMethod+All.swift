@@ -172,8 +172,8 @@ extension RPCMethod {
           enabled. What it shows is in the address, so it can be sent to others. Without scripts it is the node at a glance.
         - `GET /health` has status 200 if the node has peers, a recent head, free disk space and no stalled local transaction
           (docs/TRANSACTIONS.md). Otherwise it has 503, and the `reasons` as JSON. `?min_peers=3&max_head_age=30&max_stalled=10` sets
-          the thresholds. By default they are one peer, or none for a node that seals, and an age in seconds of ten block periods, at
-          least a minute; with period 0, any age will do.
+          the thresholds. `min_peers` defaults to 1, or 0 on a validator, and `max_stalled` to 0. `max_head_age` is in seconds, and
+          defaults to ten block periods, at least 60; with period 0 it is unlimited.
         - `GET /metrics`, with `--metrics`, is in Prometheus' text format; `/debug/metrics/prometheus` is the same. docs/MONITORING.md says
           how to have it on a port of its own, and what is in it.
 

@@ -65,13 +65,13 @@ extension ReputationTable {
         of a message is kept with it until it is judged. The last column says for each offence whether a third party could have made
         an honest node commit it.
 
-        Timeouts, empty responses and slow reading happen between honest nodes whenever a link is bad. These *lapses* are not offences:
-        they add nothing to the score of the node or its subnet, and aren't logged. Their points count for the connection alone, which is
-        closed at `disconnectAt`, within the same limit on removals. The basis `fact` in a table file turns a lapse into an offence. Only a
-        timeout in the handshake of an inbound connection counts against its subnet.
+        Timeouts, empty responses and slow reading happen between honest nodes whenever a link is bad. These *lapses* are listed in the
+        table below, but aren't logged as offences, and don't affect the score of the peer or its subnet. The one exception is a timeout in an
+        inbound handshake, which counts against the subnet. The points of lapses accumulate per connection, which is closed when they reach
+        `disconnectAt`. The cap on removals by judgement applies here too. To score a lapse as an offence, set its basis to `fact` in a table file.
 
-        A late or empty response doesn't count at all while the peer's upload limit can explain it: a node with the lowest limit, 1 KiB/s,
-        needs a second for each KiB that it has sent. That holds for five minutes at most, and each such response uses up eight seconds.
+        A late or empty response doesn't count at all while the peer's upload limit can explain it. The lowest limit is 1 KiB/s, so a peer earns
+        a second of grace for each KiB that it sends, up to five minutes. Each late or empty response costs eight seconds of grace.
 
         `starling peers table` prints the table as a file. `starling node --reputation-table FILE` reads one, which needs only the
         lines that differ:
