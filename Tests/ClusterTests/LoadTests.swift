@@ -4,8 +4,8 @@ import EthCrypto
 import Foundation
 import NodeRPC
 import Primitives
-import Synchronization
 import Scenarios
+import Synchronization
 import Testing
 
 @testable import Cluster
