@@ -53,6 +53,10 @@ struct UploadLimitTests {
         }
         var wire = try HandWire(nodes, keys: keys, now: start)
         wire.arrives = { from, to, message in
+            // Only the test makes requests for the second node, which would otherwise poll for new blocks.
+            if from == 1, message.capability == eth69, message.id == EthMessageID.getBlockHeaders.rawValue {
+                return false
+            }
             guard from == 0 else { return true }
             meter.bytes += message.frameBytes
             if message.capability == blocks, message.id == BlocksMessageID.compactBlock.rawValue { meter.blocks += 1 }

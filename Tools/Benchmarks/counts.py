@@ -33,7 +33,7 @@ PATHS = {
     "transactions checked": ("gossip", ["AdmissionJob.run()"]),
     "transactions pooled and gossiped": (
         "gossip",
-        ["Transactions.checked(_:part:_:)", "TransactionGossip.receivedTransactions(_:from:pool:now:)"],
+        ["Transactions.checked(_:index:_:)", "TransactionGossip.receivedTransactions(_:from:pool:now:)"],
     ),
     "compact blocks received and rebuilt": ("gossip", ["BlockGossip.received(_:from:_:)", "BlockGossip.assemble(_:from:_:)"]),
     "blocks imported": ("gossip", ["ChainImporter.importBlocks(_:known:durable:now:)"]),

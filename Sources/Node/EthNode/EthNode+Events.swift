@@ -29,7 +29,8 @@ extension EthNode {
         case .joined(let peer, let status, let said):
             intake.join(peer.connection, now: node.now)
             downloads.peerJoined(peer, status, snap: node.hosts.snap.peer(peer.connection), now: node.now)
-            if node.configuration.trust == nil, !peer.takesPushedBlocks { downloads.blocks.poll(peer) }
+            let hasBlockGossip: Bool = peer.takesPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil
+            if node.configuration.trust == nil, !hasBlockGossip { downloads.blocks.poll(peer) }
             let head: ChainPosition? = downloads.blocks.head(of: peer).map(ChainPosition.init)
             transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
             // The peer assumes that the head is still the block in our Status, and hasn't been sent any newer one.
