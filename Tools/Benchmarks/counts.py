@@ -47,7 +47,7 @@ LINKS = {"delay_ms": [20, 40], "jitter_ms": 0}
 SCENARIOS = {
     "gossip": {
         "nodes": 5, "seconds": 16, "start_within": 1, "discovery": "both", "network": LINKS, "blocks": {"signers": 1, "period": 1},
-        "transactions": {"per_second": 20, "accounts": 50, "from": 5, "until": 14},
+        "transactions": {"mix": "uniform", "per_second": 20, "accounts": 50, "from": 5, "until": 14},
     },
     "sync": {
         "nodes": 2, "seconds": 210, "start_within": 1, "network": LINKS, "blocks": {"signers": 1, "period": 1},
