@@ -44,6 +44,20 @@ import Testing
         #expect(mined == [1_800, 1_800, 1_800])
     }
 
+    @Test func manySendersShrinkTheWindow() {
+        var rounds = GossipRounds()
+        rounds.gossip.follow(.block(0), period: 60, now: rounds.now)
+        rounds.join([geth])
+        var sent = Set<Hash32>()
+        for nonces: Range<UInt64> in [0..<16, 16..<26] {
+            for wallet in (1...220).map({ Wallet($0) }) { rounds.add(wallet, nonces.map { wallet.transfer($0) }) }
+            sent.formUnion(offers(&rounds)[1] ?? [])
+            rounds.newBlock(nonces.upperBound, isFull: true)
+        }
+        sent.formUnion(offers(&rounds)[1] ?? [])
+        #expect(sent.count == 4_096)
+    }
+
     @Test func aWithheldTransactionSaysWhatItWaitsFor() throws {
         let wallet = Wallet(1)
         let chain = (0..<1_553).map { wallet.transfer($0) }

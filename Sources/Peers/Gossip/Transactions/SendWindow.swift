@@ -13,6 +13,8 @@ struct SendWindow: Sendable {
     /// The number of further transactions, of all senders together. It leaves capacity for those of a block that the peer
     /// hasn't imported yet.
     static let shared: Int = 3_072
+    /// The limit of both kinds together: with many senders, their first transactions shrink the window.
+    static let total: Int = 4_096
 
     private struct Sender: Sendable {
         /// The nonce after the last transaction in the shared window.
@@ -25,6 +27,8 @@ struct SendWindow: Sendable {
     /// The senders with more than `perSender` ready transactions.
     private var senders: [Address: Sender] = [:]
     private var used: Int = 0
+    /// An upper bound of the unmined transactions that were sent outside the window.
+    private var guaranteed: Int = 0
 
     /// Returns nil unless the client is go-ethereum.
     init?(clientID: String) { guard clientID.hasPrefix("Geth/") else { return nil } }
@@ -37,13 +41,16 @@ struct SendWindow: Sendable {
     mutating func admits(_ entry: PoolEntry, of pool: TransactionPool) -> Bool {
         guard let account = pool.queue(of: entry.sender)?.account else { return true }
         let needed: Int = Self.excess(upTo: entry.nonce &+ 1, account)
-        guard needed > 0 else { return true }
+        guard needed > 0 else {
+            guaranteed += 1
+            return true
+        }
         var sender: Sender = senders.removeValue(forKey: entry.sender) ?? Sender()
         defer { senders[entry.sender] = sender }
         if entry.nonce < sender.end { return true }
         // Even the only sender leaves half of the window to later ones.
         let share: Int = Self.shared / max(2, senders.count + 1)
-        guard needed <= share, used - sender.used + needed <= Self.shared else {
+        guard needed <= share, used - sender.used + needed <= min(Self.shared, Self.total - guaranteed) else {
             sender.firstWithheld = min(sender.firstWithheld ?? .max, entry.nonce)
             return false
         }
@@ -53,7 +60,10 @@ struct SendWindow: Sendable {
     }
 
     /// Frees the capacity of mined transactions. Returns the withheld ones that may be sent now, each sender's in nonce order.
-    mutating func reopen(_ pool: TransactionPool) -> [PoolEntry] {
+    ///
+    /// - Parameter guaranteed: the result of `guaranteed(in:)`.
+    mutating func reopen(_ pool: TransactionPool, guaranteed: Int) -> [PoolEntry] {
+        self.guaranteed = guaranteed
         var waiting: [(sender: Address, nonce: UInt64)] = []
         used = 0
         for (address, old) in senders {
@@ -69,6 +79,11 @@ struct SendWindow: Sendable {
         return waiting.sorted(by: <).flatMap { address, nonce in
             (pool.queue(of: address)?.ready(from: nonce) ?? []).prefix { admits($0, of: pool) }
         }
+    }
+
+    /// Returns the number of ready transactions that are sent regardless of the window.
+    static func guaranteed(in pool: TransactionPool) -> Int {
+        pool.unsortedSenders.reduce(0) { $0 + min(perSender, pool.queue(of: $1)?.readyCount ?? 0) }
     }
 
     /// The number of an account's unmined nonces below `end`, beyond the first `perSender`.

@@ -98,9 +98,10 @@ struct TransactionEgress: Sendable {
     ) {
         self.head = head
         var isReleased: Bool = false
+        let guaranteed: Int = peers.states.contains { $0.window != nil } ? SendWindow.guaranteed(in: pool) : 0
         for index in peers.states.indices {
             peers.states[index].compare(peers.states[index].head, with: head, now: now)
-            for entry in peers.states[index].window?.reopen(pool) ?? [] {
+            for entry in peers.states[index].window?.reopen(pool, guaranteed: guaranteed) ?? [] {
                 peers.states[index].enqueue(.init(hash: entry.hash), inFull: false, limit: limits.queuePerPeer)
                 isReleased = true
             }
