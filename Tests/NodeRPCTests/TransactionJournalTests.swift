@@ -56,6 +56,31 @@ struct TransactionJournalTests {
         #expect(await journal.transactions() == [all[1], all[4]])
     }
 
+    @Test func concurrentAppendsShareOneRewrite() async throws {
+        let path = Self.path()
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let journal = Self.journal(path, maxBytes: 1_200_000)
+        let many = (0..<3_000 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
+        let line = 2 * many[0].size + 1
+        let first = 600_000 / line - 100
+        await journal.append(Array(many[..<first]), pooled: none)
+
+        // The second append arrives while the first one's rewrite waits for the pool.
+        let (mined, late) = (Set(many[..<100].map(\.hash)), Array(many[(first + 200)...]))
+        await journal.append(Array(many[first..<first + 200])) { hashes in
+            await journal.append(late) { _ in
+                Issue.record("a second rewrite")
+                return []
+            }
+            return Set(hashes).subtracting(mined)
+        }
+        let expected = many[100..<first] + late + many[first..<first + 200]
+        #expect(await Self.journal(path).transactions() == Array(expected))
+        // The positions of the lines are right after a rewrite in several chunks.
+        await journal.rotate { Set($0) }
+        #expect(await Self.journal(path).transactions() == Array(expected))
+    }
+
     @Test("it never has more than its bound, and makes room by itself")
     func bound() async throws {
         let path = Self.path()

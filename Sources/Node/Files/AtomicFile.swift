@@ -21,13 +21,25 @@ package enum AtomicFile {
     package static func write(
         _ bytes: some Collection<UInt8>, to path: String, mode: UInt32 = 0o644, replacing: Bool = true
     ) throws(FileError) {
+        try write(to: path, mode: mode, replacing: replacing) { (append: Append) throws(FileError) in
+            try append(Array(bytes))
+        }
+    }
+
+    /// Appends bytes to the file that is being written.
+    package typealias Append = ([UInt8]) throws(FileError) -> Void
+
+    /// Like `write(_:to:mode:replacing:)`, for content that is produced in chunks.
+    package static func write(
+        to path: String, mode: UInt32 = 0o644, replacing: Bool = true, content: (Append) throws(FileError) -> Void
+    ) throws(FileError) {
         try FileError.checkName(path)
         let target = replacing ? resolved(path) : path
-        if replacing, isSpecial(target) { return try writeThrough(Array(bytes), target) }
+        if replacing, isSpecial(target) { return try writeThrough(target, content) }
         let (folder, name) = split(target)
         let temporary = "\(folder).\(name).\(String(UInt64.random(in: 0 ... .max), radix: 36)).tmp"
         do throws(FileError) {
-            try make(temporary, Array(bytes), mode: mode, for: path)
+            try make(temporary, mode: mode, for: path, content)
             try replacing ? move(temporary, to: target) : moveToNew(temporary, target)
         } catch {
             unlink(temporary)
@@ -56,14 +68,26 @@ package enum AtomicFile {
 
     /// Creates a file and syncs it to disk.
     private static func make(
-        _ temporary: String, _ bytes: [UInt8], mode: UInt32, for path: String
+        _ temporary: String, mode: UInt32, for path: String, _ content: (Append) throws(FileError) -> Void
     ) throws(FileError) {
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_t(mode))
         guard descriptor >= 0 else { throw FileError(errno, path) }
-        var failure = OutputDescriptor(descriptor).write(bytes).error
-        if failure == 0, fsync(descriptor) != 0 { failure = errno }
+        do throws(FileError) {
+            try content(appender(descriptor, path))
+        } catch {
+            close(descriptor)
+            throw error
+        }
+        var failure: Int32 = fsync(descriptor) == 0 ? 0 : errno
         if close(descriptor) != 0, failure == 0 { failure = errno }
         guard failure == 0 else { throw FileError(failure, path) }
+    }
+
+    private static func appender(_ descriptor: Int32, _ path: String) -> Append {
+        { (bytes: [UInt8]) throws(FileError) in
+            let failure: Int32 = OutputDescriptor(descriptor).write(bytes).error
+            guard failure == 0 else { throw FileError(failure, path) }
+        }
     }
 
     private static func move(_ temporary: String, to target: String) throws(FileError) {
@@ -81,12 +105,11 @@ package enum AtomicFile {
         try move(temporary, to: target)
     }
 
-    private static func writeThrough(_ bytes: [UInt8], _ path: String) throws(FileError) {
+    private static func writeThrough(_ path: String, _ content: (Append) throws(FileError) -> Void) throws(FileError) {
         let descriptor = open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, path) }
         defer { close(descriptor) }
-        let failure = OutputDescriptor(descriptor).write(bytes).error
-        guard failure == 0 else { throw FileError(failure, path) }
+        try content(appender(descriptor, path))
     }
 
     /// The file that a symbolic link leads to; the path itself if it is none, or leads nowhere.

@@ -16,7 +16,7 @@ package enum FileError: Error, Hashable, Sendable, CustomStringConvertible {
     case failed(path: String, reason: String)
 
     /// - Parameter number: the system's error number.
-    init(_ number: Int32, _ path: String) {
+    package init(_ number: Int32, _ path: String) {
         switch number {
         case EEXIST: self = .exists(path: path)
         case ENOSPC, EDQUOT: self = .diskFull(path: path)

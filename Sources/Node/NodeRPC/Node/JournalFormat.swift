@@ -1,4 +1,6 @@
 import Chain
+import Files
+import Foundation
 import Gossip
 import Primitives
 
@@ -14,7 +16,7 @@ enum JournalFormat {
     struct Line {
         let hash: Hash32
         /// Its place in the file, without the line feed.
-        let range: Range<Int>
+        var range: Range<Int>
     }
 
     static let lineFeed: UInt8 = UInt8(ascii: "\n")
@@ -46,6 +48,47 @@ enum JournalFormat {
             }
         }
         return places.values.sorted().map { found[$0] }
+    }
+
+    /// Returns each transaction's last line, at the position of its first.
+    static func latest(of lines: some Sequence<Line>) -> [Line] {
+        var (found, places): ([Line], [Hash32: Int]) = ([], [:])
+        for line in lines {
+            if let index = places[line.hash] {
+                found[index] = line
+            } else {
+                places[line.hash] = found.count
+                found.append(line)
+            }
+        }
+        return found
+    }
+
+    /// Replaces a file by `start` and some of its lines, and updates their ranges. Returns the new size.
+    ///
+    /// The lines are copied in chunks, so memory doesn't grow with the size of the file.
+    static func rewrite(_ path: String, start: [UInt8], lines: inout [Line]) throws(FileError) -> Int {
+        let old: FileHandle? = FileHandle(forReadingAtPath: path)
+        var (text, written): ([UInt8], Int) = (start, 0)
+        try AtomicFile.write(to: path, mode: 0o600) { (append: AtomicFile.Append) throws(FileError) in
+            for index in lines.indices {
+                let (range, offset): (Range<Int>, Int) = (lines[index].range, text.count)
+                text += repeatElement(lineFeed, count: range.count + 1)
+                let count: Int = text.withUnsafeMutableBytes {
+                    pread(
+                        old?.fileDescriptor ?? -1, $0.baseAddress.map { $0 + offset }, range.count,
+                        off_t(range.lowerBound))
+                }
+                guard count == range.count else { throw FileError(count < 0 ? errno : EIO, path) }
+                lines[index].range = written + offset..<written + offset + count
+                guard text.count >= 256 << 10 else { continue }
+                try append(text)
+                written += text.count
+                text.removeAll(keepingCapacity: true)
+            }
+            try append(text)
+        }
+        return written + text.count
     }
 
     private static func outcome(in line: ArraySlice<UInt8>) -> (hash: Hash32, status: TransactionStatus)? {

@@ -33,6 +33,8 @@ public actor TransactionJournal {
     /// Whether lines were written since the last sync.
     private var isUnsynced = false
     private var isSyncing = false
+    /// The number of rewrites in progress.
+    private var rotations: Int = 0
     private let sync: Sync
     private let pause: @Sendable () async -> Void
 
@@ -139,6 +141,8 @@ public actor TransactionJournal {
 
     private func makeRoom(for size: Int, _ pooled: Pooled) async {
         guard bytes + size > min(maxBytes, bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20))) else { return }
+        // Concurrent requests reach the threshold together, and one rewrite serves them all.
+        guard rotations == 0 || bytes + size > maxBytes else { return }
         if bytes + size > maxBytes, let lines, !lines.isEmpty {
             // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
@@ -149,29 +153,35 @@ public actor TransactionJournal {
 
     /// Rewrites the file without the transactions that the node no longer keeps.
     package func rotate(_ pooled: Pooled) async {
-        let before: [Hash32] = (lines ?? read().map(\.line)).map(\.hash)
-        var omitted: Set<Hash32> = Set(before).subtracting(await pooled(before))
-        // Others may have been written while `pooled` ran.
-        let old: [UInt8] = content()
-        let all: [JournalFormat.Line] = (old.count == bytes ? lines : nil) ?? read().map(\.line)
-        var text: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
-        var kept: [JournalFormat.Line] = []
-        let latest: [Hash32: JournalFormat.Line] = Dictionary(all.map { ($0.hash, $0) }) { $1 }
-        for first in all where omitted.insert(first.hash).inserted && outcomes[first.hash] == nil {
-            let line: JournalFormat.Line = latest[first.hash] ?? first
-            kept.append(JournalFormat.Line(hash: line.hash, range: text.count..<text.count + line.range.count))
-            text += old[line.range]
-            text.append(JournalFormat.lineFeed)
+        rotations += 1
+        defer { rotations -= 1 }
+        let before: [JournalFormat.Line] = currentLines()
+        var omitted: Set<Hash32> = []
+        // In batches, so that the node isn't blocked meanwhile.
+        for start in stride(from: 0, to: before.count, by: 4_096) {
+            let hashes: [Hash32] = before[start...].prefix(4_096).map(\.hash)
+            omitted.formUnion(Set(hashes).subtracting(await pooled(hashes)))
         }
+        // Others may have been written while `pooled` ran.
+        var kept: [JournalFormat.Line] = JournalFormat.latest(
+            of: currentLines().lazy.filter { [outcomes] in !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
+        let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
         do throws(FileError) {
-            if !text.isEmpty || FileManager.default.fileExists(atPath: path) {
-                try AtomicFile.write(text, to: path, mode: 0o600)
+            var size: Int = 0
+            if !start.isEmpty || FileManager.default.fileExists(atPath: path) {
+                size = try JournalFormat.rewrite(path, start: start, lines: &kept)
             }
-            (lines, bytes) = (kept, text.count)
+            (lines, bytes) = (kept, size)
         } catch {
             fail("\(error)")
         }
         bytesKept = bytes
+    }
+
+    /// The lines of transactions. The file is decoded only if it differs from what this journal has written.
+    private func currentLines() -> [JournalFormat.Line] {
+        let size: UInt64 = (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) ?? 0
+        return (size == bytes ? lines : nil) ?? read().map(\.line)
     }
 
     private func content() -> [UInt8] {
