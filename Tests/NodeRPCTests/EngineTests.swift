@@ -196,6 +196,73 @@ struct EngineTests {
         }
     }
 
+    @Test(.timeLimit(.minutes(1))) func aRejectedForkchoiceChangesNothing() async throws {
+        let (first, start) = (try GenesisState.block(of: Self.shanghai), Self.shanghai.timestamp)
+        try await withEngine(Self.shanghai, executor: EVMExecutor()) { client in
+            let other = try await grow(client, on: first.hash, start + 13)
+            let one = try await grow(client, on: first.hash, start + 12)
+            let two = try await grow(client, on: one.hash, start + 24)
+            #expect(try await client.status("engine_forkchoiceUpdatedV2", Self.state(two.hash)) == "VALID")
+            for state in [
+                Self.state(other.hash, finalized: one.hash), Self.state(other.hash, safe: Hash32(filledWith: 1)),
+                Self.state(one.hash, safe: two.hash, finalized: one.hash),
+            ] {
+                #expect(try await client.status("engine_forkchoiceUpdatedV2", state) == "-38002")
+                #expect(try await client.call("eth_blockNumber", "")["result"]?.string == "0x2")
+                #expect(try await client.call("eth_getBlockByNumber", #""finalized",false"#)["error"] != nil)
+            }
+        }
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aSideBranchGrowsWhileTheHeadMoves() async throws {
+        let (first, start) = (try GenesisState.block(of: Self.shanghai), Self.shanghai.timestamp)
+        var branches: [[Block]] = [[first], [first]]
+        try await withEngine(Self.shanghai, executor: EVMExecutor()) { client in
+            for side in 0...1 {
+                for number in 1...6 as ClosedRange<UInt64> {
+                    let parent = branches[side][Int(number) - 1].hash
+                    branches[side].append(try await grow(client, on: parent, start + 12 * number + UInt64(side)))
+                }
+            }
+        }
+        try await withEngine(Self.shanghai, executor: EVMExecutor()) { client in
+            for number in 1...6 {
+                for branch in branches {
+                    let status = try await client.status("engine_newPayloadV2", Self.payload(branch[number]))
+                    #expect(status == "VALID")
+                }
+                let head = branches[number < 5 ? 0 : 1][number].hash
+                #expect(try await client.status("engine_forkchoiceUpdatedV2", Self.state(head)) == "VALID")
+            }
+        }
+    }
+
+    @Test(.timeLimit(.minutes(1))) func theGasLimitStaysUnlessTheConsensusClientHasATarget() async throws {
+        var genesis = Self.shanghai
+        genesis.gasLimit = 60_000_000
+        let first = try GenesisState.block(of: genesis)
+        try await withEngine(genesis, executor: EVMExecutor()) { client in
+            #expect(try await grow(client, on: first.hash, genesis.timestamp + 12).header.gasLimit == 60_000_000)
+            let attributes = Self.attributes(genesis.timestamp + 12).dropLast() + #","targetGasLimit":"0x3938701"}"#
+            let chosen = try await client.call("engine_forkchoiceUpdatedV2", "\(Self.state(first.hash)),\(attributes)")
+            let id = try #require(chosen["result"]?["payloadId"]?.string)
+            let built = try await client.call("engine_getPayloadV2", #""\#(id)""#)["result"]?["executionPayload"]
+            #expect(built?["gasLimit"]?.string == "0x3938701")
+        }
+    }
+
+    @Test func aSilentConsensusClientAndARejectedTokenAreReportedEveryFiveMinutes() {
+        var watch = ConsensusClientWatch()
+        var times: [String: [Int]] = [:]
+        for second in stride(from: 0, through: 400, by: 5) {
+            for warning in watch.warnings(silence: .seconds(second), rejection: .invalidToken, uptime: .seconds(second))
+            {
+                times[warning.contains("--jwt-secret") ? "token" : "silence", default: []].append(second)
+            }
+        }
+        #expect(times == ["token": [0, 300], "silence": [60, 360]])
+    }
+
     /// The chain has no contracts that blocks call, so blocks of Cancun take no EVM.
     @Test(.timeLimit(.minutes(1))) func payloadsOfCancun() async throws {
         var genesis = Self.shanghai

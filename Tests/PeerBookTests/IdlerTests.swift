@@ -59,9 +59,10 @@ struct IdlerTests {
     @Test(
         "while no peer brings blocks, the newest that this node has dialed make room for others that there are to dial")
     func trials() {
-        func dropped(others: UInt64, credit: Merit?) -> Int {
+        func dropped(others: UInt64, credit: Merit?, expectsBlocks: Bool = true) -> Int {
             // Eight dialed slots.
             var rounds = Rounds(PeerLimits(maxPeers: 24))
+            rounds.book.setHeldUp(expectsBlocks ? false : nil, now: rounds.now)
             for number in UInt64(1)...8 { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
             let targets = rounds.dials()
             for target in targets { #expect(rounds.complete(target) == nil) }
@@ -79,6 +80,7 @@ struct IdlerTests {
         #expect(dropped(others: 0, credit: nil) == 0, "there is nobody else")
         #expect(dropped(others: 10, credit: .firstTransaction) == 3, "these can be had without the chain")
         #expect(dropped(others: 10, credit: .firstBlock) == 0)
+        #expect(dropped(others: 10, credit: nil, expectsBlocks: false) == 0, "a consensus client delivers them")
     }
 
     /// Eight dialed slots, and ten others that there are to dial; how many of the slots are free after a moment.

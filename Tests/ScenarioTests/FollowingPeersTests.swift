@@ -134,11 +134,12 @@ struct FollowingPeersTests {
         let trusted = try #require(try truth.head()).hash
         let node = try chain.add(.block(trusted), try FollowTests.store(0))
         chain.simulation.run(for: .seconds(30))
-        #expect(node.chain.status.head.number == 0 && node.core.status.peerCount == 1)
+        #expect(node.chain.status.head.hash == trusted && node.core.status.peerCount == 1)
+        #expect(node.chain.servedRange.earliest == 401 && node.chain.snapshot.bodies == nil)
         #expect(try node.chain.chainStore.body(number: 600, hash: trusted) != nil, "what it has is here")
         #expect(!node.events.contains { if case .offence = $0 { true } else { false } })
         try chain.add(.nobody, truth)
-        let isDone = chain.simulation.run(until: { _ in node.chain.status.head.hash == trusted }, limit: .seconds(90))
+        let isDone = chain.simulation.run(until: { _ in node.chain.servedRange.earliest == 0 }, limit: .seconds(90))
         #expect(isDone)
     }
 }

@@ -25,7 +25,7 @@ struct DownloadsTests {
             blocks: BlockDownloader(genesis: local.blocks[0].hash, head: local.head(3), random: NodeRandom(seed: 1)),
             headers: TrustedHeaders(
                 try store.trustedChain(), localHead: 3, followsPeers: false, random: NodeRandom(seed: 2)),
-            states: StateSync(isPreferred: false, isExecuting: true, isUnfinished: false))
+            states: StateSync())
     }
 
     private func join(_ downloads: inout Downloads) {

@@ -17,6 +17,9 @@ public struct BlockBuilder: Sendable {
     public let executor: any BlockExecutor
     /// The gas limit that blocks approach, as far as the rules allow.
     public var targetGasLimit: UInt64
+    /// Whether a parent's gas limit above `targetGasLimit` is kept.
+    private var keepsHigherLimit: Bool = false
+    package static let defaultGasLimit: UInt64 = 30_000_000
 
     /// How long the transactions of a block should take, for executors that know the time.
     package var transactionTime = Duration.seconds(1)
@@ -42,6 +45,13 @@ public struct BlockBuilder: Sendable {
         self.config = config
         self.executor = executor
         self.targetGasLimit = targetGasLimit
+    }
+
+    /// - Parameter chosenGasLimit: the operator's target. With nil, blocks never vote the network's limit down.
+    package init(chain: ChainStore, config: ChainConfig, executor: any BlockExecutor, chosenGasLimit: UInt64?) {
+        self.init(
+            chain: chain, config: config, executor: executor, targetGasLimit: chosenGasLimit ?? Self.defaultGasLimit)
+        keepsHigherLimit = chosenGasLimit == nil
     }
 
     /// Builds a block from the transactions in the given order. It leaves out those that can't be executed or don't
@@ -107,7 +117,8 @@ public struct BlockBuilder: Sendable {
         header.nonce = draft.nonce
         header.mixHash = draft.mixHash
         header.extraData = draft.extraData
-        header.gasLimit = GasRules.nextGasLimit(parent: parent, desired: targetGasLimit, config: config)
+        let target: UInt64 = max(targetGasLimit, keepsHigherLimit ? parent.gasLimit : 0)
+        header.gasLimit = GasRules.nextGasLimit(parent: parent, desired: target, config: config)
         if config.isActive(.london, number: header.number, time: header.timestamp) {
             guard let baseFee = GasRules.nextBaseFee(parent: parent, config: config) else { throw .baseFee }
             header.baseFeePerGas = baseFee

@@ -42,12 +42,18 @@ extension ChainImporter {
             else { return outcome }
             number = first
             let dropped = current.number >= first ? current.number - first + 1 : 0
-            let limit = UInt64(executor == nil ? Self.maxTrustedBlocks : Self.maxExecutedBlocks)
+            // Blocks without bodies join as headers, and the state follows later.
+            let isExecuted: Bool = try reading { () throws(StorageError) in
+                guard executor != nil, let hash = try chain.trustedHash(first) else { return false }
+                return try chain.hasRecord(in: .bodies, number: first, hash: hash)
+            }
+            let limit = UInt64(isExecuted ? Self.maxExecutedBlocks : Self.maxTrustedBlocks)
             let last = min(stretch.last, first + max(limit, dropped))
-            guard executor == nil else { return try execute(first...last, now: now) }
+            guard !isExecuted else { return try execute(first...last, now: now) }
             try move(first...last, from: current, &outcome, &number, now: now)
         } catch {
-            outcome.failure = ImportFailure(index: 0, error: ImportError(number: number, hash: .zero, reason: error))
+            let hash: Hash32 = (try? chain.trustedHash(number)) ?? .zero
+            outcome.failure = ImportFailure(index: 0, error: ImportError(number: number, hash: hash, reason: error))
         }
         return outcome
     }
@@ -81,6 +87,7 @@ extension ChainImporter {
             try chain.trustedHashes(from: numbers.lowerBound, limit: numbers.count)
         }
         var transactions = 0
+        var gap: ClosedRange<UInt64>?
         for hash in hashes {
             number = parent.number + 1
             guard transactions < Self.maxTrustedTransactions || number <= current.number,
@@ -97,6 +104,7 @@ extension ChainImporter {
             let body = try reading { () throws(StorageError) in try chain.body(number: number, hash: hash) }
             batch.putCanonical(header, hash: hash, totalDifficulty: total, transactions: body?.transactions ?? [])
             transactions += body?.transactions.count ?? 0
+            if body == nil { gap = (gap?.lowerBound ?? number)...number }
             parent = ChainHead(hash: hash, header: header, totalDifficulty: total)
             outcome.imported.append(parent)
         }
@@ -105,7 +113,10 @@ extension ChainImporter {
             return
         }
         batch.putHead(parent.hash)
-        try reading { () throws(StorageError) in try chain.store.write(batch, durable: false) }
+        try reading { () throws(StorageError) in
+            if let gap { try ChainHistory(chain).addGap(gap, to: &batch) }
+            try chain.store.write(batch, durable: false)
+        }
         outcome.newHead = parent
     }
 

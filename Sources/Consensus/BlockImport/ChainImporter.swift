@@ -31,6 +31,8 @@ public struct ChainImporter: Sendable {
     public let executor: (any BlockExecutor)?
     /// What the driver has told the rules: its `ChainPort.forkChoice`.
     public var forkChoice = ForkChoice()
+    /// Whether the chain may move to a branch that the state can't reach. Set it where a trusted source decides on the chain.
+    package var mayLeaveState: Bool = false
 
     /// Creates an importer.
     ///
@@ -70,7 +72,8 @@ public struct ChainImporter: Sendable {
     ///
     /// - Returns: as `importBlocks`.
     public func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
-        let importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
+        var importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
+        importer.mayLeaveState = mayLeaveState
         var run = ImportRun(importer: importer, known: known, movesHead: false, now: now)
         do throws(ImportError.Reason) {
             try run.add(block, durable: false)

@@ -16,6 +16,8 @@ public struct ImportKnowledge: Sendable {
     public var senders: [Hash32: Address] = [:]
     /// The state that the last import has kept.
     package var state: KeptState?
+    /// The state that the last import on a side branch has kept.
+    package var sideState: KeptState?
 
     public init() {}
 

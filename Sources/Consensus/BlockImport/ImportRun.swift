@@ -19,10 +19,14 @@ struct ImportRun {
     /// The last imported block and the state after it. The next block usually builds on it.
     private var last: ChainHead?
     private var state: WorldState?
+    /// As `KeptState.isPinned`, for `state`.
+    private var isPinned: Bool = false
 
     /// The maximum number of cached trie nodes and accounts: some tens of megabytes. A larger state is discarded
     /// after the block.
     static let maxCachedState = 100_000
+    /// The same for a side branch. Discarding its state is costly: the next block replays all changes since the fork.
+    private static let maxSideState: Int = 500_000
 
     init(importer: ChainImporter, known: ImportKnowledge, movesHead: Bool = true, now: Instant) {
         self.importer = importer
@@ -38,12 +42,13 @@ struct ImportRun {
     private var chain: ChainStore { importer.chain }
 
     mutating func add(_ block: Block, durable: Bool) throws(ImportError.Reason) {
-        let current = try currentHead(for: block)
+        let current = try currentHead(for: block.header)
         if let (stored, head) = try storedBlock(block.hash) {
             outcome.knownCount += 1
             // Only the stored body was checked, so that one is used.
             try commit(
-                head, stored, over: prefers(head, to: current) ? current : nil, WriteBatch(), nil, durable: durable)
+                head, stored.body, over: prefers(head, to: current) ? current : nil, WriteBatch(), nil, durable: durable
+            )
             return
         }
         guard let parent = try self.parent(of: block) else { throw .unknownParent(block.header.parentHash) }
@@ -58,7 +63,7 @@ struct ImportRun {
         }
         let candidate = ChainHead(hash: block.hash, header: block.header, totalDifficulty: total)
         let isBetter = prefers(candidate, to: current)
-        try commit(candidate, block, over: isBetter ? current : nil, batch, execution?.state, durable: durable)
+        try commit(candidate, block.body, over: isBetter ? current : nil, batch, execution?.state, durable: durable)
         if outcome.imported.count == 1, outcome.newHead != nil, parent.hash == current.hash {
             outcome.changedAccounts = execution?.accounts
         }
@@ -72,18 +77,21 @@ struct ImportRun {
     mutating func chooseHead() throws(ImportError.Reason) {
         for hash in importer.forkChoice.votes.keys.sorted() {
             guard let (block, head) = try storedBlock(hash) else { continue }
-            let current = try currentHead(for: block)
+            let current = try currentHead(for: block.header)
             guard current.hash != hash, prefers(head, to: current) else { continue }
-            try commit(head, block, over: current, WriteBatch(), nil, durable: false)
+            try commit(head, block.body, over: current, WriteBatch(), nil, durable: false)
         }
     }
 
     /// Makes a stored block the head.
     mutating func setHead(_ hash: Hash32) throws(ImportError.Reason) {
-        guard let (block, head) = try storedBlock(hash) else { throw .unknownParent(hash) }
-        let current = try currentHead(for: block)
+        guard let head = try reading({ () throws(StorageError) in try chain.head(hash) }) else {
+            throw .unknownParent(hash)
+        }
+        let current = try currentHead(for: head.header)
         guard current.hash != hash else { return }
-        try commit(head, block, over: current, WriteBatch(), nil, durable: false)
+        let body: BlockBody? = try reading { () throws(StorageError) in try chain.body(hash) }
+        try commit(head, body, over: current, WriteBatch(), nil, durable: false)
         guard outcome.newHead != nil else { throw .finalized }
     }
 
@@ -97,7 +105,7 @@ struct ImportRun {
     /// The outcome with the net changes of the run.
     consuming func finish() -> ImportOutcome {
         if outcome.failure == nil, let last, let state, let tables = try? chain.stateHead() {
-            outcome.state = KeptState(state, after: last, tables: tables)
+            outcome.state = KeptState(state, after: last, tables: tables, isPinned: isPinned)
         }
         guard outcome.droppedBlocks > 0 else { return outcome }
         if outcome.imported.count == 1, outcome.failure == nil {
@@ -115,10 +123,10 @@ struct ImportRun {
         return outcome
     }
 
-    private mutating func currentHead(for block: Block) throws(ImportError.Reason) -> ChainHead {
+    private mutating func currentHead(for header: Header) throws(ImportError.Reason) -> ChainHead {
         if let head { return head }
         let stored = try reading { () throws(StorageError) in try chain.head() }
-        guard let stored else { throw .unknownParent(block.header.parentHash) }
+        guard let stored else { throw .unknownParent(header.parentHash) }
         head = stored
         return stored
     }
@@ -162,7 +170,7 @@ struct ImportRun {
         }
         guard var next = if let cached { cached } else { try self.state(after: parent) } else { return nil }
         let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
-        if next.cachedCount <= Self.maxCachedState { state = next }
+        if next.cachedCount <= (isPinned ? Self.maxSideState : Self.maxCachedState) { state = next }
         return execution
     }
 
@@ -171,10 +179,18 @@ struct ImportRun {
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
     /// - Throws: `stateNotKept` if the block is too old.
-    private func state(after block: ChainHead) throws(ImportError.Reason) -> WorldState? {
-        let reader = try reading { () throws(StorageError) in try StateReader(after: block.hash, in: chain.store) }
+    private mutating func state(after block: ChainHead) throws(ImportError.Reason) -> WorldState? {
+        // A consensus client may extend a side branch for a long time, block by block.
+        let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
+        isPinned = importer.mayLeaveState && !movesHead && tables?.hash != block.hash
+        if isPinned, let side = known.sideState, side.block.hash == block.hash { return side.state }
+        let reader = try reading { () throws(StorageError) in
+            try StateReader(after: block.hash, in: isPinned ? try chain.store.snapshot() : chain.store)
+        }
         if let reader { return WorldState(reader) }
-        guard try isWithinReach(block.number) else { throw .execution(.stateNotKept(block.hash)) }
+        guard try isWithinReach(block.number) || importer.mayLeaveState else {
+            throw .execution(.stateNotKept(block.hash))
+        }
         return nil
     }
 
@@ -190,28 +206,29 @@ struct ImportRun {
     ///   - current: the head that the block replaces; nil if the head stays.
     ///   - diff: what the block changes in the state; nil if the store has it, or if blocks aren't executed.
     private mutating func commit(
-        _ candidate: ChainHead, _ block: Block, over current: ChainHead?, _ changes: WriteBatch, _ diff: StateDiff?,
+        _ candidate: ChainHead, _ body: BlockBody?, over current: ChainHead?, _ changes: WriteBatch, _ diff: StateDiff?,
         durable: Bool
     ) throws(ImportError.Reason) {
         var batch = changes
         outcome.changedAccounts = nil
-        let move = try current.flatMap { (current) throws(ImportError.Reason) in try self.move(from: current, to: block)
+        let move = try current.flatMap { (current) throws(ImportError.Reason) in
+            try self.move(from: current, to: candidate, body)
         }
         if let move {
-            move.write(into: &batch)
+            try reading { () throws(StorageError) in try move.write(into: &batch, chain) }
             if importer.rules.isFinalAtOnce { batch.put(.finalized, candidate.hash) }
             if let first = move.dropped.first,
                 let safe = try reading({ () throws(StorageError) in try chain.newest(.safe) }),
                 safe.number >= first.number
             {
-                batch.put(.safe, first.header.parentHash)
+                batch.put(.safe, move.ancestor.hash)
             }
             outcome.droppedBlocks += move.dropped.count
             let room = ImportOutcome.maxDroppedTransactions - outcome.droppedTransactions.count
             outcome.droppedTransactions += move.dropped.lazy.flatMap(\.transactions).prefix(max(0, room))
             outcome.addedTransactions += move.added.flatMap(\.transactions)
         }
-        if importer.executor != nil { try moveState(to: block, diff, by: move, &batch) }
+        if importer.executor != nil { try moveState(to: candidate, diff, by: move, &batch) }
         if !batch.isEmpty {
             try reading { () throws(StorageError) in try chain.store.write(batch, durable: durable) }
         }
@@ -228,7 +245,7 @@ struct ImportRun {
 
     /// - Parameter move: nil if the block doesn't become the head.
     private func moveState(
-        to block: Block, _ diff: StateDiff?, by move: Reorganization?, _ batch: inout WriteBatch
+        to block: ChainHead, _ diff: StateDiff?, by move: Reorganization?, _ batch: inout WriteBatch
     ) throws(ImportError.Reason) {
         let id = BlockID(number: block.number, hash: block.hash)
         do throws(StateError) {
@@ -239,18 +256,20 @@ struct ImportRun {
             }
         } catch {
             // A block that wasn't executed: the state follows later, unless it can't return to where the branches part.
-            if case .notKept = error, diff == nil, try isWithinReach(move?.dropped.first.map { $0.number - 1 } ?? .max)
-            {
-                return
+            if case .notKept = error, diff == nil, let move {
+                if importer.mayLeaveState, !move.added.isEmpty { return }
+                if try isWithinReach(move.dropped.isEmpty ? .max : move.ancestor.number) { return }
             }
             throw .execution(ExecutionError(error))
         }
     }
 
     /// The move of the canonical chain to the block; nil if a finalized block would leave the chain.
-    private func move(from current: ChainHead, to block: Block) throws(ImportError.Reason) -> Reorganization? {
+    private func move(from current: ChainHead, to block: ChainHead, _ body: BlockBody?) throws(ImportError.Reason)
+        -> Reorganization?
+    {
         try reading { () throws(StorageError) in
-            let move = try Reorganization(from: current, to: block, chain: chain)
+            let move = try Reorganization(from: current, to: block, body: body, chain: chain)
             guard let first = move.dropped.first, let finalized = try chain.newest(.finalized) else { return move }
             return first.number > finalized.number ? move : nil
         }

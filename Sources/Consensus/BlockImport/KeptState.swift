@@ -12,9 +12,11 @@ package struct KeptState: Sendable {
     let state: WorldState
     /// The state's head when the import ended.
     private let tables: StateHead
+    /// Whether it is the state of a side branch, which reads from a snapshot, and so stays valid while the head moves.
+    package let isPinned: Bool
 
-    init(_ state: WorldState, after block: ChainHead, tables: StateHead) {
-        (self.state, self.block, self.tables) = (state, block, tables)
+    init(_ state: WorldState, after block: ChainHead, tables: StateHead, isPinned: Bool) {
+        (self.state, self.block, self.tables, self.isPinned) = (state, block, tables, isPinned)
     }
 
     /// Whether the state is still that after the block, although it reads what it lacks from the store itself.

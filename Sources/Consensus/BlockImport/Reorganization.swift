@@ -4,51 +4,61 @@ import Primitives
 import Storage
 
 /// The move of the canonical chain from one block to another. For a child of the head, it only adds that block.
+///
+/// It follows headers, because blocks of either branch may have no body: pruned, or not yet backfilled.
 struct Reorganization {
+    /// A block that joins or leaves the canonical chain.
+    struct Entry {
+        let number: UInt64
+        let hash: Hash32
+        let body: BlockBody?
+
+        var transactions: [Transaction] { body?.transactions ?? [] }
+    }
+
     /// The blocks that leave the canonical chain, ascending.
-    private(set) var dropped: [Block] = []
+    private(set) var dropped: [Entry] = []
     /// The blocks that join the canonical chain, ascending.
-    private(set) var added: [Block] = []
+    private(set) var added: [Entry] = []
+    /// The last block that both branches have.
+    private(set) var ancestor: BlockID
     private let head: Hash32
 
     /// - Parameters:
     ///   - current: the head.
     ///   - block: the new head. Its ancestors must be in the store; the block itself needn't be.
     /// - Complexity: O(blocks since the common ancestor), which are all held in memory.
-    init(from current: ChainHead, to block: Block, chain: ChainStore) throws(StorageError) {
+    init(from current: ChainHead, to block: ChainHead, body: BlockBody?, chain: ChainStore) throws(StorageError) {
         head = block.hash
-        if block.number <= current.number, try chain.isCanonical(block.hash) {
-            dropped = try Self.canonical(from: block.number + 1, to: current.number, in: chain)
-            return
+        ancestor = BlockID(number: block.number, hash: block.hash)
+        let isAncestor: Bool = block.number <= current.number ? try chain.isCanonical(block.hash) : false
+        if !isAncestor {
+            added = [Entry(number: block.number, hash: block.hash, body: body)]
+            ancestor = BlockID(number: block.number - 1, hash: block.header.parentHash)
         }
-        added = [block]
-        var parentHash = block.header.parentHash
-        while parentHash != current.hash, !(try chain.isCanonical(parentHash)),
-            let parent = try chain.block(parentHash)
-        {
-            added.append(parent)
-            parentHash = parent.header.parentHash
+        while ancestor.hash != current.hash, try chain.canonicalHash(ancestor.number) != ancestor.hash {
+            let (number, hash): (UInt64, Hash32) = (ancestor.number, ancestor.hash)
+            guard number > 0, let header = try chain.header(number: number, hash: hash) else {
+                throw .damaged(reason: "block \(head) has no stored ancestor \(number)")
+            }
+            added.append(Entry(number: number, hash: hash, body: try chain.body(number: number, hash: hash)))
+            ancestor = BlockID(number: number - 1, hash: header.parentHash)
         }
         added.reverse()
-        dropped = try Self.canonical(from: added[0].number, to: current.number, in: chain)
-    }
-
-    private static func canonical(
-        from first: UInt64, to last: UInt64, in chain: ChainStore
-    ) throws(StorageError) -> [Block] {
-        var blocks: [Block] = []
-        var number = first
-        while number <= last, let hash = try chain.canonicalHash(number), let block = try chain.block(hash) {
-            blocks.append(block)
+        var number: UInt64 = ancestor.number + 1
+        while number <= current.number, let hash = try chain.canonicalHash(number) {
+            dropped.append(Entry(number: number, hash: hash, body: try chain.body(number: number, hash: hash)))
             number += 1
         }
-        return blocks
     }
 
     /// Adds the changes to a batch. Deletions come first, because a transaction or number may be in both branches.
-    func write(into batch: inout WriteBatch) {
-        for block in dropped { batch.deleteCanonical(block) }
-        for block in added { batch.putCanonical(block) }
+    func write(into batch: inout WriteBatch, _ chain: ChainStore) throws(StorageError) {
+        for block in dropped { batch.deleteCanonical(block.number, transactions: block.transactions) }
+        for block in added { batch.put(canonical: block.hash, number: block.number, block.transactions) }
         batch.putHead(head)
+        if let first = added.first(where: { $0.body == nil }), let last = added.last(where: { $0.body == nil }) {
+            try ChainHistory(chain).addGap(first.number...last.number, to: &batch)
+        }
     }
 }

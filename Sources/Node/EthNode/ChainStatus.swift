@@ -53,8 +53,10 @@ public struct ChainSnapshot: Sendable {
     public package(set) var unknownFork: UnknownFork?
     /// The peers with an open session of one of the chain's capabilities.
     public package(set) var peers: [ConnectionID: ChainPeerStatus] = [:]
-    /// How far the bodies are, if the chain has got ahead of them; else nil.
+    /// The progress of history backfill; nil if it is complete, as far as peers offer the blocks.
     public package(set) var bodies: DownloadProgress?
+    /// The current stage of the sync, and what it waits for.
+    package var sync: SyncStatus = SyncStatus()
     /// How far the chain seems to be behind although nothing is being downloaded; nil if it doesn't. The target is what peers say.
     package var behind: DownloadProgress?
     /// What is being downloaded, one entry for each kind of data.
@@ -101,10 +103,8 @@ extension EthNode {
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
-        if following.entry.keepsBodies, following.entry.isHeaderLed, chain.head.number > 0 {
-            let first = min(downloads.bodies.firstMissing ?? 1, chain.head.number)
-            snapshot.bodies = DownloadProgress(current: max(first, 1) - 1, target: chain.head.number)
-        }
+        snapshot.bodies = following.backfillProgress(head: chain.head.number)
+        snapshot.sync = following.plan.status
         snapshot.behind = seemingProgress
         snapshot.phases = following.report.phases(now: node.now)
         snapshot.unknownFork = node.hosts.eth.capability.forkWatch.unknownFork
@@ -125,6 +125,9 @@ extension EthNode {
 
     /// The newest blocks that were refused because they break the rules; the newest is last.
     package var badBlocks: [Block] { chain.badBlocks.blocks }
+
+    /// The newest trusted chains with an invalid block.
+    package var invalidChains: [InvalidChain] { chain.badBlocks.chains }
 
     /// The transaction pool.
     ///

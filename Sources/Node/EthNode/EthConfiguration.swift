@@ -32,15 +32,22 @@ public struct EthConfiguration: HostConfiguration {
     public var trust: TrustSource?
     /// How to get the chain, and what to keep of blocks that aren't executed.
     public var sync = SyncMode.full
-    /// The number of the newest blocks that keep their bodies, receipts and access lists; nil for all. A reorganization that is
-    /// deeper gives no transactions back to the pool.
+    /// The number of the newest blocks that keep their bodies, receipts and access lists. A reorganization that is deeper
+    /// gives no transactions back to the pool. With nil nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't
+    /// downloaded; `.max` includes it.
     public var history: UInt64?
     /// The number of the newest blocks whose states stay readable; `.max` for all. At least `StateHead.rowsKept`.
     package var stateHistory = StateHead.rowsKept
     /// The newest version of `eth` to offer to peers, such as 69; nil for the newest that there is.
     public var newestEth: UInt64?
-    /// The gas limit that this node's blocks approach, as far as the rules allow.
-    public var targetGasLimit: UInt64 = 30_000_000
+    /// The gas limit that this node's blocks approach, as far as the rules allow. Until it is set, it reads as 30 million,
+    /// and a higher limit of the network is kept.
+    public var targetGasLimit: UInt64 {
+        get { chosenGasLimit ?? BlockBuilder.defaultGasLimit }
+        set { chosenGasLimit = newValue }
+    }
+    /// Nil unless `targetGasLimit` was set.
+    package var chosenGasLimit: UInt64?
     /// The limits of the transaction pool.
     public var pool = PoolLimits()
     /// Whether the transactions of the node's user go to one dialed peer first, so that others don't learn where they come from.

@@ -47,15 +47,16 @@ extension EthNode {
         let isExecuted =
             switch work {
             case .download, .trusted: !postponed.downloads
-            case .pushed, .request, .state, .openState, .change: true
+            case .pushed, .request, .state, .openState, .change, .closeGap: true
             }
         let job = ChainJob(
             store: node.store, genesis: configuration.genesis, networkID: configuration.networkID, rules: node.rules,
             forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
-            targetGasLimit: configuration.targetGasLimit, takesBlobs: configuration.buildsWithBlobs, head: chain.head,
+            isTrusting: configuration.trust != nil, targetGasLimit: configuration.chosenGasLimit,
+            takesBlobs: configuration.buildsWithBlobs, head: chain.head,
             transactions: transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool),
             executions: chain.executions,
-            keptState: chain.keptState, senders: transactions.senders,
+            keptState: chain.keptState, sideState: chain.side?.state, senders: transactions.senders,
             unreadSenders: transactions.local.parked.unreadAddresses, now: node.unixTime)
         node.run(work.name) { .chain(job.run(work)) }
     }
@@ -63,8 +64,9 @@ extension EthNode {
     /// Whether blocks that are downloaded aren't executed for now, because peers may have the state of a recent one.
     mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
         let head = chain.head.number
+        let mayPostpone: Bool = configuration.sync == .snap && configuration.executor != nil
         return downloads.states.postpones(
-            after: chain.state.block, head: head,
+            after: mayPostpone ? chain.state.block : nil, head: head,
             target: downloads.blocks.progress?.target ?? downloads.trustedTarget(above: head), now: node.now)
     }
 
@@ -72,6 +74,7 @@ extension EthNode {
         guard let work = chain.finish() else { return }
         chain.activity.note(work, result, node)
         chain.badBlocks.note(work, result)
+        if let gaps = result.gaps { following.gaps = gaps }
         if let finality = result.finality { chain.finality = finality }
         if let execution = result.execution { chain.keep(execution) }
         chain.keep(result.outcome.state, after: work)
@@ -86,14 +89,16 @@ extension EthNode {
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
             downloads.blocks.importCompleted(id, result.outcome, now: node.now)
             relayDownloaded(blocks, head: result.outcome.newHead)
-        case .trusted(let stretch):
+        case .closeGap: following.indexed(result, &downloads, chain, &node)
+        case .trusted(let stretch, _):
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
             following.entered(stretch, result, &node)
         case .pushed(let checked):
             if let head = intake.imported(checked, result, &chain, &downloads.blocks, &node) {
                 publish(checked.block, head, from: checked.source.peer)
             }
-        case .request(_, let requester):
+        case .request(let request, let requester):
+            if case .insert = request { chain.state.recordsStored() }
             if let response = result.response { completed(response, for: requester, result) }
         case .change(_, let receiver): changed(result, for: receiver)
         case .state: stateMoved(result)
@@ -176,6 +181,7 @@ extension ChainQueue.Work {
         switch self {
         case .download: "import downloaded blocks"
         case .trusted: "follow the trusted chain"
+        case .closeGap: "index backfilled blocks"
         case .pushed: "import a block"
         case .request(.build, _): "build a block"
         case .request(.judge, _): "judge a block"

@@ -7,7 +7,7 @@ import SansIO
 import Storage
 import Sync
 
-// What is missing of the chain and of its state: `following` and `StateSync` decide what to fetch, `downloads` fetch it.
+// What is missing of the chain and of its state: the plan of `following` says what to fetch, `downloads` fetch it.
 extension EthNode {
     /// Begins to search for the block that the operator trusts.
     mutating func startFollowing() {
@@ -23,7 +23,7 @@ extension EthNode {
     ///
     /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
     mutating func recordsChanged(from changed: UInt64? = nil) {
-        following.recordsChanged(from: changed, &downloads, &node)
+        following.recordsChanged(from: changed, &downloads, chain, &node)
     }
 
     /// Carries out what the downloaders want done.
@@ -32,11 +32,14 @@ extension EthNode {
     mutating func settleDownloads() -> Bool {
         var hadWork = false
         for source in Downloads.Source.allCases {
-            if source == .state { fetchState() }
             let actions = downloads.takeActions(of: source, now: node.now)
             for action in actions { perform(action) }
             hadWork = hadWork || !actions.isEmpty
-            if source == .headers { enterTrusted() }
+            guard source == .headers else { continue }
+            if following.replan(&downloads, chain, &node) { hadWork = true }
+            enterTrusted()
+            fetchState()
+            if following.index(downloads.backfill, &chain, now: node.now) { beginChainWork() }
         }
         return hadWork
     }
@@ -78,21 +81,23 @@ extension EthNode {
         downloads.jobCompleted(result, now: node.now)
         switch result {
         // The state may have waited for them.
-        case .records(.bodies, _), .records(.accessLists, _):
-            chain.state.recordsStored()
-            beginChainWork()
-        case .records(.receipts, _), .headers, .blocks, .state, .inquiry: break
+        case .records(.bodies, _), .records(.accessLists, _), .backfill(.bodies, _): recordsStored()
+        case .records(.receipts, _), .backfill, .headers, .blocks, .state, .inquiry: break
         }
+    }
+
+    /// Bodies or access lists were stored, which the state may have waited for.
+    mutating func recordsStored() {
+        chain.state.recordsStored()
+        beginChainWork()
     }
 
     // MARK: The trusted chain
 
     /// Takes blocks of the trusted chain into the local one, as far as they are complete.
     private mutating func enterTrusted() {
-        // What is executed now needs its bodies.
-        let isExecuted = configuration.executor != nil && !chain.state.isFetched && !postponedExecution().downloads
-        guard let stretch = following.nextStretch(&downloads, &node, needsBodies: isExecuted) else { return }
-        chain.enqueue(trusted: stretch)
+        guard let stretch = following.nextStretch(downloads, now: node.now) else { return }
+        chain.enqueue(trusted: stretch, top: downloads.headers.chain.head)
         beginChainWork()
     }
 
@@ -136,17 +141,13 @@ extension EthNode {
     private mutating func fetchState() {
         let head = chain.head.number
         let trusted = downloads.trustedTarget(above: head) ?? 0
-        // Seals prove the head, and the operator's word the trusted chain. What peers say proves nothing, however many they are.
-        let proved = configuration.trust == .peers ? head : max(head, trusted)
-        // While one is fetched, there is nothing to decide; also when it has just come, and is still to be taken.
-        if !chain.state.isFetched,
-            downloads.states.begin(after: chain.state.block, isLost: chain.state.isLost, target: proved, now: node.now)
-        {
+        if case .download(let keepsOld) = following.plan.state {
+            downloads.states.downloader.begin(keepsState: keepsOld, now: node.now)
             chain.state.fetched()
         }
         let target = max(head, downloads.blocks.progress?.target ?? 0, trusted)
         let number = downloads.states.nextBlock(
-            after: chain.state.block, head: head, target: target, age: relay.age(now: node.now))
+            inquires: following.plan.state == .inquire, head: head, target: target, age: relay.age(now: node.now))
         guard let number else { return }
         downloads.states.choosePivot()
         let store = node.store

@@ -45,22 +45,21 @@ public struct EthNode: CapabilityHosting {
         now: Instant
     ) throws(NodeError) {
         var store = ChainStore(store)
-        store.statesKept = max(configuration.stateHistory, StateHead.rowsKept)
         let (genesis, head) = try ChainOpening.open(configuration, store)
         do throws(StorageError) {
+            let requested: UInt64 = max(configuration.stateHistory, StateHead.rowsKept)
+            store.statesKept = max(requested, try StateRetention(store).required(requested: requested))
             let trusted = TrustedHeaders(
                 try store.trustedChain(), localHead: head.number, followsPeers: configuration.trust == .peers,
                 random: random.fork())
-            following = try Following(configuration, store, head: head)
-            let states = StateSync(
-                isPreferred: configuration.sync == .snap, isExecuting: configuration.executor != nil,
-                isUnfinished: try store.stateProgress() != nil)
+            following = try Following(configuration, store, genesis: genesis.hash, head: head)
             let blocks = BlockDownloader(genesis: genesis.hash, head: head, random: random.fork())
-            downloads = Downloads(blocks: blocks, headers: trusted, states: states)
+            downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
             let hosts = try ChainHosts(configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds)
             chain = ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
+            chain.state.isUnfinished = try store.stateProgress() != nil
             transactions = Transactions(
                 configuration, head: head, localID: localID, random: random.fork(), now: now)
             node = ChainContext(
@@ -199,7 +198,7 @@ public struct EthNode: CapabilityHosting {
     private var nextBlocksDeadline: Instant? {
         let postponed = chain.state.isDue ? downloads.states.postponedUntil : nil
         return .earliest(
-            .earliest(downloads.deadline, postponed, following.entry.deadline), chain.deadline.map(node.wall.moment),
+            .earliest(downloads.deadline, postponed, following.deadline), chain.deadline.map(node.wall.moment),
             relay.deadline)
     }
 
@@ -214,8 +213,8 @@ public struct EthNode: CapabilityHosting {
         case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)
         case .download(let result): downloaded(result)
         case .pivot(let pivot): downloads.states.pivotChosen(pivot, now: node.now)
-        case .history(let result): following.historyDropped(result, downloads, &node)
-        case .kept: break
+        case .history(let result): following.historyDropped(result, downloads, chain, &node)
+        case .kept: recordsStored()
         }
     }
 
@@ -256,8 +255,9 @@ public struct EthNode: CapabilityHosting {
 
     /// Reports the values to the kernel that have changed since the last report.
     private mutating func reportProgress() {
-        let progress = HostProgress(
+        var progress = HostProgress(
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && downloads.blocks.isInDoubt)
+        progress.expectsDeliveries = configuration.trust == nil
         if progress != following.report.reported { node.ask(.progress(progress)) }
         following.report.reported = progress
     }

@@ -101,7 +101,7 @@ extension NodeCore {
             if let peer = connections[id]?.peer { addHearsay(contacts, from: peer) }
         case .progress(let progress):
             peers.isSyncing = progress.isSyncing
-            peers.setHeldUp(progress.isHeldUp, now: now)
+            peers.setHeldUp(progress.expectsDeliveries ? progress.isHeldUp : nil, now: now)
         case .clockDifference(let id, let difference): noteClock(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event as TopicsCapability.Event): carryOut(event)

@@ -106,8 +106,8 @@ package struct PeerBook: Sendable {
 
     /// Notes whether peers announce blocks while the chain doesn't advance. While that is so, other peers are tried,
     /// whatever the present ones have contributed. Those that announce may be honest and busy, so it costs them no more
-    /// than a slot.
-    package mutating func setHeldUp(_ isHeldUp: Bool, now: Instant) { rotation.setHeldUp(isHeldUp, now: now) }
+    /// than a slot. Nil means that a consensus client delivers the blocks, so no peer is replaced for delivering none.
+    package mutating func setHeldUp(_ isHeldUp: Bool?, now: Instant) { rotation.setHeldUp(isHeldUp, now: now) }
 
     // MARK: Time and effects
 

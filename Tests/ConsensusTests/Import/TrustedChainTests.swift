@@ -75,6 +75,46 @@ struct TrustedChainTests {
         #expect(try chain.canonicalHash(13) == nil)
     }
 
+    /// Two branches without bodies from block 10 on. The head is on the second one.
+    private func twoBranches() throws -> (left: [Header], head: [Header]) {
+        let first = try trust(30, after: try head().header)
+        _ = importer.follow(TrustedStretch(low: 1, last: 30, top: 30), now: now)
+        let second = try trust(25, after: first[9], salt: 1)
+        _ = importer.follow(TrustedStretch(low: 11, last: 35, top: 35), now: now)
+        return (first, first[..<10] + second)
+    }
+
+    private func canonicalHashes() throws -> [Hash32] { try (1...40).compactMap { try chain.canonicalHash($0) } }
+
+    @Test func theHeadReturnsToABranchWithoutBodies() throws {
+        let left = try twoBranches().left
+        let outcome = importer.setHead(left[29].hash, now: now)
+        #expect(outcome.failure == nil && outcome.droppedBlocks == 25)
+        #expect(try canonicalHashes() == left.map(\.hash))
+        #expect(try ChainHistory(chain).gaps()?.ranges == [1..<36])
+    }
+
+    @Test func aChainOfTwoBranchesFromAnEarlierReleaseIsRepaired() throws {
+        let (left, right) = try twoBranches()
+        var batch = WriteBatch()
+        for header in left[10..<20] { batch.put(canonical: header.hash, number: header.number, []) }
+        batch.put(canonical: left[0].hash, number: 36, [])
+        batch.delete(.metadata, Array("history_gaps".utf8))
+        try chain.store.write(batch, durable: false)
+        _ = try chain.dropHistory(below: 21, limit: 128)
+        _ = try ChainHistory(chain).adopt(head: try head())
+        #expect(try canonicalHashes() == right.map(\.hash))
+    }
+
+    @Test func gapsMergeAndSplit() {
+        var gaps = HistoryGaps()
+        for range: Range<UInt64> in [20..<30, 1..<5, 40..<50, 30..<41] { gaps.insert(range) }
+        #expect(gaps.ranges == [1..<5, 20..<50])
+        gaps.remove(25..<45)
+        gaps.remove(1..<5)
+        #expect(gaps.ranges == [20..<25, 45..<50] && gaps.end == 50)
+    }
+
     @Test func nothingHappensTwiceOrBackwards() throws {
         _ = try trust(20, after: try head().header)
         _ = importer.follow(TrustedStretch(low: 1, last: 20, top: 20), now: now)

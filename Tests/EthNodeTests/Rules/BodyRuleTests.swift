@@ -23,6 +23,8 @@ struct BodyRuleTests {
         #expect(importer.importBlocks(forge.blocks, now: Stage.start).failure == nil)
         var batch = WriteBatch()
         batch.delete(.bodies, from: [0, 0, 0, 0, 0, 0, 0, 1], to: nil)
+        let first = forge.blocks[0].hash
+        batch.put(receipts: try #require(try forge.store.receipts(first)), number: 1, hash: first)
         try chain.store.write(batch, durable: false)
         return try Stage(genesis, store: chain.store) { $0.chain.executor = nil }
     }
@@ -32,7 +34,7 @@ struct BodyRuleTests {
         // All other blocks are empty, which their headers show.
         let forge = try Forge(Forge.genesis(), blocks: 20, transfers: 1)
         var stage = try stage(forge)
-        #expect(stage.head == 20 && stage.node.ethNode.snapshot.bodies == DownloadProgress(current: 0, target: 20))
+        #expect(stage.head == 20 && stage.node.ethNode.snapshot.bodies == DownloadProgress(current: 19, target: 20))
         stage.servers = [1: (forge.store, 100)]
         try stage.join(1, sharing: [Stage.eth69], head: forge.heads[19])
         #expect(stage.node.ethNode.snapshot.bodies == nil)

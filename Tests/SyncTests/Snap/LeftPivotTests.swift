@@ -131,13 +131,15 @@ struct LeftPivotTests {
         try scene.finish()
     }
 
-    @Test("if no peer has the lists of the branch that was left, all is fetched anew, and the operator is told")
+    @Test("if no peer has the lists of the branch that was left, the state is kept for a day, and then fetched anew")
     func unknownBranch() throws {
         var (scene, fork) = try Scene.begun(seed: 1)
         scene.network.haveLists = false
         try scene.move(to: fork, seed: 2)
         try scene.follow()
+        let start = scene.network.now
         #expect(try scene.network.finish().hash == scene.branch.head.hash)
+        #expect(scene.network.now - start > .seconds(24 * 3_600))
         #expect(scene.network.restarts == ["no peer has the access list of block 50"])
         #expect(try scene.network.chain.verifyState() != nil)
     }

@@ -11,7 +11,7 @@ struct StatePivotTests {
 
     /// - Parameter pivot: the block whose state is being fetched; nil if none was chosen.
     private func states(pivot: UInt64?) -> StateSync {
-        var states = StateSync(isPreferred: false, isExecuting: true, isUnfinished: false)
+        var states = StateSync()
         states.downloader.begin(now: now)
         if let pivot {
             let block = BlockID(number: pivot, hash: .emptyTrieRoot)

@@ -12,8 +12,10 @@ import Primitives
 /// | | `state`, `state_progress` | see `Schema+State.swift` |
 /// | | `trusted_headers` | the headers that lead to trusted blocks (`TrustedChain`) |
 /// | | `history` | the number of the first block whose body and receipts weren't dropped; absent if none was |
-/// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it have a record in the table, if blocks aren't
-/// executed |
+/// | | `history_gaps` | RLP `[start, end, …]`: canonical blocks that may lack history (`HistoryGaps`) |
+/// | | `state_history` | the number of blocks whose states are kept, if it isn't the default |
+/// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it, except in gaps, have a record in the table,
+/// if blocks aren't executed |
 /// | | `~logs` ‖ section ‖ part | rows of the index of logs (`LogIndex`); may be absent or outdated |
 /// | `headers` | number ‖ block hash | the header's RLP |
 /// | `bodies` | number ‖ block hash | the body's RLP, as in the BlockBodies message |
@@ -42,6 +44,8 @@ enum Schema {
     static let headKey = Array("head".utf8)
     static let trustedKey = Array("trusted_headers".utf8)
     static let historyKey = Array("history".utf8)
+    static let gapsKey: [UInt8] = Array("history_gaps".utf8)
+    static let stateHistoryKey: [UInt8] = Array("state_history".utf8)
 
     static func key(_ finality: Finality) -> [UInt8] { Array(finality.rawValue.utf8) }
 

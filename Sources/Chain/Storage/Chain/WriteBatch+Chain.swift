@@ -60,8 +60,14 @@ extension WriteBatch {
         put(canonical: block.hash, number: block.number, block.transactions)
     }
 
-    mutating func put(canonical hash: Hash32, number: UInt64, _ transactions: [Transaction]) {
+    /// Like `putCanonical`, for a block that may have no body.
+    package mutating func put(canonical hash: Hash32, number: UInt64, _ transactions: [Transaction]) {
         put(.canonical, Schema.numberKey(number), hash.bytes)
+        index(transactions, of: number)
+    }
+
+    /// Adds the transactions of a canonical block to the index.
+    mutating func index(_ transactions: [Transaction], of number: UInt64) {
         for (index, transaction) in transactions.enumerated() {
             let location = Schema.location(number: number, index: UInt32(truncatingIfNeeded: index))
             put(.transactions, transaction.hash.bytes, location)

@@ -49,8 +49,9 @@ extension ChainStore {
     /// in its header.
     public func hasReachedState(after hash: Hash32) throws(StorageError) -> Bool {
         guard let head = try stateHead(), let number = try number(of: hash) else { return false }
-        return number < head.rowsFrom
-            ? try isCanonical(hash) : try StateReader(after: hash, in: store.snapshot()) != nil
+        guard number < head.rowsFrom else { return try hasRecord(in: .states, number: number, hash: hash) }
+        // After a deep reorganization the state is of another branch, and proves nothing about this one.
+        return try isCanonical(hash) ? try isCanonical(head.block.hash) : false
     }
 
     /// - Parameter last: a child of `target` that isn't stored yet.

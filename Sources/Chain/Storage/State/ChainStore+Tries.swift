@@ -193,7 +193,7 @@ extension StateScan {
         }
         if mayHaveSlots {
             if let nextOwner, nextOwner < hash { orphans.append((nextOwner.bytes, hash.bytes)) }
-            try addSlots(of: hash, in: store)
+            try addSlots(of: hash, in: store, receive)
         }
         let found = try inStorage { () throws(StorageError) in try StateReader.account(value, hash) }
         let account = try inTrie { () throws(TrieError) in try builder.add(found, at: hash) }
@@ -202,8 +202,12 @@ extension StateScan {
         try inStorage { () throws(StorageError) in try receive(nodes, account == found ? nil : (account, hash)) }
     }
 
-    private mutating func addSlots(of account: Hash32, in store: any KeyValueReader) throws(StateError) {
-        var failure: TrieError?
+    /// Passes on the nodes of a storage trie as they are finished, so that memory doesn't grow with a contract.
+    private mutating func addSlots(
+        of account: Hash32, in store: any KeyValueReader,
+        _ receive: (_ nodes: [StateNode], _ corrected: (Account, Hash32)?) throws(StorageError) -> Void
+    ) throws(StateError) {
+        var failure: StateError?
         nextOwner = nil
         try inStorage { () throws(StorageError) in
             try store.scan(.slots, from: account.bytes) { slot, value in
@@ -212,10 +216,18 @@ extension StateScan {
                     return false
                 }
                 counts.slots += 1
-                do throws(TrieError) { try builder.add(slot: value, at: slot, of: account) } catch { failure = error }
+                do throws(StateError) {
+                    try inTrie { () throws(TrieError) in try builder.add(slot: value, at: slot, of: account) }
+                    guard counts.slots.isMultiple(of: 1_024) else { return true }
+                    let nodes: [StateNode] = builder.takeNodes()
+                    counts.nodes += nodes.count
+                    try inStorage { () throws(StorageError) in try receive(nodes, nil) }
+                } catch {
+                    failure = error
+                }
                 return failure == nil
             }
         }
-        if let failure { throw .trie(failure) }
+        if let failure { throw failure }
     }
 }

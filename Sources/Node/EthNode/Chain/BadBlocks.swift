@@ -10,11 +10,14 @@ struct BadBlocks: Sendable {
     /// The newest is last.
     private(set) var blocks: [Block] = []
     private var bytes = 0
+    /// The trusted chains that have turned out to be invalid; the newest is last.
+    private(set) var chains: [InvalidChain] = []
 
     /// Keeps the block that has made some work fail, if it did.
     mutating func note(_ work: ChainQueue.Work, _ result: ChainJobResult) {
+        if let chain = result.invalidChain { chains = chains.suffix(Self.maxCount - 1) + [chain] }
         let error = result.outcome.failure?.error ?? result.response?.insertion
-        guard let error, case .sender = error.cause, let block = work.block(error.hash),
+        guard let error, case .sender = error.cause, let block = work.block(error.hash) ?? result.badBlock,
             !blocks.contains(where: { $0.hash == error.hash })
         else { return }
         blocks.append(block)
@@ -30,7 +33,7 @@ extension ChainQueue.Work {
         case .download(_, let blocks): blocks.first { $0.hash == hash }
         case .pushed(let checked): checked.block.hash == hash ? checked.block : nil
         case .request(.insert(let handed), _): handed.block.hash == hash ? handed.block : nil
-        case .request, .trusted, .state, .openState, .change: nil
+        case .request, .trusted, .state, .openState, .change, .closeGap: nil
         }
     }
 }

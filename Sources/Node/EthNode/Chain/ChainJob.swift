@@ -19,7 +19,10 @@ struct ChainJob: Sendable {
     let rules: any ConsensusRules
     let forkChoice: ForkChoice
     let executor: (any BlockExecutor)?
-    let targetGasLimit: UInt64
+    /// Whether a trusted source decides on the chain.
+    let isTrusting: Bool
+    /// Nil for the default.
+    let targetGasLimit: UInt64?
     /// Whether new blocks may have blob transactions.
     let takesBlobs: Bool
     let head: ChainHead
@@ -30,6 +33,7 @@ struct ChainJob: Sendable {
     let executions: [BlockExecution]
     /// The state after the last imported block.
     let keptState: KeptState?
+    let sideState: KeptState?
     /// The senders whose accounts the pool needs after a new head, in no defined order.
     let senders: [Address]
     /// Those of them whose accounts must be read even if the new block hasn't changed them.
@@ -40,7 +44,7 @@ struct ChainJob: Sendable {
 
     var importer: ChainImporter {
         var importer = ChainImporter(chain: store, config: config, rules: rules, executor: executor)
-        importer.forkChoice = forkChoice
+        (importer.forkChoice, importer.mayLeaveState) = (forkChoice, isTrusting)
         return importer
     }
 
@@ -52,7 +56,10 @@ struct ChainJob: Sendable {
             var known = ImportKnowledge.checkedBodies
             known.state = keptState
             result.outcome = importer.importBlocks(blocks, known: known, now: now)
-        case .trusted(let stretch): result.outcome = importer.follow(stretch, now: now)
+        case .trusted(let stretch, let top):
+            result.outcome = importer.follow(stretch, now: now)
+            noteInvalidBlock(below: top, &result)
+        case .closeGap(let numbers): closeGap(numbers, &result)
         case .pushed(let checked):
             var known = known
             known.hasCheckedBodies = true
@@ -64,11 +71,13 @@ struct ChainJob: Sendable {
         case .state:
             let advance = importer.advanceState(now: now)
             (result.outcome, result.stateEnd) = (advance.outcome, advance.end)
+            noteInvalidBlock(below: BlockID(number: head.number, hash: head.hash), &result)
             if advance.end == .waiting, executor != nil, let block = advance.block {
                 result.lacking = (try? blocksWithoutBodies(after: block.number)) ?? []
             }
         }
         result.state = (try? store.stateHead())?.block
+        if isTrusting || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)
         }
@@ -77,6 +86,24 @@ struct ChainJob: Sendable {
             result.finality = try? Finalities(safe: store.newest(.safe), finalized: store.newest(.finalized))
         }
         return result
+    }
+
+    private func closeGap(_ numbers: Range<UInt64>, _ result: inout ChainJobResult) {
+        do throws(StorageError) {
+            result.isGapClosed = try ChainHistory(store).closeGap(numbers)
+        } catch {
+            let failure: ImportError = ImportError(number: numbers.upperBound - 1, hash: .zero, reason: .storage(error))
+            result.outcome.failure = ImportFailure(index: 0, error: failure)
+        }
+    }
+
+    private func noteInvalidBlock(below tip: BlockID?, _ result: inout ChainJobResult) {
+        guard let tip, let error = result.outcome.failure?.error else { return }
+        result.invalidChain = try? InvalidChain(error, tip: tip, store)
+        guard let header = try? store.header(number: error.number, hash: error.hash),
+            let body = try? store.body(number: error.number, hash: error.hash)
+        else { return }
+        result.badBlock = Block(header: header, body: body)
     }
 
     /// The first blocks above a number whose bodies aren't stored. Most nodes download the oldest first.
@@ -95,7 +122,7 @@ struct ChainJob: Sendable {
     private var known: ImportKnowledge {
         var known = ImportKnowledge()
         known.executions = executions
-        known.state = keptState
+        (known.state, known.sideState) = (keptState, sideState)
         known.senders = Dictionary(transactions.map { ($0.transaction.hash, $0.sender) }) { first, _ in first }
         return known
     }
@@ -146,8 +173,7 @@ struct ChainJob: Sendable {
     private func build(_ draft: BlockDraft, _ result: inout ChainJobResult) {
         do throws(BuildError) {
             guard let executor else { throw .execution(.notExecuting) }
-            var builder = BlockBuilder(
-                chain: store, config: config, executor: executor, targetGasLimit: targetGasLimit)
+            var builder = BlockBuilder(chain: store, config: config, executor: executor, chosenGasLimit: targetGasLimit)
             builder.takesBlobs = takesBlobs
             builder.transactionTime = max(.seconds(1), .seconds(Int64(clamping: rules.period ?? 0)) / 2)
             let parent: ChainHead?
@@ -208,6 +234,13 @@ struct ChainJobResult: Sendable {
     var stateEnd: StateAdvance.End?
     /// The blocks whose bodies the state waits for.
     var lacking: [BlockID] = []
+    /// Nil if they can't have changed.
+    var gaps: HistoryGaps?
+    /// The result of `ChainQueue.Work.closeGap`: whether the blocks had their records.
+    var isGapClosed: Bool = false
+    /// A stored block that has turned out to be invalid, and the chain that builds on it.
+    var badBlock: Block?
+    var invalidChain: InvalidChain?
 }
 
 /// The newest blocks that were declared safe and finalized.

@@ -16,8 +16,10 @@ struct ChainQueue: Sendable {
     enum Work: Sendable {
         /// Blocks that the downloader has completed, with its id for them.
         case download(id: UInt64, [Block])
-        /// Blocks of the trusted chain, which are in the store.
-        case trusted(TrustedStretch)
+        /// Blocks of the trusted chain, which are in the store, and the trusted block itself.
+        case trusted(TrustedStretch, top: BlockID?)
+        /// Backfilled blocks, whose transactions are indexed.
+        case closeGap(Range<UInt64>)
         /// A block that a peer has pushed, or that was fetched after an announcement. Its body was checked.
         case pushed(CheckedBlock)
         case request(ChainRequest, Requester)
@@ -42,6 +44,8 @@ struct ChainQueue: Sendable {
     /// The maximum number of results kept for blocks that were built or judged but not committed: the proposals of a
     /// few rounds.
     private static let maxExecutions = 4
+    /// After this many jobs, about 64 slots, an unused side state is released, with its snapshot of the database.
+    private static let maxSideAge: Int = 256
 
     private static let limits = TurnQueue<ConnectionID, CheckedBlock>.Limits(
         maxCount: 64, maxBytes: 64 << 20, shareCount: 16, shareBytes: 16 << 20)
@@ -64,6 +68,8 @@ struct ChainQueue: Sendable {
     private(set) var executions: [BlockExecution] = []
     /// The state after the last imported block.
     private(set) var keptState: KeptState?
+    /// The state after the last block on a side branch, and the number of jobs since that block.
+    private(set) var side: (state: KeptState, age: Int)?
     private var pushed = TurnQueue<ConnectionID, CheckedBlock>(limits: Self.limits)
     private var delayed = DelayedBlocks()
     /// The hashes of peers' blocks that are queued, delayed or being imported.
@@ -87,7 +93,9 @@ struct ChainQueue: Sendable {
     mutating func enqueue(openState task: StateTask) { own.append(.openState(task)) }
 
     /// Appends blocks of the trusted chain.
-    mutating func enqueue(trusted stretch: TrustedStretch) { own.append(.trusted(stretch)) }
+    mutating func enqueue(trusted stretch: TrustedStretch, top: BlockID?) { own.append(.trusted(stretch, top: top)) }
+
+    mutating func enqueue(closeGap numbers: Range<UInt64>) { own.append(.closeGap(numbers)) }
 
     /// Appends a change of a development chain.
     mutating func enqueue(_ change: DevelopmentChange, for receiver: ChangeReceiver) {
@@ -111,7 +119,7 @@ struct ChainQueue: Sendable {
             switch work {
             case .request(_, .user(let receiver)): users.append(receiver.reply(nil))
             case .change(_, let receiver): users.append(receiver.reply(nil))
-            case .request, .download, .trusted, .pushed, .state, .openState: return false
+            case .request, .download, .trusted, .pushed, .state, .openState, .closeGap: return false
             }
             return true
         }
@@ -126,9 +134,11 @@ struct ChainQueue: Sendable {
 
     /// Keeps the state for the next import. Work that has imported nothing leaves it as it is, unless it changes the state itself.
     mutating func keep(_ state: KeptState?, after work: Work) {
+        if let state, state.isPinned { return side = (state, 0) }
+        side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
         switch work {
         case .state, .openState, .change: keptState = nil
-        case .download, .trusted, .pushed, .request: if let state { keptState = state }
+        case .download, .trusted, .pushed, .request, .closeGap: if let state { keptState = state }
         }
     }
 

@@ -1,6 +1,7 @@
 import Consensus
 import Primitives
 import Storage
+import Sync
 
 /// How far the state is, which may lie behind the head of the chain, and whether there is work to move it on.
 ///
@@ -12,6 +13,8 @@ struct StateCatchUp: Sendable {
     private(set) var block: BlockID?
     /// Whether peers are sending a state. What the tables hold meanwhile is no block's, and nothing is executed.
     private(set) var isFetched = false
+    /// Whether the store has part of a state from peers, whose download hasn't resumed yet.
+    var isUnfinished: Bool = false
     /// Whether what the next job says of the state is older than the state.
     private var isIgnoringNext = false
     /// Whether the state may be moved on now.
@@ -38,16 +41,22 @@ struct StateCatchUp: Sendable {
         }
     }
 
-    /// Whether only peers can send a state that leads to the head.
-    var isLost: Bool {
-        switch end {
-        case .lost(.otherBranch), .lost(.dropped): true
-        case nil, .atHead, .limit, .waiting, .failed, .lost: false
+    /// The state as the planner sees it, unless a download is running.
+    func planned(head: ChainHead) -> SyncFacts.State {
+        if isUnfinished { return .unfinished }
+        // The download has just ended, and its state is still to be taken.
+        if isFetched { return .downloading(progress: 0) }
+        guard let block else { return .absent }
+        guard isBehind(head) else { return .atHead }
+        return switch end {
+        case .lost(.otherBranch), .lost(.dropped): .unreachable(block.number)
+        case .waiting where block.number < head.number: .awaitingBlock(block.number)
+        case nil, .atHead, .limit, .waiting, .failed, .lost: .behind(block.number)
         }
     }
 
     /// A state is fetched from peers from now on, until `replaced`.
-    mutating func fetched() { (isFetched, isDue, block) = (true, false, nil) }
+    mutating func fetched() { (isFetched, isUnfinished, isDue, block) = (true, false, false, nil) }
 
     /// There is another state, after this block: what was known of the former one says nothing about it.
     ///

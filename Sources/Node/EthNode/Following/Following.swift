@@ -7,60 +7,112 @@ import SansIO
 import Storage
 import Sync
 
-/// Decides what is downloaded and kept of blocks that aren't executed.
+/// Gathers the facts for the sync planner (`SyncPlan`), and applies its decisions to the downloaders.
 ///
 /// On a chain that the node can't check itself, the headers that lead to a trusted block come first. Then bodies, receipts and
-/// access lists are downloaded beside each other, and blocks join the local chain as soon as their bodies are here.
+/// access lists are downloaded beside each other, and blocks join the local chain as the plan allows.
 struct Following: Sendable {
-    /// Decides when the trusted chain may join the local one.
-    var entry: TrustedEntry
+    var entry: TrustedEntry = TrustedEntry()
     private var history: History
     var report = SyncReport()
+    private(set) var plan: SyncPlan = SyncPlan()
+    private var clocks: SyncClocks = SyncClocks()
+    /// As stored.
+    var gaps: HistoryGaps
+    /// Trusted blocks below this number join without their bodies. A plan only raises it; a reorganization lowers it.
+    private var bodiesFrom: UInt64 = 0
+    private let mergeBlock: UInt64
+    /// Whether a job indexes backfilled blocks.
+    private var isIndexing: Bool = false
+    /// When to index again after a failure of the disk.
+    private var indexesAt: Instant?
 
-    init(_ configuration: EthConfiguration, _ store: ChainStore, head: ChainHead) throws(StorageError) {
-        let hasBody = try store.hasRecord(in: .bodies, number: head.number, hash: head.hash)
-        // The state of a recent block needs no older bodies, so it doesn't wait for them.
-        let isHeaderLed = head.number > 0 ? !hasBody : configuration.sync == .snap
-        entry = TrustedEntry(keepsBodies: configuration.sync != .headers, isHeaderLed: isHeaderLed)
+    init(_ configuration: EthConfiguration, _ store: ChainStore, genesis: Hash32, head: ChainHead) throws(StorageError)
+    {
         history = History(length: configuration.history, start: try store.historyStart())
+        let mayHaveGaps: Bool = configuration.trust != nil || configuration.executor == nil || history.start > 0
+        gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : HistoryGaps()
+        mergeBlock = configuration.history == .max ? 0 : History.mergeBlock(ofGenesis: genesis)
     }
 
-    /// Decides which records to keep and to download, after a change of the local or the trusted chain.
+    /// When to plan again without any other input.
+    var deadline: Instant? { .earliest(entry.deadline, clocks.deadline, indexesAt) }
+
+    /// The oldest block whose history is wanted. Blocks that the state still needs are kept.
+    private func firstWanted(at last: UInt64, _ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext)
+        -> UInt64
+    {
+        let executed: UInt64? = node.configuration.executor == nil ? nil : chain.state.block?.number
+        // A state that is being fetched may need the access lists of all blocks since it was begun.
+        return history.first(at: min(last, downloads.states.downloader.since?.number ?? executed ?? last))
+    }
+
+    /// Makes a new plan, and applies it to the downloads of bodies and receipts.
+    ///
+    /// - Returns: whether these have changed.
+    mutating func replan(_ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext) -> Bool {
+        let facts: SyncFacts = facts(downloads, chain, node)
+        clocks.update(facts, now: node.now)
+        plan = SyncPlan(facts, clocks)
+        let hasNewRange: Bool = downloads.backfill.setRange(plan.backfill, now: node.now)
+        guard plan.bodiesFrom > bodiesFrom else { return hasNewRange }
+        bodiesFrom = plan.bodiesFrom
+        recordsChanged(&downloads, chain, &node)
+        return true
+    }
+
+    private func facts(_ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext) -> SyncFacts {
+        let (configuration, head): (EthConfiguration, UInt64) = (node.configuration, chain.head.number)
+        var facts: SyncFacts = SyncFacts()
+        (facts.keepsBodies, facts.mayDownloadState) = (configuration.sync != .headers, configuration.sync == .snap)
+        facts.isExecuting = configuration.executor != nil
+        facts.historyFloor = max(mergeBlock, history.first(at: head))
+        (facts.head, facts.gaps, facts.isDownloadingBlocks) = (head, gaps, downloads.blocks.progress != nil)
+        facts.state = downloads.states.downloader.planned ?? chain.state.planned(head: chain.head)
+        // Seals prove the head, and the operator's word the trusted chain. What peers say proves nothing, however many they are.
+        facts.proven = configuration.trust == .peers ? head : downloads.trustedTarget(above: head) ?? head
+        facts.oldestOffered = downloads.oldestOffered
+        facts.hasStatePeers = downloads.states.downloader.hasPeers
+        facts.isStateOffered = downloads.states.inquiry.isOffered
+        let trusted: TrustedChain = downloads.headers.chain
+        if downloads.headers.isActive { facts.unlinked = trusted.segments.last { !$0.isJoined }?.low }
+        if entry.isPending, let top = trusted.head, top.hash != chain.head.hash {
+            facts.linked = top.number
+            facts.firstMissingBody = downloads.bodies.firstMissing.map { max($0, bodiesFrom) }
+        }
+        return facts
+    }
+
+    /// Tells the downloaders which records are wanted, after a change of the local or the trusted chain.
     ///
     /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
-    mutating func recordsChanged(from changed: UInt64? = nil, _ downloads: inout Downloads, _ node: inout ChainContext)
-    {
+    mutating func recordsChanged(
+        from changed: UInt64? = nil, _ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext
+    ) {
         let (configuration, head, now) = (node.configuration, node.head.number, node.now)
         downloads.headers.localHeadChanged(to: head)
         let trusted = configuration.trust == nil ? nil : downloads.headers.chain.joined
         let last = max(head, trusted?.top.number ?? 0)
-        // A state that is being fetched may need the access lists of all blocks since it was begun.
-        let first = history.first(at: min(last, downloads.states.downloader.since?.number ?? last))
         let isExecuting = configuration.executor != nil
-        node.hosts.eth.capability.chain.earliest = isExecuting || entry.hasBodies ? first : .max
-        dropHistory(downloads, &node)
+        node.hosts.eth.capability.chain.earliest = max(firstWanted(at: head, downloads, chain, node), gaps.end)
+        dropHistory(downloads, chain, &node)
         guard configuration.sync != .headers else { return }
-        let wanted = WantedBlocks(first: first, last: last, trusted: trusted?.numbers ?? 0..<0)
+        bodiesFrom = min(bodiesFrom, changed ?? .max)
+        var wanted: WantedBlocks = WantedBlocks(
+            first: firstWanted(at: last, downloads, chain, node), last: last, trusted: trusted?.numbers ?? 0..<0)
+        if !isExecuting { downloads.accessLists.wantedChanged(to: wanted, changed: changed, now: now) }
+        wanted.skipped = gaps.ranges + [wanted.trusted.clamped(to: 0..<bodiesFrom)].filter { !$0.isEmpty }
         if !isExecuting || trusted != nil { downloads.bodies.wantedChanged(to: wanted, changed: changed, now: now) }
         // Blocks before the state that came from peers aren't executed, so their receipts come from peers too.
         if !isExecuting || configuration.sync == .snap {
             downloads.receipts.wantedChanged(to: wanted, changed: changed, now: now)
         }
-        if !isExecuting { downloads.accessLists.wantedChanged(to: wanted, changed: changed, now: now) }
     }
 
-    /// The next blocks of the trusted chain that may join the local one, as far as they are complete; nil if there are none.
-    ///
-    /// - Parameter needsBodies: whether the blocks are executed at once.
-    mutating func nextStretch(
-        _ downloads: inout Downloads, _ node: inout ChainContext, needsBodies: Bool
-    ) -> TrustedStretch? {
-        let hadBodies = entry.hasBodies
-        let stretch = entry.begin(
-            downloads.headers.chain.joined, head: node.head.number, firstMissing: downloads.bodies.firstMissing,
-            needsBodies: needsBodies, now: node.now)
-        if entry.hasBodies != hadBodies { recordsChanged(&downloads, &node) }
-        return stretch
+    /// The next blocks of the trusted chain that may join the local one; nil if there are none.
+    mutating func nextStretch(_ downloads: Downloads, now: Instant) -> TrustedStretch? {
+        guard let joined = downloads.headers.chain.joined else { return nil }
+        return entry.begin(joined, below: max(bodiesFrom, downloads.bodies.firstMissing ?? 0), now: now)
     }
 
     /// The local chain has taken blocks of the trusted one, as far as it could.
@@ -76,10 +128,30 @@ struct Following: Sendable {
 
     // MARK: History
 
+    /// Queues the indexing of backfilled blocks, and returns whether there are any.
+    mutating func index(_ backfill: Backfill, _ chain: inout ChainQueue, now: Instant) -> Bool {
+        if let indexesAt, indexesAt <= now { self.indexesAt = nil }
+        guard !isIndexing, indexesAt == nil, case let numbers = backfill.downloaded, !numbers.isEmpty else {
+            return false
+        }
+        isIndexing = true
+        chain.enqueue(closeGap: numbers)
+        return true
+    }
+
+    mutating func indexed(
+        _ result: ChainJobResult, _ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext
+    ) {
+        isIndexing = false
+        if result.outcome.failure != nil { return indexesAt = node.now + TrustedEntry.diskPause }
+        if !result.isGapClosed { downloads.backfill.restart(now: node.now) }
+        recordsChanged(&downloads, chain, &node)
+    }
+
     /// Drops what is older than the history. Only blocks that have joined the chain make others old, not those of a chain that peers
     /// say there is.
-    private mutating func dropHistory(_ downloads: Downloads, _ node: inout ChainContext) {
-        let first = history.first(at: min(node.head.number, downloads.states.downloader.since?.number ?? .max))
+    private mutating func dropHistory(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
+        let first: UInt64 = firstWanted(at: node.head.number, downloads, chain, node)
         guard history.isDue(below: first) else { return }
         history.isDropping = true
         let store = node.store
@@ -93,13 +165,13 @@ struct Following: Sendable {
     }
 
     mutating func historyDropped(
-        _ result: Result<UInt64, StorageError>, _ downloads: Downloads, _ node: inout ChainContext
+        _ result: Result<UInt64, StorageError>, _ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext
     ) {
         history.isDropping = false
         switch result {
         case .success(let start):
             history.start = start
-            dropHistory(downloads, &node)
+            dropHistory(downloads, chain, &node)
         // The next block tries again.
         case .failure(let error): node.emit(.failed("old blocks can't be dropped: \(error)"))
         }
@@ -107,35 +179,21 @@ struct Following: Sendable {
 
     // MARK: Progress
 
+    /// The number of blocks with complete history, of those up to the head; nil unless history backfill is at work.
+    func backfillProgress(head: UInt64) -> DownloadProgress? {
+        guard plan.status.stage == .history else { return nil }
+        return DownloadProgress(current: head - min(head, UInt64(plan.backfill.count)), target: head)
+    }
+
     /// Measures what is being downloaded, and reports it from time to time.
     mutating func measure(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
-        for (kind, progress) in downloads.progress { report.note(kind, progress, now: now) }
+        for (kind, progress) in downloads.progress {
+            let older: DownloadProgress? = kind == .bodies ? backfillProgress(head: chain.head.number) : nil
+            report.note(kind, older.map { ($0.current, $0.target) } ?? progress, now: now)
+        }
         report.note(.state, chain.state.progress(to: chain.head), now: now)
         for phase in report.takeDue(now: now) { node.emit(.syncProgress(phase)) }
     }
-}
-
-/// Which blocks keep their bodies, receipts and access lists.
-struct History: Sendable {
-    /// The maximum number of heights that one job drops, so that other jobs get their turn.
-    static let step: UInt64 = 128
-    /// It isn't worth a job to drop fewer.
-    private static let minStep: UInt64 = 32
-
-    /// The number of the newest blocks that keep them; nil for all.
-    let length: UInt64?
-    /// The number of the first block whose history wasn't dropped.
-    var start: UInt64
-    var isDropping = false
-
-    /// The number of the first block that keeps its history.
-    func first(at last: UInt64) -> UInt64 {
-        guard let length, last >= length else { return start }
-        return max(start, last - length + 1)
-    }
-
-    /// Whether blocks below a number have to lose their history now.
-    func isDue(below first: UInt64) -> Bool { !isDropping && length != nil && first >= max(1, start) + Self.minStep }
 }

@@ -2,29 +2,17 @@ import Consensus
 import SansIO
 import Storage
 
-/// Decides which part of the trusted chain may join the local one: the blocks whose headers, and bodies if the node keeps them,
-/// are stored.
+/// Hands the trusted chain to the importer, one stretch at a time.
 struct TrustedEntry: Sendable {
     static let diskPause = Duration.seconds(10)
 
-    let keepsBodies: Bool
-    /// Whether the local chain doesn't wait for bodies: its head has none, because the node kept only headers before; or the node
-    /// wants the state of a recent block first.
-    private(set) var isHeaderLed: Bool
-    private var isPending = false
+    /// Whether the trusted chain has blocks that the local one lacks.
+    private(set) var isPending = false
     private var isRunning = false
     /// When to try again after a failure of the disk.
     private(set) var deadline: Instant?
     /// The last block of a stretch from which nothing could join.
     private var tried: UInt64?
-
-    init(keepsBodies: Bool, isHeaderLed: Bool) {
-        self.keepsBodies = keepsBodies
-        self.isHeaderLed = isHeaderLed
-    }
-
-    /// Whether all blocks from the start of the history up to the head have bodies.
-    var hasBodies: Bool { keepsBodies && !isHeaderLed }
 
     /// There is a new trusted chain.
     mutating func found() { (isPending, tried) = (true, nil) }
@@ -34,20 +22,11 @@ struct TrustedEntry: Sendable {
 
     /// The stretch to take into the local chain now; nil if there is none, or if one is being taken.
     ///
-    /// - Parameters:
-    ///   - firstMissing: all blocks below it have bodies; nil if that isn't known yet.
-    ///   - needsBodies: whether blocks without bodies have to wait even if the chain is led by headers.
-    mutating func begin(
-        _ joined: TrustedChain.Segment?, head: UInt64, firstMissing: UInt64?, needsBodies: Bool = false, now: Instant
-    ) -> TrustedStretch? {
+    /// - Parameter end: the first block that must wait for its body.
+    mutating func begin(_ joined: TrustedChain.Segment?, below end: UInt64, now: Instant) -> TrustedStretch? {
         if let deadline, deadline <= now { (self.deadline, isRunning) = (nil, false) }
-        if isHeaderLed, keepsBodies, head > 0, let firstMissing, firstMissing > head { isHeaderLed = false }
-        guard isPending, !isRunning, let joined else { return nil }
-        var last = joined.top.number
-        if hasBodies || needsBodies {
-            guard let firstMissing, firstMissing > joined.low else { return nil }
-            last = min(last, firstMissing - 1)
-        }
+        guard isPending, !isRunning, let joined, end > min(joined.low, joined.top.number) else { return nil }
+        let last: UInt64 = min(joined.top.number, end - 1)
         guard last != tried else { return nil }
         isRunning = true
         return TrustedStretch(low: joined.low, last: last, top: joined.top.number)

@@ -24,6 +24,7 @@ extension EthNode {
         facts.sealer = configuration.consensus.producer
         facts.storeFailure = node.store.store.failure
         facts.stalledTransactions = TransactionActivity(transactions).stallWarning
+        facts.stalledSync = following.plan.status.warning
         return facts
     }
 }

@@ -41,6 +41,8 @@ public struct Standstill: Sendable {
         package var unknownBlock: Hash32?
         /// The warning about local transactions that blocks keep leaving out; nil if there are none.
         package var stalledTransactions: String?
+        /// The warning about a stage of the sync without progress; nil if there is none.
+        package var stalledSync: String?
         /// The only version of discovery that this node speaks, such as `discv5`; nil if it speaks all, or none.
         public var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
@@ -72,7 +74,7 @@ public struct Standstill: Sendable {
 
     private enum Cause: CaseIterable {
         case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, narrowAddress,
-            stalledTransactions
+            stalledTransactions, stalledSync
     }
 
     private struct State {
@@ -119,7 +121,9 @@ public struct Standstill: Sendable {
         case .noPeers: Self.patience
         // The first peer may have it.
         case .unknownBlock: .seconds(30)
-        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .narrowAddress, .stalledTransactions: .zero
+        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .narrowAddress, .stalledTransactions,
+            .stalledSync:
+            .zero
         }
     }
 
@@ -134,6 +138,8 @@ public struct Standstill: Sendable {
         case .noBlocks: noBlocks(facts, now: now)
         case .narrowAddress: narrowAddress(facts)
         case .stalledTransactions: facts.stalledTransactions
+        // A missing peer has a more detailed warning of its own.
+        case .stalledSync: facts.peerCount > 0 ? facts.stalledSync : nil
         }
     }
 

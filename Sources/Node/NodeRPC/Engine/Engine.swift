@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import EthCrypto
+import EthNode
 import EthService
 import Execution
 import KeyValue
@@ -40,10 +41,11 @@ actor Engine {
         let parentHash = block.header.parentHash
         if let status = invalid.status(of: block.hash, parent: parentHash) { return status }
         let place = try await context.read { (chain) throws(RPCError) in try Place(block, chain) }
-        guard !place.isStored else { return place.isExecuted ? .valid(block.hash) : place.unverified }
+        if place.isExecuted { return .valid(block.hash) }
+        guard !place.isStored else { return place.unverified }
         guard let parent = place.parent else {
             waiting.add(handed)
-            return .syncing
+            return await invalidAncestor(of: block.hash) ?? .syncing
         }
         // The latest valid ancestor of a block after the merge isn't one of proof of work.
         let latestValid = place.isParentExecuted ? parent.difficulty.isZero ? parentHash : .zero : nil
@@ -54,6 +56,22 @@ actor Engine {
         let status = PayloadStatus.invalid("\(error)", latestValid: latestValid)
         invalid.add(block.hash, status)
         return status
+    }
+
+    /// Returns INVALID if a block that isn't stored is known to descend from an invalid one, which may have come from a peer.
+    private func invalidAncestor(of hash: Hash32) async -> PayloadStatus? {
+        for chain in (try? await node.service.chain { $0.invalidChains }) ?? [] where isInvalid(chain.error) {
+            let status: PayloadStatus = .invalid("\(chain.error)", latestValid: chain.latestValid)
+            for hash in [chain.error.hash, chain.tip] { invalid.add(hash, status) }
+        }
+        // Each payload inherits the status of its parent.
+        for handed in waiting.path(to: hash) {
+            if let status = invalid.status(of: handed.block.hash, parent: handed.block.header.parentHash) {
+                invalid.add(hash, status)
+                return status
+            }
+        }
+        return invalid.status(of: hash)
     }
 
     /// Whether an error shows that the block is invalid, and isn't this node's own.
@@ -68,6 +86,7 @@ actor Engine {
 
     /// Where a payload belongs in the chain.
     private struct Place {
+        /// Whether its body is stored too.
         let isStored: Bool
         let isExecuted: Bool
         let isParentExecuted: Bool
@@ -79,8 +98,11 @@ actor Engine {
 
         init(_ block: Block, _ chain: ChainReader) throws(RPCError) {
             let parentHash = block.header.parentHash
-            isStored = try chain.load { () throws(StorageError) in try chain.store.contains(block.hash) }
-            isExecuted = isStored ? try chain.hasExecuted(block.hash) : false
+            let isKnown: Bool = try chain.load { () throws(StorageError) in try chain.store.contains(block.hash) }
+            isStored = try chain.load { () throws(StorageError) in
+                isKnown ? try chain.store.hasRecord(in: .bodies, number: block.number, hash: block.hash) : false
+            }
+            isExecuted = isKnown ? try chain.hasExecuted(block.hash) : false
             parent = try chain.load { () throws(StorageError) in try chain.store.header(parentHash) }
             isParentExecuted = parent == nil ? false : try chain.hasExecuted(parentHash)
             extendsChain = try chain.load { () throws(StorageError) in try chain.store.isCanonical(parentHash) }
@@ -98,7 +120,7 @@ actor Engine {
             try chain.load { () throws(StorageError) in try chain.store.header(state.head) }
         }
         guard let head else {
-            if let status = invalid.status(of: state.head) { return Self.response(status) }
+            if let status = await invalidAncestor(of: state.head) { return Self.response(status) }
             do {
                 try await node.service.follow(state.head, waiting.path(to: state.head))
             } catch {
@@ -106,15 +128,22 @@ actor Engine {
             }
             return Self.response(.syncing)
         }
+        // Before anything changes, because a rejected call must have no effect.
+        try await context.read { [isExecuting] (chain) throws(RPCError) in
+            try state.check(head, chain, knowsAllAncestors: isExecuting)
+        }
         guard case .headSet(_, let error) = try await request(.setHead(state.head)) else { throw Self.isStopping }
         if let error {
-            // As go-ethereum does, an ancestor of the finalized block is ignored.
-            let isCanonical = try await isCanonical(state.head, context)
-            guard error.reason == .finalized, isCanonical else { throw .invalidForkchoiceState("\(error)") }
+            switch error.reason {
+            // The specification allows ignoring an ancestor of the head: here one that is finalized, or whose state is pruned.
+            case .finalized, .execution(.stateNotKept):
+                guard try await isCanonical(state.head, context) else { throw .invalidForkchoiceState("\(error)") }
+            default: throw .internalError("\(error)")
+            }
             return Self.response(try await hasExecuted(state.head, context) ? .valid(state.head) : .syncing)
         }
-        try await declare(.finalized, state.finalized, context)
-        try await declare(.safe, state.safe, context)
+        try await declare(.finalized, state.finalized)
+        try await declare(.safe, state.safe)
         guard try await hasExecuted(state.head, context) else { return Self.response(.syncing) }
         guard let attributes else { return Self.response(.valid(state.head)) }
         let id = try await prepare(attributes, on: head, state.head, version: version)
@@ -135,20 +164,12 @@ actor Engine {
         }
     }
 
-    /// - Throws: if the block isn't an ancestor of the head.
-    private func declare(_ finality: Finality, _ hash: Hash32, _ context: RPCContext) async throws(RPCError) {
+    private func declare(_ finality: Finality, _ hash: Hash32) async throws(RPCError) {
         guard !hash.isZero else { return }
         guard case .declared(_, _, let error) = try await request(.declare(finality, hash)) else {
             throw Self.isStopping
         }
-        guard error != nil else { return }
-        // A node that doesn't execute may lack old blocks.
-        let isKnown = try await context.read { (chain) throws(RPCError) in
-            try chain.load { () throws(StorageError) in try chain.store.contains(hash) }
-        }
-        if isExecuting || isKnown {
-            throw .invalidForkchoiceState("the \(finality.rawValue) block isn't in the canonical chain")
-        }
+        if let error, case .storage = error.reason { throw .internalError("\(error)") }
     }
 
     // MARK: engine_getPayload
@@ -172,9 +193,10 @@ actor Engine {
             list.write(list: draft.withdrawals)
             list.write(draft.parentBeaconBlockRoot)
             list.write(draft.slotNumber)
+            if let target = attributes.targetGasLimit { list.write(target) }
         }
         let id = [UInt8(version)] + SHA256.hash(writer.bytes).bytes[1..<8]
-        await payloads.begin(id, draft)
+        await payloads.begin(id, draft, targetGasLimit: attributes.targetGasLimit)
         return id
     }
 

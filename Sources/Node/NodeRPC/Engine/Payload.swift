@@ -25,7 +25,7 @@ struct Payload: Sendable {
         guard let executor = configuration.executor else { throw .execution(.notExecuting) }
         let config = configuration.genesis.config
         var builder = BlockBuilder(
-            chain: chain, config: config, executor: executor, targetGasLimit: configuration.targetGasLimit)
+            chain: chain, config: config, executor: executor, chosenGasLimit: configuration.chosenGasLimit)
         builder.takesBlobs = true
         let parent: ChainHead?
         do throws(StorageError) { parent = try chain.head(draft.parent) } catch { throw .execution(.storage(error)) }

@@ -39,11 +39,13 @@ actor PayloadBuilder {
     }
 
     /// Begins to build a payload, unless that has been done.
-    func begin(_ id: [UInt8], _ draft: BlockDraft) {
+    ///
+    /// - Parameter targetGasLimit: the consensus client's target, which overrides the operator's.
+    func begin(_ id: [UInt8], _ draft: BlockDraft, targetGasLimit: UInt64?) {
         guard !drafts.contains(where: { $0.id == id }) else { return }
         drafts.append(Draft(id: id, draft: draft))
         if drafts.count > Self.maxDrafts { drafts.removeFirst() }
-        Task { await improve(id, draft) }
+        Task { await improve(id, draft, targetGasLimit) }
     }
 
     /// The best payload until now.
@@ -64,7 +66,7 @@ actor PayloadBuilder {
         }
     }
 
-    private func improve(_ id: [UInt8], _ draft: BlockDraft) async {
+    private func improve(_ id: [UInt8], _ draft: BlockDraft, _ targetGasLimit: UInt64?) async {
         let end = ContinuousClock.now + Self.lifetime
         var tried: [Hash32]?
         // Only the latest payload is improved: who has the client build another one hardly wants those before.
@@ -72,7 +74,8 @@ actor PayloadBuilder {
             drafts.contains(where: { $0.id == id && !$0.isFetched })
         {
             let chain = try? await node.service.chain { ($0.configuration, $0.candidates) }
-            guard let (configuration, pool) = chain else { return }
+            guard case (var configuration, let pool)? = chain else { return }
+            if let targetGasLimit { configuration.targetGasLimit = targetGasLimit }
             if tried == nil { adopt(await build(draft, [], configuration), for: id) }
             let hashes = pool.map(\.hash)
             if hashes != tried {

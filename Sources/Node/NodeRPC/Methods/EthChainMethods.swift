@@ -38,8 +38,8 @@ extension ChainReader {
     /// - Parameter history: the number of newest blocks that keep their bodies and receipts; nil for all.
     fileprivate func capabilities(history: UInt64?) throws(RPCError) -> JSON {
         let (head, state) = (try head(), try load { () throws(StorageError) in try store.stateHead() })
-        let oldest = try load { () throws(StorageError) in try store.historyStart() }
-        let blocks = Self.resource(from: oldest, window: history)
+        let oldest = try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
+        let blocks = Self.resource(from: oldest > head.number ? nil : oldest, window: history == .max ? nil : history)
         return [
             "head": ["number": .quantity(head.number), "hash": .data(head.hash)],
             "state": Self.resource(from: state?.rowsFrom, window: store.statesKept == .max ? nil : store.statesKept),

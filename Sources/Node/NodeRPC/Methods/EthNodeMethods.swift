@@ -35,6 +35,7 @@ extension RPCMethod {
                 JSON.Member("startingBlock", .quantity(start)), JSON.Member("currentBlock", .quantity(sync.current)),
                 JSON.Member("highestBlock", .quantity(sync.target)),
             ]
+            if let warning = chain.sync.warning { members.append("waitingFor", .string(warning)) }
             if !chain.phases.isEmpty { members.append("stages", .array(chain.phases.map(JSON.phase))) }
             return .object(members)
         },

@@ -29,6 +29,7 @@ package final class ClientActivity: Sendable {
     private struct State {
         var calls: [String: Calls] = [:]
         var forkchoice: ContinuousClock.Instant?
+        var rejection: EngineSecret.Refusal?
         var follower: AsyncStream<ClientCall>.Continuation?
     }
 
@@ -60,6 +61,12 @@ package final class ClientActivity: Sendable {
 
     /// A consensus client has chosen the head, or is expected to do so from now on.
     func noteForkchoice() { state.withLock { $0.forkchoice = .now } }
+
+    /// A request to the Engine API had no valid JWT.
+    func noteRejection(_ reason: EngineSecret.Refusal) { state.withLock { $0.rejection = reason } }
+
+    /// Returns the reason of the last rejected JWT since the previous call.
+    func takeRejection() -> EngineSecret.Refusal? { state.withLock { $0.rejection.take() } }
 
     /// The methods that were called, by name.
     var calls: [(method: String, calls: Calls)] {

@@ -40,7 +40,10 @@ struct ChainReader: Sendable {
         case .latest, .pending: return try head().hash
         // The first block that is there as a whole, as in go-ethereum.
         case .earliest:
-            return try load { () throws(StorageError) in try store.canonicalHash(try store.historyStart()) }
+            let head: UInt64 = try head().number
+            return try load { () throws(StorageError) in
+                try store.canonicalHash(min(head, try ChainHistory(store).firstCompleteBlock()))
+            }
         case .number(let number): return try load { () throws(StorageError) in try store.canonicalHash(number) }
         case .safe: return try newest(.safe)
         case .finalized: return try newest(.finalized)
@@ -63,13 +66,14 @@ struct ChainReader: Sendable {
 
     /// The block that a client names; nil if it is unknown.
     ///
-    /// - Throws: `prunedHistory` if its body was dropped.
+    /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
     func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
         guard let hash = try hash(selector),
             let header = try load({ () throws(StorageError) in try store.header(hash) })
         else { return nil }
         guard let body = try load({ () throws(StorageError) in try store.body(hash) }) else {
-            guard try load({ () throws(StorageError) in try store.historyStart() }) <= header.number else {
+            guard try load({ () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }) <= header.number
+            else {
                 throw .prunedHistory
             }
             throw .failed("header found, but block body is missing")

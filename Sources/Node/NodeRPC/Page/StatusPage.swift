@@ -62,6 +62,7 @@ struct StatusPage: Sendable {
             ("head", "block \(status.head.number), \(status.head.hash), \(Self.time(health.headAge)) old"),
         ]
         if let sync = status.sync { rows.append(("sync", "block \(sync.current) of \(sync.target)")) }
+        if let warning = chain.sync.warning { rows.append(("waiting", warning)) }
         rows += chain.phases.filter { $0.kind != .blocks }.map { ($0.kind.rawValue, $0.description) }
         rows += [
             ("peers", "\(node.status.peerCount)"),

@@ -5,6 +5,7 @@ import NodeCore
 import Reach
 import SansIO
 import Storage
+import Sync
 
 /// The answer of `GET /health`: whether the node has enough peers and a recent head, and its transactions get mined.
 struct NodeHealth: Sendable {
@@ -34,6 +35,7 @@ struct NodeHealth: Sendable {
     let peerCount: Int
     let chain: ChainStatus
     let transactions: TransactionActivity
+    let sync: SyncStatus
     /// A node that others can't reach is healthy too.
     let reach: ReachStatus?
     /// Why the database can't be written; nil if it can.
@@ -46,7 +48,7 @@ struct NodeHealth: Sendable {
         peerCount = node.status.peerCount
         self.chain = chain.status
         transactions = chain.transactions
-        reach = node.reach
+        (sync, reach) = (chain.sync, node.reach)
         storeFailure = chain.standstill.storeFailure
         self.now = now
     }
@@ -68,6 +70,8 @@ struct NodeHealth: Sendable {
         if transactions.stalledLocals.count > thresholds.maxStalled, let warning = transactions.stallWarning {
             reasons.append(warning)
         }
+        // A node without old history serves its clients all the same.
+        if sync.stage != .history, let warning = sync.warning { reasons.append(warning) }
         return reasons
     }
 

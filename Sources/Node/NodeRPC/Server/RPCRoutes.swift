@@ -14,7 +14,7 @@ struct RPCRoutes: Sendable {
     init(_ dispatcher: Dispatcher, _ options: RPCOptions) {
         (self.dispatcher, self.options) = (dispatcher, options)
         let context = dispatcher.context
-        tokens = context.engine.map { TokenCheck(secret: $0.secret, now: context.now) }
+        tokens = context.engine.map { TokenCheck(secret: $0.secret, clients: context.node.clients, now: context.now) }
         hosts = HostCheck(options.allowedHosts)
         origins = CrossOrigin(allowedOrigins: options.allowedOrigins)
         monitoring = MonitoringRoutes(

@@ -103,10 +103,21 @@ public actor RPCServer {
         engineOf node: RunningNode, secret: EngineSecret, host: String = "127.0.0.1", port: Int = 8551,
         logger: Logger = Logger(label: "starling.engine"), onPause: @escaping @Sendable () -> Void = {}
     ) {
+        // The token shows that no web page sends the request.
+        self.init(
+            engineOf: node, secret: secret, host: host, port: port, allowedHosts: ["*"], logger: logger,
+            onPause: onPause)
+    }
+
+    /// Creates a server of the Engine API that accepts only some names in the Host header.
+    package init(
+        engineOf node: RunningNode, secret: EngineSecret, host: String, port: Int, allowedHosts: [String],
+        logger: Logger,
+        onPause: @escaping @Sendable () -> Void
+    ) {
         var options = RPCOptions()
         options.namespaces = ["engine", "eth"]
-        // The token shows that no web page sends the request.
-        options.allowedHosts = ["*"]
+        options.allowedHosts = allowedHosts
         // A payload in hexadecimal digits is twice as large as its block.
         options.maxBodyBytes = 64 << 20
         options.maxHeldBytes = 256 << 20

@@ -24,6 +24,7 @@ struct RecordedChain {
     private let history: UInt64?
     private let stateHistory: UInt64
     private let newestEth: UInt64?
+    /// 0 for the default.
     private let targetGasLimit: UInt64
     private let pool: PoolLimits
     private let isPrivate: Bool
@@ -37,7 +38,8 @@ struct RecordedChain {
         if blobs == .refused { chain.blobVerifier = nil }
         chain.buildsWithBlobs = blobs == .built
         (chain.trust, chain.sync, chain.history, chain.stateHistory) = (trust, sync, history, stateHistory)
-        (chain.newestEth, chain.targetGasLimit, chain.pool) = (newestEth, targetGasLimit, pool)
+        (chain.newestEth, chain.pool) = (newestEth, pool)
+        chain.chosenGasLimit = targetGasLimit == 0 ? nil : targetGasLimit
         chain.hasPrivateTransactions = isPrivate
         return chain
     }
@@ -61,7 +63,8 @@ extension RecordedChain: Field {
             blobs: chain.blobVerifier == nil ? .refused : chain.buildsWithBlobs ? .built : .verified,
             trust: chain.trust,
             sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
-            targetGasLimit: chain.targetGasLimit, pool: chain.pool, isPrivate: chain.hasPrivateTransactions)
+            targetGasLimit: chain.chosenGasLimit.map { max($0, 1) } ?? 0, pool: chain.pool,
+            isPrivate: chain.hasPrivateTransactions)
     }
 
     private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }

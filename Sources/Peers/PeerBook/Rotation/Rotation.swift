@@ -29,6 +29,8 @@ struct Rotation: Sendable {
     var isSyncing = false
     /// Peers announce blocks, but the chain doesn't advance.
     private(set) var isHeldUp = false
+    /// False where a consensus client delivers the blocks.
+    private var expectsBlocks: Bool = true
 
     /// When the next peer is rotated out at random.
     private(set) var nextRotation = Instant.distantFuture
@@ -106,7 +108,9 @@ struct Rotation: Sendable {
     // MARK: Dialed peers
 
     /// Notes whether the chain is held up. If it is, the next check for idle peers comes soon.
-    mutating func setHeldUp(_ isHeldUp: Bool, now: Instant) {
+    mutating func setHeldUp(_ value: Bool?, now: Instant) {
+        expectsBlocks = value != nil
+        let isHeldUp: Bool = value ?? false
         guard isHeldUp != self.isHeldUp else { return }
         self.isHeldUp = isHeldUp
         if isHeldUp, let next = nextIdlerCheck { nextIdlerCheck = min(next, now + limits.quietIdlerInterval) }
@@ -162,7 +166,9 @@ struct Rotation: Sendable {
     /// first block may withhold the others. In a local network that is the only case: nothing may be happening there,
     /// and dials are repeated soon.
     func endingTrials(among peers: [SlotHolder], readyCandidates: Int, now: Instant) -> [SlotHolder] {
-        guard isHeldUp || !isSyncing && !peers.contains(where: { $0.contribution == .blocks }) else { return [] }
+        guard expectsBlocks, isHeldUp || !isSyncing && !peers.contains(where: { $0.contribution == .blocks }) else {
+            return []
+        }
         return peers.filter { $0.kind == .dialed && !$0.isExempt && (isHeldUp || !$0.ip.isLAN) }
             .sorted { ($1.since, $1.connection) < ($0.since, $0.connection) }
             .prefix(min(limits.maxTrials, readyCandidates))

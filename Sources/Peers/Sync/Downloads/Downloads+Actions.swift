@@ -10,6 +10,8 @@ extension Downloads {
         case .bodies: bodies.takeActions().map { action($0, .bodies, of: source) }
         case .receipts: receipts.takeActions().map { action($0, .receipts, of: source) }
         case .accessLists: accessLists.takeActions().map { action($0, .accessLists, of: source) }
+        case .oldBodies: backfill.bodies.takeActions().map { action($0, .bodies, of: source) }
+        case .oldReceipts: backfill.receipts.takeActions().map { action($0, .receipts, of: source) }
         case .headers: headers.takeActions().map { action($0) }
         case .blocks: outbox.drain() + blocks.takeActions().compactMap { action($0) }
         // The state may need access lists.
@@ -25,6 +27,8 @@ extension Downloads {
         case .records(.bodies, let result): bodies.taskCompleted(result, now: now)
         case .records(.receipts, let result): receipts.taskCompleted(result, now: now)
         case .records(.accessLists, let result): accessLists.taskCompleted(result, now: now)
+        case .backfill(.bodies, let result): backfill.bodies.taskCompleted(result, now: now)
+        case .backfill(_, let result): backfill.receipts.taskCompleted(result, now: now)
         case .headers(let result): headers.taskCompleted(result, now: now)
         case .blocks(let result): blocks.taskCompleted(result, now: now)
         case .state(let result): states.downloader.taskCompleted(result, now: now)
@@ -47,6 +51,8 @@ extension Downloads {
         switch action {
         case .send(let message, let peer): send(message, of: source, to: peer)
         case .ask(let message, let peer): ask(message, of: source, peer: peer)
+        case .run(let task) where source == .oldBodies || source == .oldReceipts:
+            .run(DownloadJob(name: "backfill history") { .backfill(kind, task.run(on: $0)) })
         case .run(let task): .run(DownloadJob(name: "check records") { .records(kind, task.run(on: $0)) })
         case .report(let offence, let peer): .report(offence, by: peer)
         case .credit(let merit, let peer, let bytes, let latency):

@@ -14,7 +14,7 @@ import Storage
 package struct Downloads: Sendable {
     /// The downloaders, in the order in which their actions are carried out.
     package enum Source: CaseIterable, Sendable {
-        case bodies, receipts, accessLists, headers, blocks, state, inquiry
+        case bodies, receipts, accessLists, headers, blocks, state, inquiry, oldBodies, oldReceipts
     }
 
     /// Whole blocks of the best chain that peers have.
@@ -26,6 +26,7 @@ package struct Downloads: Sendable {
     /// Idle on a chain that the node executes, like `accessLists`.
     package var receipts = RecordDownloader(.receipts)
     package var accessLists = RecordDownloader(.accessLists)
+    package var backfill: Backfill = Backfill()
     /// The state of a recent block, where the node doesn't execute all blocks.
     package var states: StateSync
 
@@ -45,6 +46,8 @@ package struct Downloads: Sendable {
         note(bodies.deadline)
         note(receipts.deadline)
         note(accessLists.deadline)
+        note(backfill.bodies.deadline)
+        note(backfill.receipts.deadline)
         note(states.downloader.deadline)
         note(states.inquiry.deadline)
         return earliest < .distantFuture ? earliest : nil
@@ -65,12 +68,17 @@ package struct Downloads: Sendable {
         return top
     }
 
+    /// The oldest block whose body any peer claims to have; nil without peers.
+    package var oldestOffered: UInt64? { bodies.oldestOffered }
+
     /// Handles timeouts. Call it when `deadline` is reached.
     package mutating func deadlineReached(now: Instant) {
         blocks.deadlineReached(now: now)
         headers.deadlineReached(now: now)
         bodies.deadlineReached(now: now)
         receipts.deadlineReached(now: now)
+        backfill.bodies.deadlineReached(now: now)
+        backfill.receipts.deadlineReached(now: now)
         accessLists.deadlineReached(now: now)
         states.downloader.deadlineReached(now: now)
         states.inquiry.deadlineReached(now: now)
@@ -87,6 +95,8 @@ package struct Downloads: Sendable {
         headers.peerJoined(peer, latest: range?.latest, now: now)
         bodies.peerJoined(peer, range: range, now: now)
         receipts.peerJoined(peer, range: range, now: now)
+        backfill.bodies.peerJoined(peer, range: range, now: now)
+        backfill.receipts.peerJoined(peer, range: range, now: now)
         accessLists.peerJoined(peer, snap: snap, range: range, now: now)
         if let range { blocks.earliestChanged(of: peer, to: range.earliest) }
     }
@@ -96,6 +106,8 @@ package struct Downloads: Sendable {
         headers.latestChanged(of: peer, to: range.latest)
         bodies.rangeChanged(of: peer, to: range, now: now)
         receipts.rangeChanged(of: peer, to: range, now: now)
+        backfill.bodies.rangeChanged(of: peer, to: range, now: now)
+        backfill.receipts.rangeChanged(of: peer, to: range, now: now)
         accessLists.rangeChanged(of: peer, to: range, now: now)
         blocks.earliestChanged(of: peer, to: range.earliest)
         blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now)
@@ -107,6 +119,8 @@ package struct Downloads: Sendable {
         headers.peerLeft(peer, now: now)
         bodies.peerLeft(peer, now: now)
         receipts.peerLeft(peer, now: now)
+        backfill.bodies.peerLeft(peer, now: now)
+        backfill.receipts.peerLeft(peer, now: now)
         accessLists.peerLeft(peer, now: now)
         requests.removeAll(of: peer)
     }
@@ -141,6 +155,10 @@ package struct Downloads: Sendable {
             self.bodies.received(.bodies(bodies), requestID: id, from: peer, now: now)
         case (.receipts, .receipts(_, let receipts)):
             self.receipts.received(.receipts(receipts), requestID: id, from: peer, now: now)
+        case (.oldBodies, .blockBodies(_, let bodies)):
+            backfill.bodies.received(.bodies(bodies), requestID: id, from: peer, now: now)
+        case (.oldReceipts, .receipts(_, let receipts)):
+            backfill.receipts.received(.receipts(receipts), requestID: id, from: peer, now: now)
         case (.accessLists, .blockAccessLists(_, let lists)):
             accessLists.received(.accessLists(lists), requestID: id, from: peer, now: now)
         default: return unexpected(number, from: peer)

@@ -41,6 +41,7 @@ package struct DownloadJob: Sendable {
     /// The result, for the downloader that has wanted it.
     package enum Result: Sendable {
         case records(RecordKind, RecordTask.Result)
+        case backfill(RecordKind, RecordTask.Result)
         case headers(TrustedHeadersTask.Result)
         case blocks(DownloadTaskResult)
         case state(StateTask.Result)

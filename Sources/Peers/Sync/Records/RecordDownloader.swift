@@ -66,6 +66,7 @@ public struct RecordDownloader: Sendable {
     private static let pause = Duration.seconds(30)
 
     private let kind: RecordKind
+    private let order: RecordOrder
     private var peers: [ConnectionID: Entry] = [:]
     private var wanted = WantedBlocks(last: 0)
     /// The blocks to request.
@@ -88,8 +89,11 @@ public struct RecordDownloader: Sendable {
     private var outbox = Outbox<Action>()
 
     /// A downloader that waits for `wantedChanged`.
-    public init(_ kind: RecordKind) {
-        self.kind = kind
+    public init(_ kind: RecordKind) { self.init(kind, order: .oldestFirst) }
+
+    /// With `newestFirst`, "first" and "lowest" in this type mean the highest block, and the cursor isn't stored.
+    package init(_ kind: RecordKind, order: RecordOrder) {
+        (self.kind, self.order) = (kind, order)
         requests = RequestTable(maxPerPeer: 1, maxCount: 64)
     }
 
@@ -113,11 +117,11 @@ public struct RecordDownloader: Sendable {
     /// All wanted blocks below this one have their records; nil before the first look-up.
     public var firstMissing: UInt64? {
         guard let next else { return nil }
-        var first = min(next, orphans.min() ?? next)
-        for block in missing where block.number < first { first = block.number }
+        var first: UInt64 = orphans.reduce(next, order.earlier)
+        for block in missing { first = order.earlier(first, block.number) }
         for entry in peers.values {
             if let number = entry.request?.blocks[0].number ?? entry.partial?.block.number {
-                first = min(first, number)
+                first = order.earlier(first, number)
             }
         }
         return first
@@ -128,6 +132,9 @@ public struct RecordDownloader: Sendable {
         guard let first = firstMissing, first <= wanted.last else { return nil }
         return (max(first, wanted.first) - wanted.first, wanted.count)
     }
+
+    /// The oldest block that any peer claims to have; nil without peers.
+    var oldestOffered: UInt64? { peers.values.lazy.map(\.range.lowerBound).min() }
 
     /// Adds a peer that has sent its Status.
     ///
@@ -172,13 +179,13 @@ public struct RecordDownloader: Sendable {
     ///
     /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
     public mutating func wantedChanged(to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant) {
-        if let changed, changed <= self.wanted.last {
+        if let changed, order == .newestFirst || changed <= self.wanted.last {
             round += 1
             lookAgain(from: changed)
         }
-        if wanted.first > self.wanted.first {
-            missing.removeAll { $0.number < wanted.first }
-            next = next.map { max($0, wanted.first) }
+        if wanted.first > self.wanted.first || wanted.skipped != self.wanted.skipped {
+            missing.removeAll(where: wanted.excludes)
+            if order == .oldestFirst { next = next.map { max($0, wanted.first) } }
         }
         self.wanted = wanted
         proceed(now)
@@ -193,8 +200,8 @@ public struct RecordDownloader: Sendable {
     }
 
     private mutating func lookAgain(from number: UInt64) {
-        missing.removeAll { $0.number >= number }
-        next = next.map { min($0, number) }
+        missing.removeAll { [order] in order.rank($0.number) >= order.rank(number) }
+        next = next.map { order.earlier($0, number) }
         isLookUpStale = isLookingUp
     }
 
@@ -232,8 +239,8 @@ public struct RecordDownloader: Sendable {
                 isLookUpStale = false
                 break
             }
-            missing.append(contentsOf: blocks.drop { $0.number < wanted.first })
-            self.next = max(next, wanted.first)
+            missing.append(contentsOf: blocks.filter { !wanted.excludes($0) })
+            self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let request, let peer):
             if !checked.isValid { outbox.append(.report(.invalidResponse, by: peer)) }
             let isUseful = checked.isValid && checked.rest.count < request.blocks.count || checked.partial != nil
@@ -292,7 +299,7 @@ public struct RecordDownloader: Sendable {
     private mutating func giveBack(_ request: Request, _ blocks: [BlockID]) {
         guard !request.isGivenUp, !request.isUrgent, let first = blocks.first else { return }
         guard request.round == round else { return lookAgain(from: first.number) }
-        missing.prepend(contentsOf: blocks.drop { $0.number < wanted.first })
+        missing.prepend(contentsOf: blocks.filter { !wanted.excludes($0) })
     }
 
     private mutating func proceed(_ now: Instant) {
@@ -301,9 +308,9 @@ public struct RecordDownloader: Sendable {
             guard resumesAt <= now else { return }
             self.resumesAt = nil
         }
-        if !isLookingUp, missing.count < Self.lowMark, next ?? 0 <= wanted.last, wanted.count > 0 {
+        if !isLookingUp, missing.count < Self.lowMark, wanted.count > 0, let work = nextLookUp {
             isLookingUp = true
-            outbox.append(.run(RecordTask(kind: kind, work: .lookUp(wanted, from: next, done: firstMissing))))
+            outbox.append(.run(RecordTask(kind: kind, work: work)))
         }
         let hasPartial = peers.values.indices.contains { peers.values[$0].partial?.block != nil }
         guard !missing.isEmpty || !urgent.isEmpty || !requests.isEmpty || hasPartial else { return }
@@ -323,15 +330,24 @@ public struct RecordDownloader: Sendable {
         }
     }
 
+    private var nextLookUp: RecordTask.Work? {
+        guard order == .newestFirst else {
+            return next ?? 0 <= wanted.last ? .lookUp(wanted, from: next, done: firstMissing) : nil
+        }
+        let top: UInt64 = min(next ?? .max, wanted.last)
+        return top >= wanted.first ? .lookDown(wanted.first...top) : nil
+    }
+
     /// The lowest missing block is late, which may hold up the chain. That is no offence, but another peer is asked too.
     private mutating func replaceLatePeer(_ now: Instant) {
         let late = peers.values.filter {
             $0.request.map { !$0.isGivenUp && now - $0.sentAt >= Self.latePatience } ?? false
                 && requests.count(of: $0.peer) > 0
         }
-        guard let slowest = late.min(by: { ($0.lowest, $0.peer.connection) < ($1.lowest, $1.peer.connection) }),
+        func rank(_ entry: Entry) -> UInt64 { entry.request.map { order.rank($0.blocks[0].number) } ?? .max }
+        guard let slowest = late.min(by: { (rank($0), $0.peer.connection) < (rank($1), $1.peer.connection) }),
             let request = slowest.request,
-            missing.allSatisfy({ $0.number > slowest.lowest })
+            missing.allSatisfy({ order.rank($0.number) > rank(slowest) })
         else { return }
         giveBack(request, request.blocks)
         peers[slowest.peer.connection]?.request?.isGivenUp = true
@@ -340,7 +356,8 @@ public struct RecordDownloader: Sendable {
 
     /// Removes the first missing blocks that a peer has, as many as it sends at once; nil if there are none.
     private mutating func claim(for entry: Entry) -> Request? {
-        guard urgent.isEmpty else {
+        // A peer may have blocks above the range that it has announced, but none below.
+        if let first = urgent.first, first.number >= entry.range.lowerBound {
             defer { urgent.removeFirst(min(entry.size.count, urgent.count)) }
             return Request(blocks: Array(urgent.prefix(entry.size.count)), isUrgent: true)
         }
@@ -366,9 +383,4 @@ public struct RecordDownloader: Sendable {
             outbox.append(.send(kind.request(id, hashes, skipping: skipping), to: peer))
         }
     }
-}
-
-extension RecordDownloader.Entry {
-    /// The number of the first block that it was asked for.
-    fileprivate var lowest: UInt64 { request?.blocks[0].number ?? .max }
 }

@@ -89,10 +89,24 @@ public struct WantedBlocks: Hashable, Sendable {
     public var last: UInt64
     /// The numbers of those that are on the trusted chain, and may not be canonical yet.
     public var trusted: Range<UInt64>
+    /// The blocks that are left to history backfill.
+    package var skipped: [Range<UInt64>] = []
 
     public init(first: UInt64 = 1, last: UInt64, trusted: Range<UInt64> = 0..<0) {
         (self.first, self.last, self.trusted) = (max(1, first), last, trusted)
     }
 
     var count: UInt64 { last < first ? 0 : last - first + 1 }
+
+    func excludes(_ block: BlockID) -> Bool { block.number < first || skipped.contains { $0.contains(block.number) } }
+}
+
+/// The order in which a `RecordDownloader` requests blocks.
+package enum RecordOrder: Sendable {
+    case oldestFirst, newestFirst
+
+    /// A key by which earlier blocks sort first.
+    func rank(_ number: UInt64) -> UInt64 { self == .oldestFirst ? number : ~number }
+
+    func earlier(_ one: UInt64, _ other: UInt64) -> UInt64 { rank(one) <= rank(other) ? one : other }
 }

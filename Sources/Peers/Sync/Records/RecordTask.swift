@@ -15,6 +15,8 @@ public struct RecordTask: Sendable {
     enum Work: Sendable {
         /// `from` is nil for the first block without a record, as the store knows it. All blocks below `done` have theirs.
         case lookUp(WantedBlocks, from: UInt64?, done: UInt64?)
+        /// Looks up blocks from the top of a range downwards.
+        case lookDown(ClosedRange<UInt64>)
         case check(EncodedRecords, RecordDownloader.Request, Peer)
     }
 
@@ -32,7 +34,7 @@ public struct RecordTask: Sendable {
 
     /// The result of checking a response.
     struct Checked: Sendable {
-        /// The requested blocks whose records aren't stored, by ascending number.
+        /// The requested blocks whose records aren't stored, in the order of the request.
         var rest: [BlockID] = []
         /// Whether all records match the headers.
         var isValid = true
@@ -54,7 +56,7 @@ public struct RecordTask: Sendable {
     /// Runs the task.
     public func run(on chain: ChainStore) -> Result {
         do throws(StorageError) { return Result(outcome: try outcome(chain)) } catch {
-            let isOfLookUp = if case .lookUp = work { true } else { false }
+            let isOfLookUp = if case .check = work { false } else { true }
             return Result(outcome: .failed(error, isOfLookUp: isOfLookUp))
         }
     }
@@ -62,6 +64,7 @@ public struct RecordTask: Sendable {
     private func outcome(_ chain: ChainStore) throws(StorageError) -> Result.Outcome {
         switch work {
         case .lookUp(let wanted, let first, let done): try lookUp(wanted, from: first, done: done, chain)
+        case .lookDown(let numbers): try lookDown(numbers, chain)
         case .check(.bodies(let bodies), let request, let peer):
             .checked(try check(bodies, request, chain), request, peer)
         case .check(.receipts(let receipts), let request, let peer):
@@ -80,10 +83,15 @@ public struct RecordTask: Sendable {
             let known = try chain.firstMissing(in: kind.column)
             number = max(wanted.first, known - min(known, Self.overlap))
         }
-        let end = number + UInt64(Self.maxLookUps)
+        var budget: Int = Self.maxLookUps
         var batch = WriteBatch()
         if let done { batch.put(firstMissing: done, in: kind.column) }
-        while number <= wanted.last, number < end, found.count < Self.maxFound {
+        while number <= wanted.last, budget > 0, found.count < Self.maxFound {
+            if let skipped = wanted.skipped.first(where: { $0.contains(number) }) {
+                number = min(skipped.upperBound, wanted.last + 1)
+                continue
+            }
+            budget -= 1
             var hash = wanted.trusted.contains(number) ? try chain.trustedHash(number) : nil
             if hash == nil { hash = try chain.canonicalHash(number) }
             if let hash, try isMissing(number, hash, chain, &batch) {
@@ -93,6 +101,19 @@ public struct RecordTask: Sendable {
         }
         try chain.store.write(batch, durable: false)
         return .missing(found, next: number)
+    }
+
+    private func lookDown(_ numbers: ClosedRange<UInt64>, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
+        var (found, batch): ([BlockID], WriteBatch) = ([], WriteBatch())
+        var next: UInt64 = numbers.upperBound
+        for number in numbers.reversed().prefix(Self.maxLookUps) where found.count < Self.maxFound {
+            if let hash = try chain.canonicalHash(number), try isMissing(number, hash, chain, &batch) {
+                found.append(BlockID(number: number, hash: hash))
+            }
+            next = number - 1
+        }
+        try chain.store.write(batch, durable: false)
+        return .missing(found, next: next)
     }
 
     /// Whether a block's record must be requested. If the header shows an empty record, it is stored at once.

@@ -52,6 +52,8 @@ public struct HostProgress: Hashable, Sendable {
     public var isSyncing: Bool
     /// Nothing new has arrived for a long time, although peers claim to have more: the peer book tries others.
     public var isHeldUp: Bool
+    /// Whether new blocks come from peers. Under proof of stake they come from the consensus client.
+    package var expectsDeliveries: Bool = true
 
     public init(isSyncing: Bool, isHeldUp: Bool) {
         self.isSyncing = isSyncing

@@ -48,15 +48,6 @@ public struct StateDownloader: Sendable {
         case failed(until: Instant)
     }
 
-    /// Whether the access lists of blocks lead to the pivot.
-    private enum Lists {
-        case untried
-        /// So many of them aren't here yet. `end` is when to give up if no other comes.
-        case awaited(count: Int, until: Instant, end: Instant)
-        /// They don't, with the reason.
-        case useless(String)
-    }
-
     /// With more storages waiting than this, no more accounts are asked for.
     private static let maxWaitingSlots = 8_192
     /// With more changes in memory than this, they are written before more are searched.
@@ -68,9 +59,6 @@ public struct StateDownloader: Sendable {
     /// these bounds: the number of files grows slowly.
     private static let maxStaged = 32 << 20...256 << 20
     private static let timeout = Duration.seconds(15)
-    private static let listPause = Duration.seconds(2)
-    /// After this time without a new one, no peer has the missing access lists.
-    private static let listPatience = Duration.seconds(300)
     private static let diskPause = Duration.seconds(10)
 
     private(set) var phase = Phase.idle
@@ -88,9 +76,9 @@ public struct StateDownloader: Sendable {
     /// The block from whose state the first response was taken; nil if none was. The access lists of later blocks may be needed.
     public private(set) var since: BlockID?
     private var changes = StateChanges()
-    private var lists = Lists.untried
-    /// The pivot to which a task follows access lists. What it says of the lists holds for this one only.
-    private var listsPivot: StatePivot?
+    private var repair: RepairChoice = RepairChoice()
+    /// Counts useful responses and finished steps, so that a stall can be detected.
+    private var steps: UInt64 = 0
     /// Whether `begin` has kept the state that was there.
     private var keepsState = false
     /// The share of all hashes whose accounts are here.
@@ -113,6 +101,17 @@ public struct StateDownloader: Sendable {
 
     /// Whether a state is being fetched.
     public var isActive: Bool { if case .idle = phase { false } else { true } }
+
+    /// The download as the planner sees it; nil if there is none.
+    package var planned: SyncFacts.State? {
+        switch phase {
+        case .idle: nil
+        case .opening, .building, .changing, .failed: .downloading(progress: steps, waitsFor: .localWork)
+        case .fetching: .downloading(progress: steps)
+        case .comparing:
+            .downloading(progress: steps, waitsFor: repair.stuckSince == nil ? .stateNotServed : .noRepairMethod)
+        }
+    }
 
     /// How far each kind of data is. Totals follow from the share of all hashes that is done, since hashes are spread evenly.
     public var phases: [SyncPhase.Kind: (done: UInt64, total: UInt64)] {
@@ -139,8 +138,7 @@ public struct StateDownloader: Sendable {
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
         guard isActive else { return nil }
-        var first = requests.deadline
-        if case .awaited(_, let moment, _) = lists, moment > lastCall { first = min(first ?? moment, moment) }
+        var first: Instant? = .earliest(requests.deadline, repair.deadline(after: lastCall))
         if case .failed(let moment) = phase { return isSettled ? moment : requests.deadline }
         if let review = late.deadline { first = min(first ?? review, review) }
         return peers.values.reduce(first) { earliest, peer in
@@ -167,11 +165,7 @@ public struct StateDownloader: Sendable {
         for (connection, peer) in peers where peer.setbacks == 0 {
             peers[connection]?.pausedUntil = Instant(nanoseconds: .min)
         }
-        if case .awaited(let count, _, let end) = lists {
-            lists = .awaited(count: count, until: now, end: end)
-        } else {
-            lists = .untried
-        }
+        repair.pivotMoved(now: now)
         // What is known to differ is written before the tries of the new pivot are compared.
         parts.compareTries(of: nil)
         proceed(now)
@@ -250,22 +244,26 @@ public struct StateDownloader: Sendable {
         case .opened(let missing, let progress, let isBuilt):
             self.progress = progress
             since = progress.since
+            steps += 1
             (share, parts, changes) = (1, StateParts(), StateChanges())
             add(missing)
-            // Some lists were of use, and the next ones may be.
-            if case .awaited = lists { lists = .untried }
+            repair.progressed()
             phase = isBuilt ? .comparing(hasBegun: false) : .fetching
         case .checked(let check, let request, let peer):
             checking -= 1
             if case .failed = phase { break }
             checked(check, request, by: peer, now: now)
         case .loaded: checking -= 1
-        case .scanned(let scan): build(scan)
+        case .scanned(let scan):
+            steps += 1
+            build(scan)
         case .settled(let pivot): settled(pivot)
-        case .listsMissing(let blocks): awaitLists(of: blocks, now)
+        case .listsMissing(let blocks):
+            phase = .comparing(hasBegun: false)
+            if repair.listsMissing(blocks, hasPeers: hasPeers, now: now) { outbox.append(.fetchLists(blocks)) }
         case .listsUseless(let why):
             phase = .comparing(hasBegun: false)
-            if listsPivot == pivot { lists = .useless(why) }
+            repair.listsFailed(why, pivot: pivot)
         case .outdated(let accounts, let since):
             // What comes from now on is of the newest pivot, or of later ones.
             pivots = Array(pivots.suffix(1))
@@ -297,6 +295,7 @@ public struct StateDownloader: Sendable {
             outbox.append(.report(.invalidResponse, by: peer))
             peers[peer.connection]?.pause(now: now)
         }
+        if check.verdict == .valid { steps += 1 }
         if let progress { self.progress = progress + check.counts }
         // Peers may have had nothing of the first pivot.
         if checking == 0 { since = progress?.since }
@@ -316,24 +315,8 @@ public struct StateDownloader: Sendable {
     /// The state after a block is here.
     private mutating func settled(_ pivot: StatePivot) {
         (phase, pivots, parts, changes) = (.idle, [], StateParts(), StateChanges())
-        (progress, since) = (nil, nil)
+        (progress, since, repair) = (nil, nil, RepairChoice())
         outbox.append(.finished(pivot.block))
-    }
-
-    /// - Parameter blocks: those whose access lists are missing; none if the chain has left the pivot, and another one is awaited.
-    private mutating func awaitLists(of blocks: [BlockID], _ now: Instant) {
-        phase = .comparing(hasBegun: false)
-        var end = now + Self.listPatience
-        // Once a new one has come, the others may come too.
-        if case .awaited(let count, _, let earlier) = lists, count > 0, count <= blocks.count, !peers.isEmpty {
-            end = earlier
-        }
-        if let first = blocks.first, end <= now {
-            lists = .useless("no peer has the access list of block \(first.number)")
-            return
-        }
-        lists = .awaited(count: blocks.count, until: now + Self.listPause, end: end)
-        if !blocks.isEmpty { outbox.append(.fetchLists(blocks)) }
     }
 
     private mutating func add(_ missing: [MissingPart]) {
@@ -351,7 +334,7 @@ public struct StateDownloader: Sendable {
             outbox.append(.run(StateTask(work: .open(keepsState: keepsState, isNew: false))))
         }
         guard let pivot else { return }
-        if case .comparing(hasBegun: false) = phase, isSettled, parts.isEmpty { repair(pivot, now) }
+        if case .comparing(hasBegun: false) = phase, isSettled, parts.isEmpty { beginRepair(pivot, now) }
         request(pivot, now)
         guard isSettled, let progress else { return }
         switch phase {
@@ -367,22 +350,18 @@ public struct StateDownloader: Sendable {
         }
     }
 
-    /// Begins to bring what was fetched from several states to the pivot's: by access lists if blocks have them, else by comparing
-    /// the tries.
-    private mutating func repair(_ pivot: StatePivot, _ now: Instant) {
-        switch lists {
-        case .awaited(_, let moment, _) where moment > now: return
-        case .untried, .awaited:
-            guard let progress else { return }
+    /// Begins to bring what was fetched from several states to the pivot's.
+    private mutating func beginRepair(_ pivot: StatePivot, _ now: Instant) {
+        guard let progress else { return }
+        switch repair.next(for: pivot, peers.values, now: now) {
+        case .wait: break
+        case .followLists:
             phase = .changing
-            listsPivot = pivot
             outbox.append(.run(StateTask(work: .followLists(progress, pivots))))
-        case .useless where peers.values.contains(where: \.hasNodes):
+        case .compareTries:
             phase = .comparing(hasBegun: true)
             parts.compareTries(of: pivot)
-        case .useless(let why):
-            // snap/2 has no trie nodes. Without lists, only a new start leads on.
-            guard !peers.isEmpty else { return }
+        case .restart(let why):
             phase = .opening
             outbox.append(.restarted(why))
             outbox.append(.run(StateTask(work: .open(keepsState: false, isNew: true))))
@@ -432,6 +411,7 @@ public struct StateDownloader: Sendable {
 
     /// What to ask a peer for next. What others wait for comes first.
     private mutating func next(for peer: StatePeer) -> StateRequest.Content? {
+        if case .fetching = phase, let pivot { parts.refreshLargeStorage(to: pivot.root) }
         if let (account, slots) = parts.takeStale() { return .account(account, slots) }
         if let codes = parts.takeCodes() { return .codes(codes) }
         if peer.hasNodes, changes.count <= Self.maxChanges, let nodes = parts.takeNodes() { return .nodes(nodes) }

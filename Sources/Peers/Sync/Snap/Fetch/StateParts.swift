@@ -70,6 +70,16 @@ struct StateParts: Sendable {
         return (account, stale.removeValue(forKey: account) ?? [])
     }
 
+    /// If the next slots are part of a large storage with an outdated root, all its parts wait for one request for the account.
+    ///
+    /// Otherwise each part would cost a discarded response after each move of the pivot.
+    mutating func refreshLargeStorage(to state: Hash32) {
+        guard let first = slots.first, first.range != .all, first.state != state else { return }
+        func isOutdated(_ part: MissingSlots) -> Bool { part.account == first.account && part.state != state }
+        stale[first.account, default: []] += slots.filter(isOutdated)
+        slots.removeAll(where: isOutdated)
+    }
+
     mutating func takeAccounts() -> HashRange? { accounts.popLast() }
 
     /// Whole storages, or one part of a large one.

@@ -1,0 +1,116 @@
+import Chain
+import KeyValue
+import Primitives
+import RLP
+
+/// Keeps track of which canonical blocks have their history: body, receipts and entries in the transaction index.
+///
+/// The methods that write must not run beside an import.
+package struct ChainHistory: Sendable {
+    /// The maximum number of transactions that one call of `closeGap` indexes, so that imports get their turn.
+    private static let maxIndexed: Int = 16_384
+
+    private let chain: ChainStore
+
+    package init(_ chain: ChainStore) { self.chain = chain }
+
+    /// Returns the stored gaps; nil if this database has never recorded any.
+    package func gaps() throws(StorageError) -> HistoryGaps? {
+        guard let bytes = try chain.store.get(Schema.gapsKey, in: .metadata) else { return nil }
+        var gaps: HistoryGaps = HistoryGaps()
+        do throws(RLPError) {
+            var reader: RLPReader = RLPReader(bytes)
+            var list: RLPReader = try reader.readList()
+            while !list.isAtEnd {
+                let (start, end): (UInt64, UInt64) = (try list.read(), try list.read())
+                guard start < end else { throw .invalidValue }
+                gaps.insert(start..<end)
+            }
+        } catch {
+            throw .malformedRecord(.metadata, key: Schema.gapsKey, error)
+        }
+        return gaps
+    }
+
+    /// Returns the first block from which all canonical blocks have their history.
+    package func firstCompleteBlock() throws(StorageError) -> UInt64 {
+        max(try chain.historyStart(), try gaps()?.end ?? 0)
+    }
+
+    /// Records that a batch makes blocks canonical without their bodies. Pruned blocks aren't a gap.
+    package func addGap(_ numbers: ClosedRange<UInt64>, to batch: inout WriteBatch) throws(StorageError) {
+        let start: UInt64 = max(numbers.lowerBound, try chain.historyStart())
+        guard start <= numbers.upperBound else { return }
+        var gaps: HistoryGaps = try self.gaps() ?? HistoryGaps()
+        gaps.insert(start..<numbers.upperBound + 1)
+        batch.put(gaps)
+    }
+
+    /// Indexes the transactions of backfilled blocks, newest first, and removes those blocks from the gaps.
+    ///
+    /// - Returns: false if it stopped at a block without body or receipts.
+    package func closeGap(_ numbers: Range<UInt64>) throws(StorageError) -> Bool {
+        var batch: WriteBatch = WriteBatch()
+        var (low, indexed, isComplete): (UInt64, Int, Bool) = (numbers.upperBound, 0, true)
+        while low > numbers.lowerBound, indexed < Self.maxIndexed {
+            // After a reorganization a gap may reach above the head.
+            if let hash = try chain.canonicalHash(low - 1) {
+                guard let body = try chain.body(number: low - 1, hash: hash),
+                    try chain.hasRecord(in: .receipts, number: low - 1, hash: hash)
+                else {
+                    isComplete = false
+                    break
+                }
+                batch.index(body.transactions, of: low - 1)
+                indexed += body.transactions.count + 4
+            }
+            low -= 1
+        }
+        var gaps: HistoryGaps = try self.gaps() ?? HistoryGaps()
+        gaps.remove(low..<numbers.upperBound)
+        batch.put(gaps)
+        try chain.store.write(batch, durable: false)
+        return isComplete
+    }
+
+    /// Prepares a database of a release that didn't record gaps, once, and returns its gaps.
+    ///
+    /// Those releases didn't index backfilled transactions, and could mix two branches in a reorganization across blocks
+    /// without bodies.
+    ///
+    /// - Complexity: reads all canonical headers if the database may have such damage.
+    package func adopt(head: ChainHead) throws(StorageError) -> HistoryGaps {
+        if let gaps = try self.gaps() { return gaps }
+        var (gaps, batch): (HistoryGaps, WriteBatch) = (HistoryGaps(), WriteBatch())
+        let start: UInt64 = try chain.historyStart()
+        let hasBody: Bool = try chain.hasRecord(in: .bodies, number: head.number, hash: head.hash)
+        if head.number >= max(1, start), try !chain.trustedChain().segments.isEmpty || !hasBody {
+            gaps.insert(max(1, start)..<head.number + 1)
+        }
+        if start > 0 || !gaps.ranges.isEmpty { try relinkCanonicalChain(to: head, &batch) }
+        batch.put(gaps)
+        try chain.store.write(batch, durable: false)
+        return gaps
+    }
+
+    /// Makes the canonical chain the ancestors of its head.
+    private func relinkCanonicalChain(to head: ChainHead, _ batch: inout WriteBatch) throws(StorageError) {
+        var number: UInt64 = head.number + 1
+        while try chain.canonicalHash(number) != nil {
+            batch.deleteCanonical(number, transactions: [])
+            number += 1
+        }
+        var child: Header = head.header
+        var added: WriteBatch = WriteBatch()
+        while child.number > 1, let parent = try chain.header(number: child.number - 1, hash: child.parentHash) {
+            if let wrong = try chain.canonicalHash(parent.number), wrong != child.parentHash {
+                let old: BlockBody? = try chain.body(number: parent.number, hash: wrong)
+                let new: BlockBody? = try chain.body(number: parent.number, hash: child.parentHash)
+                batch.deleteCanonical(parent.number, transactions: old?.transactions ?? [])
+                added.put(canonical: child.parentHash, number: parent.number, new?.transactions ?? [])
+            }
+            child = parent
+        }
+        batch.append(added)
+    }
+}

@@ -1,0 +1,35 @@
+import Chain
+package import Consensus
+import KeyValue
+package import Primitives
+import Storage
+
+/// A trusted chain with an invalid block that came from a peer. The consensus client must be told.
+package struct InvalidChain: Sendable {
+    /// The maximum distance between the invalid block and the tip, whose link is checked in one job.
+    private static let maxLength: UInt64 = 65_536
+
+    /// The newest known descendant of the invalid block.
+    package let tip: Hash32
+    package let error: ImportError
+    /// As `latestValidHash` of the Engine API: the parent if it was executed, or zero if that is a proof-of-work block.
+    package let latestValid: Hash32?
+
+    /// Returns nil unless the error proves a block invalid, and `tip` descends from it.
+    init?(_ error: ImportError, tip: BlockID, _ store: ChainStore) throws(StorageError) {
+        guard case .sender = error.cause, (error.number..<error.number + Self.maxLength).contains(tip.number) else {
+            return nil
+        }
+        var hash: Hash32 = tip.hash
+        for number in (error.number..<tip.number).reversed() {
+            guard let child = try store.header(number: number + 1, hash: hash) else { return nil }
+            hash = child.parentHash
+        }
+        guard hash == error.hash, let parent = try store.header(number: error.number, hash: hash)?.parentHash else {
+            return nil
+        }
+        (self.tip, self.error) = (tip.hash, error)
+        let isMerged: Bool = try store.header(parent)?.difficulty.isZero ?? false
+        latestValid = try store.hasReachedState(after: parent) ? isMerged ? parent : .zero : nil
+    }
+}

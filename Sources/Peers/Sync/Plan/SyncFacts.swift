@@ -1,0 +1,127 @@
+package import SansIO
+package import Storage
+
+/// The input of `SyncPlan`: the options, what is stored, what is trusted, and what peers offer.
+package struct SyncFacts: Sendable {
+    /// The stored state.
+    package enum State: Hashable, Sendable {
+        case absent
+        /// A download was interrupted by a restart.
+        case unfinished
+        /// It is being downloaded. `progress` changes whenever something arrives; `waitsFor` explains a lack of progress.
+        case downloading(progress: UInt64, waitsFor: SyncStatus.Obstacle = .stateNotServed)
+        case atHead
+        /// It is the state after this block, and follows the chain.
+        case behind(UInt64)
+        /// It is the state after this block, and the next block's body or access list is missing.
+        case awaitingBlock(UInt64)
+        /// It is the state after this block, and no stored blocks lead from it to the head.
+        case unreachable(UInt64)
+    }
+
+    // MARK: Options
+
+    package var keepsBodies: Bool = true
+    package var isExecuting: Bool = true
+    /// Whether the state may come from peers (`--sync snap`).
+    package var mayDownloadState: Bool = false
+    /// The oldest block whose history is wanted.
+    package var historyFloor: UInt64 = 0
+
+    // MARK: Stored
+
+    package var head: UInt64 = 0
+    package var state: State = .atHead
+    package var gaps: HistoryGaps = HistoryGaps()
+    /// The lowest trusted block that lacks its body and isn't left to backfill; nil until it is known.
+    package var firstMissingBody: UInt64?
+    /// Whether whole blocks are being downloaded, on a chain whose seals the node checks itself.
+    package var isDownloadingBlocks: Bool = false
+
+    // MARK: Trusted
+
+    /// The highest trusted block whose headers are linked to the local chain, while it hasn't joined that chain.
+    package var linked: UInt64?
+    /// The lowest header of a trusted chain that isn't linked yet.
+    package var unlinked: UInt64?
+    /// The newest block that is proven to be in the chain, by seals or by the operator's trust. Peers' claims don't count.
+    package var proven: UInt64 = 0
+
+    // MARK: Peers
+
+    /// The oldest block whose body any peer claims to have; nil without peers.
+    package var oldestOffered: UInt64?
+    package var hasStatePeers: Bool = false
+    /// Whether a peer has proven that it serves a recent state.
+    package var isStateOffered: Bool = false
+
+    package init() {}
+
+    /// The block after which the state is; nil if there is no complete state.
+    var stateBlock: UInt64? {
+        switch state {
+        case .absent, .unfinished, .downloading: nil
+        case .atHead: head
+        case .behind(let number), .awaitingBlock(let number), .unreachable(let number): number
+        }
+    }
+
+    /// The newest gap, as far as its history is wanted.
+    var wantedGap: Range<UInt64> {
+        keepsBodies ? gaps.ranges.last?.clamped(to: max(1, historyFloor) ..< .max) ?? 0..<0 : 0..<0
+    }
+
+    /// Whether many known blocks have yet to join the chain.
+    var isCatchingUp: Bool { isDownloadingBlocks || linked ?? 0 > head + SyncPlan.minBlocks }
+
+    /// The position of a stage; nil if it has no work.
+    func cursor(of stage: SyncStatus.Stage) -> UInt64? {
+        switch (stage, state) {
+        case (.headers, _): unlinked
+        case (.bodies, _): linked.map { _ in max(head + 1, firstMissingBody ?? 0) }
+        case (.state, .downloading(let progress, _)): progress
+        case (.state, _), (.execution, .atHead), (.execution, .downloading): nil
+        // Whether to execute or to download a state is decided near the head.
+        case (.execution, _): isExecuting && !(mayDownloadState && isCatchingUp) ? stateBlock ?? 0 : nil
+        // It stops quietly at the oldest block that peers offer.
+        case (.history, _): wantedGap.last.flatMap { $0 >= oldestOffered ?? 0 ? $0 : nil }
+        }
+    }
+}
+
+/// Measures how long each stage has gone without progress.
+package struct SyncClocks: Sendable {
+    private var stages: [(cursor: UInt64, since: Instant)?] = SyncStatus.Stage.allCases.map { _ in nil }
+    private var hasPeersSince: Instant?
+    private var now: Instant = Instant(nanoseconds: .min)
+
+    package init() {}
+
+    package mutating func update(_ facts: SyncFacts, now: Instant) {
+        self.now = now
+        hasPeersSince = facts.oldestOffered == nil ? nil : hasPeersSince ?? now
+        for (index, stage) in SyncStatus.Stage.allCases.enumerated() {
+            let cursor: UInt64? = facts.cursor(of: stage)
+            if cursor != stages[index]?.cursor { stages[index] = cursor.map { ($0, now) } }
+        }
+    }
+
+    /// The next time at which the plan may change without any other input.
+    package var deadline: Instant? {
+        stages.lazy.compactMap { $0?.since }.flatMap { [hasPeersSince] (since: Instant) -> [Instant] in
+            let asked: Instant = max(since, hasPeersSince ?? since)
+            return [since + SyncPlan.stallTime, asked + SyncPlan.prunedPatience, asked + SyncPlan.stallTime]
+        }
+        .filter { [now] in $0 > now }.min()
+    }
+
+    /// Returns the time since a stage's last progress.
+    ///
+    /// - Parameter withPeers: whether only the time with peers counts.
+    func wait(of stage: SyncStatus.Stage, withPeers: Bool = false) -> Duration {
+        guard let index = SyncStatus.Stage.allCases.firstIndex(of: stage), let since = stages[index]?.since else {
+            return .zero
+        }
+        return now - (withPeers ? max(since, hasPeersSince ?? now) : since)
+    }
+}

@@ -1,0 +1,123 @@
+/// The sync planner: a pure function from `SyncFacts` to the next work and a status.
+///
+/// - The head never waits for history. Blocks whose bodies aren't needed or available join the chain as headers, and leave a
+///   gap that is backfilled later.
+/// - If the state can't reach the head, a new one is downloaded.
+/// - Peers' claims never discard a usable state: a peer must first prove that it serves a newer one.
+package struct SyncPlan: Hashable, Sendable {
+    package enum StateWork: Hashable, Sendable {
+        case none
+        /// Ask peers for proof that they serve a recent state.
+        case inquire
+        /// With `keepsOld`, only the differences from the stored state are downloaded.
+        case download(keepsOld: Bool)
+    }
+
+    /// The time without progress after which a stage is reported, and missing bodies count as unavailable.
+    static let stallTime: Duration = .seconds(60)
+    /// How long to wait for another peer if all present ones have pruned a block.
+    static let prunedPatience: Duration = .seconds(5)
+    /// With fewer blocks, executing them is faster than downloading a state.
+    static let minBlocks: UInt64 = 64
+    /// A node that doesn't execute downloads the state again at this lag. Access lists keep it nearer.
+    private static let maxLag: UInt64 = 1_024
+    /// A state of this age differs so much from a recent one that it isn't kept.
+    private static let maxKeptAge: UInt64 = 65_536
+
+    /// Trusted blocks below this number join the chain without waiting for their bodies.
+    package private(set) var bodiesFrom: UInt64 = 0
+    package private(set) var state: StateWork = .none
+    /// The blocks to backfill; empty while the head or the state needs the bandwidth.
+    package private(set) var backfill: Range<UInt64> = 0..<0
+    package private(set) var status: SyncStatus = SyncStatus()
+
+    package init() {}
+
+    package init(_ facts: SyncFacts, _ clocks: SyncClocks) {
+        bodiesFrom = Self.bodiesFrom(facts, clocks)
+        state = Self.stateWork(facts, clocks)
+        let isBusy: Bool = facts.cursor(of: .state) != nil || facts.isCatchingUp
+        backfill = isBusy ? 0..<0 : facts.wantedGap
+        let active: [SyncStatus.Stage] = SyncStatus.Stage.allCases.filter {
+            facts.cursor(of: $0) != nil && ($0 != .history || !isBusy)
+        }
+        let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
+        status.stage = stalled ?? active.first
+        guard let stalled else { return }
+        status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
+        switch status.obstacle {
+        case .pruned, .stateUnreachable: status.needsSnap = !facts.mayDownloadState
+        default: break
+        }
+    }
+
+    /// Returns whether downloading a state is faster than executing the blocks up to `target`.
+    static func isFar(_ state: UInt64, from target: UInt64) -> Bool {
+        target > state && target - state > max(minBlocks, state)
+    }
+
+    private static func bodiesFrom(_ facts: SyncFacts, _ clocks: SyncClocks) -> UInt64 {
+        guard facts.keepsBodies else { return .max }
+        // Such a node needs every body.
+        guard let top = facts.linked, facts.mayDownloadState || !facts.isExecuting else { return 0 }
+        let replacesState: Bool =
+            switch facts.state {
+            case .absent, .unfinished, .downloading, .unreachable: true
+            case .atHead, .behind, .awaitingBlock:
+                !facts.isExecuting || facts.hasStatePeers && isFar(facts.stateBlock ?? 0, from: top)
+            }
+        if facts.mayDownloadState, replacesState, top > facts.head + minBlocks { return top + 1 }
+        if let missing = facts.firstMissingBody, missing <= top, isUnavailable(missing, to: .bodies, facts, clocks) {
+            return top + 1
+        }
+        return facts.isExecuting ? 0 : min(facts.historyFloor, top + 1)
+    }
+
+    private static func stateWork(_ facts: SyncFacts, _ clocks: SyncClocks) -> StateWork {
+        if facts.state == .unfinished { return .download(keepsOld: false) }
+        guard facts.mayDownloadState, facts.cursor(of: .state) == nil else { return .none }
+        guard let block = facts.stateBlock else { return .download(keepsOld: false) }
+        let lag: UInt64 = facts.proven - min(facts.proven, block)
+        let repair: StateWork = .download(keepsOld: block > 0 && lag < maxKeptAge)
+        if case .unreachable = facts.state { return repair }
+        guard facts.isExecuting else { return block == 0 || lag > maxLag ? repair : .none }
+        if isFar(block, from: facts.head) {
+            return facts.isStateOffered && isFar(block, from: facts.proven) ? .download(keepsOld: false) : .inquire
+        }
+        guard case .awaitingBlock = facts.state, facts.head > block + StateSync.pivotDistance,
+            isUnavailable(block + 1, to: .execution, facts, clocks)
+        else { return .none }
+        return facts.isStateOffered ? repair : .inquire
+    }
+
+    private static func isUnavailable(
+        _ block: UInt64, to stage: SyncStatus.Stage, _ facts: SyncFacts, _ clocks: SyncClocks
+    ) -> Bool {
+        guard let oldest = facts.oldestOffered else { return false }
+        return clocks.wait(of: stage, withPeers: true) >= (block < oldest ? prunedPatience : stallTime)
+    }
+
+    private static func obstacle(of stage: SyncStatus.Stage, _ facts: SyncFacts, isInquiring: Bool)
+        -> SyncStatus.Obstacle
+    {
+        let cursor: UInt64 = facts.cursor(of: stage) ?? 0
+        func missing(_ block: UInt64) -> SyncStatus.Obstacle {
+            facts.oldestOffered.map { block < $0 ? .pruned(block, oldestOffered: $0) : .notDelivered(block) }
+                ?? .noPeers
+        }
+        switch (stage, facts.state) {
+        case (.execution, .behind): return .failure(cursor + 1)
+        case (.execution, .awaitingBlock) where isInquiring && facts.hasStatePeers: return .stateNotServed
+        case (.execution, .awaitingBlock): return missing(cursor + 1)
+        case (.execution, _): return .stateUnreachable
+        case (.bodies, _) where cursor > facts.linked ?? 0: return .failure(facts.head + 1)
+        case (.state, .downloading(_, waitsFor: .localWork)): return .localWork
+        case _ where facts.oldestOffered == nil: return .noPeers
+        case (.headers, _): return .notDelivered(max(cursor, 1) - 1)
+        case (.bodies, _), (.history, _): return missing(cursor)
+        case (.state, _) where !facts.hasStatePeers: return .noStatePeers
+        case (.state, .downloading(_, let obstacle)): return obstacle
+        case (.state, _): return .stateNotServed
+        }
+    }
+}

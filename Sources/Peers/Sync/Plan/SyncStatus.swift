@@ -1,0 +1,80 @@
+/// What a node's sync is doing, or waiting for.
+package struct SyncStatus: Hashable, Sendable {
+    /// The stages, each with its own cursor. If several have work, the first one is reported.
+    package enum Stage: String, CaseIterable, Hashable, Sendable {
+        /// Downloads the headers between the local chain and a trusted block.
+        case headers
+        /// Downloads the bodies of trusted blocks above the head.
+        case bodies
+        /// Downloads the state of a recent block.
+        case state
+        /// Executes stored blocks up to the head.
+        case execution
+        /// Downloads older bodies and receipts, and indexes their transactions.
+        case history
+    }
+
+    /// What a stage waits for.
+    package enum Obstacle: Hashable, Sendable {
+        case noPeers
+        /// Peers are connected, but don't deliver the data of this block.
+        case notDelivered(UInt64)
+        /// All peers have pruned this block.
+        case pruned(UInt64, oldestOffered: UInt64)
+        case noStatePeers
+        case stateNotServed
+        /// Peers serve neither trie nodes nor the access lists that would complete the downloaded state.
+        case noRepairMethod
+        /// The downloaded state is being written, or its tries are being computed.
+        case localWork
+        /// The state is of a branch that the chain has left, or its next block was pruned here.
+        case stateUnreachable
+        /// This node fails to execute or store the block.
+        case failure(UInt64)
+    }
+
+    /// Nil if the node has all the data that it wants and peers offer.
+    package var stage: Stage?
+    /// Set once the stage has made no progress for a minute.
+    package var obstacle: Obstacle?
+    /// Whether `--sync snap` would get past the obstacle.
+    var needsSnap: Bool = false
+
+    package init() {}
+
+    /// The obstacle with its remedy; nil if there is none.
+    package var warning: String? {
+        guard let stage, let obstacle else { return nil }
+        let remedy: String = needsSnap ? "restart with --sync snap to download a recent state" : obstacle.remedy
+        return "sync has made no progress for a minute (stage: \(stage.rawValue)): \(obstacle.cause); \(remedy)"
+    }
+}
+
+extension SyncStatus.Obstacle {
+    fileprivate var cause: String {
+        switch self {
+        case .noPeers: "this node has no peers"
+        case .notDelivered(let number): "no peer delivers block \(number)"
+        case .pruned(let number, let oldest):
+            "it needs block \(number), but its peers have pruned the blocks below \(oldest)"
+        case .noStatePeers: "no peer supports the snap protocol"
+        case .stateNotServed: "no peer serves the state of a recent block"
+        case .noRepairMethod: "no peer serves the trie nodes or access lists that complete the downloaded state"
+        case .localWork: "the downloaded state is being written and hashed"
+        case .stateUnreachable: "the stored state can't reach the head, after a deep reorganization or pruning"
+        case .failure(let number): "block \(number) can't be executed or stored"
+        }
+    }
+
+    fileprivate var remedy: String {
+        switch self {
+        case .noPeers: "check the firewall, --bootnodes and --staticnodes"
+        case .notDelivered, .pruned: "add a peer that has it with --staticnodes or admin_addPeer"
+        case .noStatePeers, .stateNotServed, .stateUnreachable:
+            "add a synced peer with --staticnodes, and check that the consensus client is synced"
+        case .noRepairMethod: "add a peer that supports snap/1 with --staticnodes"
+        case .localWork: "a large contract takes several minutes, so wait unless the log has a disk error"
+        case .failure: "see the earlier error in the log"
+        }
+    }
+}
