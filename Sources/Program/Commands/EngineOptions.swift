@@ -29,6 +29,13 @@ struct EngineOptions: ParsableArguments {
                 + "it doesn't exist.", valueName: "file"), completion: .file())
     var secretFile: String?
 
+    @Option(
+        name: .customLong("authrpc.vhosts"),
+        help: ArgumentHelp(
+            "Comma-separated host names to accept in the Host header of a consensus client; * for any.",
+            valueName: "host,…"))
+    var virtualHosts: String = "*"
+
     @Flag(name: .customLong("no-engine"), help: "Don't listen for a consensus client.")
     var isDisabled = false
 
@@ -59,7 +66,7 @@ struct EngineOptions: ParsableArguments {
         let path = secretFile ?? folder + "/jwtsecret"
         let server = RPCServer(
             engineOf: node, secret: try Self.secret(path), host: address, port: port.map(Int.init) ?? Self.defaultPort,
-            logger: logger, onPause: onPause)
+            allowedHosts: HTTPOptions.list(virtualHosts), logger: logger, onPause: onPause)
         do throws(RPCServerError) {
             let port = try await server.start()
             return (server, "\(server.url(port: port)), secret in \(path)")

@@ -50,6 +50,13 @@ struct HTTPOptions: ParsableArguments {
             valueName: "time"))
     var callTime = "5s"
 
+    @Option(
+        help: ArgumentHelp(
+            "Unix socket for JSON-RPC. A name without a slash is in the data directory.", valueName: "path"))
+    var ipcpath: String = "starling.ipc"
+
+    func socketPath(in directory: String) -> String { ipcpath.contains("/") ? ipcpath : "\(directory)/\(ipcpath)" }
+
     /// The namespaces of `--http.api`.
     var namespaces: [String]? { api.map(Self.list) }
 

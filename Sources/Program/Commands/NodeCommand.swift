@@ -12,7 +12,8 @@ struct NodeCommand: AsyncParsableCommand {
         abstract: "Run a node.",
         usage: "\(StarlingProgram.name) node [<options>]",
         discussion: """
-            Most option names are go-ethereum's. Ctrl-C stops the node. The next start with the same --datadir \
+            Most option names are go-ethereum's; --sepolia, --hoodi, --mainnet, --gcmode and --ws work too. \
+            Ctrl-C stops the node. The next start with the same --datadir \
             continues the chain, even if the process was killed.
             """)
 
@@ -24,6 +25,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Peers by DNS") var hearsay: HearsayFlags
     @OptionGroup(title: "Routers and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
+    @OptionGroup(title: "Database") var database: CacheOptions
     @OptionGroup(title: "Transaction pool") var pool: PoolOptions
     @OptionGroup(title: "JSON-RPC") var http: HTTPOptions
     @OptionGroup(title: "Metrics") var metrics: MetricsOptions
@@ -115,8 +117,17 @@ struct NetworkOptions: ParsableArguments {
 
     @OptionGroup var applications: ApplicationOptions
 
-    @Option(help: ArgumentHelp("Folder for the chain and the node's key.", valueName: "folder"), completion: .directory)
-    var datadir = "starling-data"
+    @Option(
+        name: .customLong("datadir"),
+        help: ArgumentHelp(
+            "Directory for the chain and the node's key. Default: \(DefaultDirectory.root), or \(DefaultDirectory.root)/NETWORK "
+                + "for a public network.", valueName: "folder"), completion: .directory)
+    var givenDatadir: String?
+
+    var datadir: String { givenDatadir ?? DefaultDirectory.path(of: isPublic ? network : nil) }
+
+    /// Whether it is a public network that is built in, such as Sepolia.
+    var isPublic: Bool { genesis == nil && !isDevnet && Self.knownNetworks.contains(network) }
 
     /// The networks inside of the program.
     private static var knownNetworks: [String] {
@@ -133,7 +144,7 @@ struct NetworkOptions: ParsableArguments {
 
 struct FollowOptions: ParsableArguments {
     @Option(
-        name: .customLong("sync"),
+        name: [.customLong("sync"), .customLong("syncmode")],
         help: ArgumentHelp(
             "full: whole blocks with receipts, executed from the first one on. snap: the same, but the state of a recent block "
                 + "comes from peers, which is faster. headers: no bodies and no state. Default: snap with a consensus client; "
@@ -174,45 +185,6 @@ struct FollowOptions: ParsableArguments {
     func sync(isFollowing: Bool) -> SyncMode { givenSync ?? (isFollowing && !isTold && !transfersOnly ? .snap : .full) }
 }
 
-struct HistoryOptions: ParsableArguments {
-    /// Deeper reorganizations than this are unheard of where blocks are final after two epochs.
-    static let minBlocks: UInt64 = 128
-
-    @Option(
-        help: ArgumentHelp(
-            "Number of newest blocks that keep bodies and receipts; older ones are dropped. Headers are always kept. all keeps "
-                + "everything, but doesn't bring back what was dropped.", valueName: "blocks"))
-    var history = "all"
-
-    @OptionGroup var states: StateHistoryOptions
-
-    /// The number of blocks; nil for all.
-    var length: UInt64? { history == "all" ? nil : UInt64(history) }
-
-    func validate() throws {
-        guard history == "all" || length.map({ $0 >= Self.minBlocks }) ?? false else {
-            throw ValidationError("--history must be all, or a number of blocks from \(Self.minBlocks) on")
-        }
-    }
-}
-
-struct StateHistoryOptions: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "Number of newest blocks whose states can be read, \(StateHead.rowsKept) at least. all makes an archive of the states from "
-                + "now on; a start without it drops the old ones.", valueName: "blocks"))
-    var stateHistory = "\(StateHead.rowsKept)"
-
-    /// The number of blocks; `.max` for all.
-    var length: UInt64 { stateHistory == "all" ? .max : UInt64(stateHistory) ?? 0 }
-
-    func validate() throws {
-        guard length >= StateHead.rowsKept else {
-            throw ValidationError("--state-history must be all, or a number of blocks from \(StateHead.rowsKept) on")
-        }
-    }
-}
-
 struct SealingOptions: ParsableArguments {
     @Flag(
         help:
@@ -228,8 +200,10 @@ struct SealingOptions: ParsableArguments {
 
     @Option(
         name: .customLong("miner.gaslimit"),
-        help: ArgumentHelp("Target gas limit of sealed blocks.", valueName: "gas"))
-    var gasLimit: UInt64 = 30_000_000
+        help: ArgumentHelp(
+            "Target gas limit of this node's blocks. Default: the network's current limit, or 30000000 if that is more.",
+            valueName: "gas"))
+    var gasLimit: UInt64?
 
     @Flag(
         name: .customLong("miner.blobs"),

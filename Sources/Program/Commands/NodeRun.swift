@@ -26,6 +26,8 @@ struct NodeRun {
     private let faults: FaultReceiver?
     private let metrics: MetricsOptions
     private let recording: RecordingOptions
+    private let database: RocksOptions
+    private let states: StateHistoryOptions
     private let log: NodeLog
     /// The ports without which the node doesn't start.
     private let ports: [ChosenPort]
@@ -37,6 +39,9 @@ struct NodeRun {
         faults = command.clusterMember.flatMap { FaultReceiver(place: $0, datadir: command.network.folder) }
         metrics = command.metrics
         recording = command.recording
+        database = command.database.options(
+            isPublic: command.network.isPublic, isClusterMember: command.clusterMember != nil)
+        states = command.history.states
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
     }
@@ -50,6 +55,7 @@ struct NodeRun {
         configuration.recorder = recorder
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
+        _ = try states.apply(to: ChainStore(store))
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)
         var reporting: Task<Void, Never>?
@@ -73,8 +79,12 @@ struct NodeRun {
             let watching = Task { [log] in
                 for await warning in StandstillWatch.warnings(of: service) { log.logger.warning("\(warning)") }
             }
+            let listening: Task<Void, Never> = Task { [log] in
+                await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
+            }
             let deciding = try await decide(service)
             defer {
+                listening.cancel()
                 watching.cancel()
                 deciding?.cancel()
             }
@@ -98,7 +108,7 @@ struct NodeRun {
     /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
     private func openStore(until signals: SignalTrap) throws -> RocksStore? {
         let folder = ChainFolder(
-            path: setup.chainFolder, columns: NodeCore.columns + setup.chain.columns, options: Self.databaseOptions
+            path: setup.chainFolder, columns: NodeCore.columns + setup.chain.columns, options: database
         ) { [log] in log.logger.info("\($0)") }
         return try folder.open(isStopped: { signals.wasCaught }) { [log] error in
             log.storeChanged(error)
@@ -129,13 +139,6 @@ struct NodeRun {
             if store.failure != nil, event.isOfStore { continue }
             log.report(event, &limit, now: Instant(nanoseconds: (ContinuousClock.now - start).nanoseconds))
         }
-    }
-
-    /// Leaves most of the file descriptors to connections.
-    private static var databaseOptions: RocksOptions {
-        var options = RocksOptions()
-        options.maxOpenFiles = min(options.maxOpenFiles, max(16, Int32(clamping: FileDescriptors.limit / 4)))
-        return options
     }
 
     private func startEngine(
@@ -179,7 +182,7 @@ struct NodeRun {
             })
         let port = try await server.start()
         do throws(SocketPathError) {
-            try await server.openSocket(at: setup.folder + "/starling.ipc")
+            try await server.openSocket(at: http.socketPath(in: setup.folder))
         } catch {
             logger.warning("no IPC: \(error)")
         }

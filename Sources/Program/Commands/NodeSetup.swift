@@ -14,6 +14,7 @@ import NodeNIO
 import NodeRecord
 import PeerBook
 import Primitives
+import RocksStore
 import Sidecar
 import Storage
 
@@ -80,21 +81,39 @@ struct NodeSetup {
         }
         chain.sync = command.following.sync(isFollowing: choice.isFollowing)
         chain.history = command.history.length
-        chain.stateHistory = command.history.states.length
+        chain.stateHistory = command.history.states.length ?? chain.stateHistory
         chain.newestEth = peers.ethVersion
         hasEngine = try command.engine.isWanted(chain.trust)
         (chain.pool, chain.hasPrivateTransactions) = (command.pool.limits, command.reach.hasPrivateTransactions)
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
-        chain.targetGasLimit = command.sealing.gasLimit
+        chain.chosenGasLimit = command.sealing.gasLimit
         chain.buildsWithBlobs = command.sealing.buildsWithBlobs
         self.chain = chain
         var configuration = NodeServiceConfiguration(node: node)
         try Self.setSockets(command, network, in: &configuration)
         try Self.setNodes(peers, network, in: &configuration)
         self.node = configuration
-        warnings = [Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus)]
-            .compactMap(\.self)
+        let merge: String? = try Self.mergeWarning(network, choice, hasChain: RocksStore.isPresent(at: chainFolder))
+        warnings = [
+            merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
+        ]
+        .compactMap(\.self)
         reservations = try peers.capability.map(Self.reservation)
+    }
+
+    /// Refuses a new Clique chain that would change to proof of stake. An existing one continues, with a warning.
+    private static func mergeWarning(
+        _ network: NetworkDefinition, _ choice: ConsensusChoice, hasChain: Bool
+    ) throws(SetupError) -> String? {
+        // go-ethereum needs the field in any case, so files have a value that is never reached.
+        guard choice.consensus is Clique, let total = network.genesis.config.terminalTotalDifficulty,
+            total < UInt256(UInt64(1) << 32)
+        else { return nil }
+        let text: String =
+            "\(network.name) has terminalTotalDifficulty \(total), at which other clients leave Clique for proof of stake, "
+            + "and this node can't: remove the field to stay with Clique, or add shanghaiTime to follow a consensus client"
+        guard hasChain else { throw SetupError(text) }
+        return text
     }
 
     private static func reservation(_ text: String) throws -> SidecarReservation {

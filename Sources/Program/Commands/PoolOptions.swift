@@ -30,7 +30,7 @@ struct PoolOptions: ParsableArguments {
     var globalQueue = PoolLimits().maxQueued
 
     @Option(
-        name: .customLong("txpool.pricelimit"),
+        name: [.customLong("txpool.pricelimit"), .customLong("miner.gasprice")],
         help: ArgumentHelp(
             "Minimum tip of a transaction in wei; with 0, transactions may be free. The default doesn't apply while the base fee "
                 + "is 0.", valueName: "wei"))

@@ -87,6 +87,9 @@ extension DatabaseCommand {
                 if history > 0 {
                     print("history      from block \(history) on; older bodies and receipts were dropped")
                 }
+                for gap in try ChainHistory(chain).gaps()?.ranges ?? [] where gap.upperBound > history {
+                    print("not stored   the history of blocks \(max(gap.lowerBound, history)) to \(gap.upperBound - 1)")
+                }
                 if let state = try chain.stateHead() {
                     print("state        of block \(state.block.number) \(state.block.hash)")
                     print(

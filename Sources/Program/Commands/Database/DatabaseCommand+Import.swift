@@ -67,7 +67,7 @@ extension DatabaseCommand {
             }
             try target.withChain(.making) { chain, network in
                 var chain = chain
-                chain.statesKept = states.length
+                chain.statesKept = try states.apply(to: chain)
                 let contracts = try ProgramOptions.executor(at: executor)
                 let choice = try ConsensusChoice(
                     network, key: nil,

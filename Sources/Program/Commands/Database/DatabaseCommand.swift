@@ -96,8 +96,10 @@ struct DatabaseCommand: AsyncParsableCommand {
         let signals = SignalTrap()
         let bar = ProgressBar(isShown: true)
         defer { bar.clear() }
-        let first = max(1, try chain.historyStart())
-        let last = try chain.head()?.number ?? 0
+        let (last, complete): (UInt64, UInt64) = (
+            try chain.head()?.number ?? 0, try ChainHistory(chain).firstCompleteBlock()
+        )
+        let first = max(1, complete > last ? try chain.historyStart() : complete)
         guard first <= last else { return 0 }
         for number in first...last {
             guard !signals.wasCaught else { throw SetupError("stopped at block \(number) of \(last)") }

@@ -104,6 +104,8 @@ extension RootCommand {
     ///
     /// - Throws: as `Settings.command`.
     static func parse(_ words: [String], environment: [String: String]) throws -> any ParsableCommand {
+        let words: [String] =
+            words.first == NodeCommand.configuration.commandName ? try GethFlags.translate(words) : words
         let needsSettings =
             SettingVariables.areSet(in: environment)
             || words.contains {

@@ -1,0 +1,34 @@
+import ArgumentParser
+import Files
+import Foundation
+import RocksStore
+
+/// The memory and file descriptors of a node's database.
+struct CacheOptions: ParsableArguments {
+    private static let range: ClosedRange<Int> = 8...1 << 20
+
+    @Option(
+        help: ArgumentHelp(
+            "Size of the database's read cache in MiB. Default: on a public network 2048, or an eighth of the machine's memory "
+                + "if that is less; otherwise 64.", valueName: "MiB"))
+    var cache: Int?
+
+    func validate() throws {
+        guard cache.map(Self.range.contains) ?? true else {
+            throw ValidationError("--cache must be \(Self.range.lowerBound) to \(Self.range.upperBound) (MiB)")
+        }
+    }
+
+    /// - Parameter isClusterMember: whether many nodes share this machine.
+    func options(isPublic: Bool, isClusterMember: Bool) -> RocksOptions {
+        var options: RocksOptions = RocksOptions()
+        let share: Int = Int(clamping: ProcessInfo.processInfo.physicalMemory / 8)
+        let standard: Int = isPublic ? max(options.cacheBytes, min(2_048 << 20, share)) : options.cacheBytes
+        options.cacheBytes = cache.map { $0 << 20 } ?? standard
+        options.writeBufferBytes = max(options.writeBufferBytes, min(256 << 20, options.cacheBytes / 8))
+        // Most descriptors are left to connections.
+        let files: Int32 = max(16, Int32(clamping: FileDescriptors.limit / 4))
+        options.maxOpenFiles = min(files, isClusterMember ? options.maxOpenFiles : 16_384)
+        return options
+    }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import KeyValue
+import Storage
+
+struct HistoryOptions: ParsableArguments {
+    /// Deeper reorganizations than this are unheard of where blocks are final after two epochs.
+    static let minBlocks: UInt64 = 128
+
+    @Option(
+        help: ArgumentHelp(
+            "Number of newest blocks that keep bodies and receipts; older ones are pruned for good. Headers are always kept. "
+                + "By default nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't downloaded; all "
+                + "downloads it too.", valueName: "blocks"))
+    var history: String?
+
+    @OptionGroup var states: StateHistoryOptions
+
+    /// As `EthConfiguration.history`.
+    var length: UInt64? { history.flatMap(StateHistoryOptions.blocks) }
+
+    func validate() throws {
+        guard history == nil || length ?? 0 >= Self.minBlocks else {
+            throw ValidationError("--history must be all, or a number of blocks from \(Self.minBlocks) on")
+        }
+    }
+}
+
+struct StateHistoryOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Number of newest blocks whose states can be read, \(StateHead.rowsKept) at least. all makes an archive from now on. "
+                + "The data directory remembers it. Default: as before, or \(StateHead.rowsKept).", valueName: "blocks")
+    )
+    var stateHistory: String?
+
+    @Flag(help: "Allow a --state-history below that of the data directory, which deletes the older states.")
+    var shrinkStateHistory: Bool = false
+
+    /// The number of blocks; `.max` for all, nil if it isn't given.
+    var length: UInt64? { stateHistory.flatMap(Self.blocks) }
+
+    fileprivate static func blocks(_ text: String) -> UInt64? { text == "all" ? .max : UInt64(text) }
+
+    func validate() throws {
+        guard stateHistory == nil || length ?? 0 >= StateHead.rowsKept else {
+            throw ValidationError("--state-history must be all, or a number of blocks from \(StateHead.rowsKept) on")
+        }
+        guard stateHistory != nil || !shrinkStateHistory else {
+            throw ValidationError("--shrink-state-history needs the new length in --state-history")
+        }
+    }
+
+    /// Returns the number of states to keep, and records it in the database.
+    func apply(to chain: ChainStore) throws -> UInt64 {
+        let required: UInt64 = try StateRetention(chain).required(requested: length ?? StateHead.rowsKept)
+        guard let length, length != required else { return required }
+        guard length > required || shrinkStateHistory else {
+            throw SetupError(
+                "--state-history \(length) would delete old states: this data directory keeps "
+                    + "\(required == .max ? "all" : "those of \(required) blocks"). Leave out the option to keep them, or add "
+                    + "--shrink-state-history")
+        }
+        try StateRetention(chain).set(length)
+        return length
+    }
+}

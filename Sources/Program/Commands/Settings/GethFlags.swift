@@ -1,0 +1,51 @@
+import ArgumentParser
+
+/// Translates go-ethereum's command-line flags that have another form in `starling node`.
+enum GethFlags {
+    private static let aliases: [String: [String]] = [
+        "--mainnet": ["--network", "mainnet"], "--sepolia": ["--network", "sepolia"],
+        "--hoodi": ["--network", "hoodi"],
+        "--holesky": ["--network", "holesky"],
+        // WebSocket is served on the HTTP port.
+        "--ws": ["--http"],
+    ]
+
+    /// What to use in place of the flags that aren't accepted.
+    private static let equivalents: [String: String] = [
+        "--ws.addr": "--http.addr; WebSocket shares the HTTP port",
+        "--ws.port": "--http.port; WebSocket shares the HTTP port",
+        "--ws.api": "--http.api", "--ws.origins": "--http.corsdomain", "--dev": "'starling dev'",
+        "--dev.period": "'starling dev --block-time'", "--history.state": "--state-history",
+        "--history.chain": "--history",
+        "--history.transactions": "--history", "--txlookuplimit": "--history", "--log.format": "--log-format",
+        "--log.json": "--log-format json", "--discovery.v4": "--discovery", "--discovery.v5": "--discovery",
+        "--v5disc": "--discovery", "--discovery.dns": "--dns", "--unlock": "--miner.key", "--password": "--miner.key",
+        "--keystore": "--miner.key", "--miner.etherbase": "--miner.key", "--synctarget": "--checkpoint",
+        "--cache.database": "--cache", "--cache.trie": "--cache", "--cache.gc": "--cache",
+        "--cache.snapshot": "--cache",
+        "--datadir.ancient": "--datadir, which holds all data", "--ipcdisable": "--no-http, which also turns off IPC",
+    ]
+
+    /// Returns the arguments of `node` with Starling's options in place of aliases.
+    ///
+    /// - Throws: for a flag of go-ethereum that has an equivalent under another name.
+    static func translate(_ arguments: [String]) throws(ValidationError) -> [String] {
+        var (rest, words): (ArraySlice<String>, [String]) = (arguments[...], [])
+        while let word = rest.popFirst() {
+            let parts: [String] = word.split(separator: "=", maxSplits: 1).map(String.init)
+            if let equivalent = parts.first.flatMap({ equivalents[$0] }) {
+                throw ValidationError("\(parts[0]) is an option of go-ethereum; use \(equivalent)")
+            }
+            guard parts.first == "--gcmode" else {
+                words += aliases[word] ?? [word]
+                continue
+            }
+            switch parts.count == 2 ? parts[1] : rest.popFirst() {
+            case "archive": words += ["--state-history", "all"]
+            case "full": break
+            default: throw ValidationError("--gcmode must be full or archive")
+            }
+        }
+        return words
+    }
+}

@@ -1,0 +1,74 @@
+import ArgumentParser
+import Chain
+import EthNode
+import Foundation
+import KeyValue
+import Networks
+import Primitives
+import RocksStore
+import Storage
+import Testing
+
+@testable import Commands
+
+@Suite("The options of a node on a public network")
+struct OperatorOptionsTests {
+    private func node(_ line: String) throws -> NodeCommand {
+        let words = ["node"] + line.split(separator: " ").map(String.init)
+        return try #require(try RootCommand.parse(words, environment: [:]) as? NodeCommand)
+    }
+
+    private func withDirectory(_ body: (String) throws -> Void) throws {
+        let path = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID())").path
+        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try body(path)
+    }
+
+    @Test func theFlagsOfGoEthereumAreAcceptedOrNameTheirEquivalent() throws {
+        let command = try node(
+            "--hoodi --syncmode full --cache 512 --gcmode=archive --ws --ipcpath /run/a.ipc --authrpc.vhosts cl --miner.gasprice 7"
+        )
+        #expect(command.network.network == "hoodi" && command.following.givenSync == .full)
+        #expect(command.history.states.length == .max && command.pool.priceLimit == 7)
+        #expect(command.http.socketPath(in: "data") == "/run/a.ipc" && command.engine.virtualHosts == "cl")
+        #expect(command.database.options(isPublic: true, isClusterMember: false).cacheBytes == 512 << 20)
+        let error = try #require(throws: ValidationError.self) { try node("--ws.port 8546") }
+        #expect(error.message.contains("--http.port"))
+    }
+
+    @Test func aPublicNetworkHasItsOwnDirectoryUnlessItIsStoredInTheOldOne() throws {
+        try withDirectory { root in
+            #expect(DefaultDirectory.path(of: "sepolia", in: root) == root + "/sepolia")
+            let store = try RocksStore.open(path: root + "/chain", columns: ChainStore.columns)
+            try ChainStore(store).claim(for: ChainIdentity(genesisHash: .zero, networkID: 11_155_111))
+            store.close()
+            #expect(DefaultDirectory.path(of: "sepolia", in: root) == root)
+            #expect(DefaultDirectory.path(of: "hoodi", in: root) == root + "/hoodi")
+            #expect(DefaultDirectory.path(of: nil, in: root) == root)
+        }
+    }
+
+    @Test func anArchiveShrinksOnlyOnRequest() throws {
+        let chain = ChainStore(MemoryStore())
+        func start(_ line: String) throws -> UInt64 { try node(line).history.states.apply(to: chain) }
+        #expect(try start("") == 8_192)
+        #expect(try start("--state-history all") == .max)
+        #expect(try start("") == .max)
+        #expect(throws: SetupError.self) { try start("--state-history 9000") }
+        #expect(try start("--state-history 9000 --shrink-state-history") == 9_000)
+        #expect(try start("") == 9_000)
+    }
+
+    @Test func aCliqueChainThatWouldChangeToProofOfStakeIsRefused() throws {
+        try withDirectory { root in
+            var genesis = Genesis.devnet()
+            (genesis.config.shanghaiTime, genesis.config.terminalTotalDifficulty) = (nil, 11)
+            try GenesisFile.json(genesis).write(toFile: root + "/genesis.json", atomically: true, encoding: .utf8)
+            let error = try #require(throws: SetupError.self) {
+                try NodeSetup(try node("--genesis \(root)/genesis.json --datadir \(root)"))
+            }
+            #expect(error.description.contains("terminalTotalDifficulty 11"))
+        }
+    }
+}
