@@ -4,7 +4,7 @@ import KeyValue
 package import Primitives
 import Storage
 
-/// A trusted chain with an invalid block that came from a peer. The consensus client must be told.
+/// A trusted chain with an invalid block that came from a peer. The Engine API reports it to the consensus client.
 package struct InvalidChain: Sendable {
     /// The maximum distance between the invalid block and the tip, whose link is checked in one job.
     private static let maxLength: UInt64 = 65_536

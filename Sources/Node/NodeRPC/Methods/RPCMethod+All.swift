@@ -113,6 +113,13 @@ extension RPCMethod {
         the state, which comes from peers at first, the answer is `SYNCING` or `ACCEPTED`, and the client stays in optimistic mode. A
         payload that the node builds is ready at once without transactions, and gets better for 12 seconds, or until it is fetched.
 
+        - If a downloaded block is invalid, its descendants up to 65,536 blocks above it are `INVALID` too, with `latestValidHash`.
+        - A `forkchoiceUpdated` that fails with -38002 changes nothing.
+        - Built blocks move the gas limit towards `targetGasLimit` of the payload attributes, or else towards `--miner.gaslimit`. Without
+          either, they keep the network's limit, or raise it to 30 million.
+        - The state of one side branch stays in memory, up to 500,000 trie nodes and values. Beyond that, or on a further branch, each payload
+          takes time in proportion to the length of its branch.
+
         ## Limits
 
         - Calls that read little, long searches and large results, and calls of contracts have threads of their own, so none waits for

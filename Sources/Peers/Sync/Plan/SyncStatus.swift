@@ -1,4 +1,4 @@
-/// What a node's sync is doing, or waiting for.
+/// The current stage of a node's sync, and its obstacle if it stalls.
 package struct SyncStatus: Hashable, Sendable {
     /// The stages, each with its own cursor. If several have work, the first one is reported.
     package enum Stage: String, CaseIterable, Hashable, Sendable {
@@ -14,7 +14,7 @@ package struct SyncStatus: Hashable, Sendable {
         case history
     }
 
-    /// What a stage waits for.
+    /// The cause of a stall.
     package enum Obstacle: Hashable, Sendable {
         case noPeers
         /// Peers are connected, but don't deliver the data of this block.
