@@ -4,6 +4,7 @@ import Execution
 import Foundation
 import Gossip
 import Logging
+import Networks
 import NodeCore
 import NodeNIO
 import Primitives
@@ -54,6 +55,27 @@ struct TransactionJournalTests {
         let kept = Set([all[1].hash, all[4].hash])
         await journal.rotate { _ in kept }
         #expect(await journal.transactions() == [all[1], all[4]])
+    }
+
+    @Test func aLargeJournalLeavesSpaceToTheDatabase() async throws {
+        let path = Self.path()
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let journal = TransactionJournal(
+            path: path, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, sync: { _ in },
+            freeSpace: { _ in 31 << 20 }, pause: {})
+        let large = (0..<60 as Range<UInt64>).map {
+            PooledTransaction(
+                LegacyTransaction(
+                    nonce: $0, gasPrice: 1, gasLimit: 1, to: nil,
+                    data: [UInt8](repeating: 1, count: 100_000)
+                ).signed(by: DevAccounts.key(0), chainID: 1))
+        }
+        for transaction in large { await journal.append([transaction]) { Set($0) } }
+        // 8 MiB in hexadecimal.
+        #expect(await journal.transactions() == Array(large[..<42]))
+        // Once they are mined, a rewrite frees the space.
+        await journal.append([large[59]], pooled: none)
+        #expect(await journal.transactions() == [large[59]])
     }
 
     @Test func concurrentAppendsShareOneRewrite() async throws {

@@ -38,6 +38,11 @@ public actor TransactionJournal {
     private let sync: Sync
     private let pause: @Sendable () async -> Void
 
+    /// Returns the free space of the file's disk in bytes; nil if it is unknown.
+    private let freeSpace: @Sendable (_ path: String) -> Int?
+    /// The free space that a large file leaves to the database, which needs some even to open.
+    private static let reserve: Int = 32 << 20
+
     /// Syncs a file to the disk.
     typealias Sync = @Sendable (_ path: String) async throws -> Void
 
@@ -54,13 +59,20 @@ public actor TransactionJournal {
     /// - Parameter pause: waits for the minimum time between two syncs.
     init(
         path: String, maxBytes: Int = 1 << 30, logger: Logger, sync: @escaping Sync,
+        freeSpace: @escaping @Sendable (_ path: String) -> Int? = TransactionJournal.freeSpace(at:),
         pause: @escaping @Sendable () async -> Void
     ) {
+        self.freeSpace = freeSpace
         self.path = path
         self.maxBytes = maxBytes
         self.logger = logger
         self.sync = sync
         self.pause = pause
+    }
+
+    static func freeSpace(at path: String) -> Int? {
+        var status: statvfs = statvfs()
+        return statvfs(path, &status) == 0 ? Int(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)) : nil
     }
 
     /// On a thread of its own, which a slow disk may block.
@@ -111,6 +123,9 @@ public actor TransactionJournal {
 
     private func append(_ text: [UInt8], lines added: [JournalFormat.Line]) {
         guard !text.isEmpty else { return }
+        guard hasSpace(for: text.count) else {
+            return fail("the disk of \(path) has less than \(Self.reserve >> 20) MiB free; free some space")
+        }
         do {
             let expected = bytes + text.count
             try write(Data(text))
@@ -139,11 +154,16 @@ public actor TransactionJournal {
         isSyncing = false
     }
 
+    private func hasSpace(for size: Int) -> Bool {
+        bytes <= Self.reserve / 4 || freeSpace(path).map { $0 - size >= Self.reserve } ?? true
+    }
+
     private func makeRoom(for size: Int, _ pooled: Pooled) async {
-        guard bytes + size > min(maxBytes, bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20))) else { return }
+        let isFull: Bool = bytes + size > maxBytes || !hasSpace(for: size)
+        guard isFull || bytes + size > bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20)) else { return }
         // Concurrent requests reach the threshold together, and one rewrite serves them all.
         guard rotations == 0 || bytes + size > maxBytes else { return }
-        if bytes + size > maxBytes, let lines, !lines.isEmpty {
+        if isFull, let lines, !lines.isEmpty {
             // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
             guard await !pooled(sample).isSuperset(of: sample) else { return }
