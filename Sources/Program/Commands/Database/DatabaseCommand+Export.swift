@@ -57,17 +57,21 @@ extension DatabaseCommand {
                 // The standard output may be the file.
                 let output = OutputFile.isStandardOutput(path) ? OutputDescriptor.standardError : .standardOutput
                 output.writeLine("\(count) blocks")
-                let start = try chain.historyStart()
+                let start = try DatabaseCommand.firstBlock(of: chain)
                 guard start > 1 else { return }
-                warn("blocks before \(start) are missing: this node has dropped them (--history)")
+                warn(
+                    "blocks before \(start) are missing: this node has dropped them (--history), or never downloaded them"
+                )
                 throw ExitCode.partial
             }
         }
 
         /// - Returns: the number of blocks, with the genesis block.
         private func exportArchives(_ chain: ChainStore, _ network: NetworkDefinition) throws -> UInt64 {
-            guard try chain.historyStart() == 0 else {
-                throw SetupError("old blocks were dropped (--history), and an archive needs them: use --format rlp")
+            guard try DatabaseCommand.firstBlock(of: chain) == 0 else {
+                throw SetupError(
+                    "old blocks were dropped (--history) or never downloaded, and an archive needs them: use --format rlp"
+                )
             }
             try Folder.make(path)
             let name = network.name.split(separator: "/").last.map(String.init) ?? "chain"

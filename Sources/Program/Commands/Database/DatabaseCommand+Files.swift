@@ -23,12 +23,13 @@ extension DatabaseCommand {
 
         func run() throws {
             try target.withChain(.reading) { chain, _ in
-                let start = try chain.historyStart()
+                let start = try DatabaseCommand.firstBlock(of: chain)
                 var parent = try chain.canonicalHash(start > 0 ? start - 1 : 0)
                 let count = try DatabaseCommand.forEachBlock(of: chain) { block in
                     guard block.header.parentHash == parent else {
                         throw SetupError(
-                            "block \(block.number) doesn't follow its parent: remove the datadir and sync again")
+                            "block \(block.number) doesn't follow its parent: start the node once, which repairs chains of earlier "
+                                + "releases; if this remains, remove the datadir and sync again")
                     }
                     if let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
                         throw SetupError(
@@ -36,7 +37,7 @@ extension DatabaseCommand {
                     }
                     parent = block.hash
                 }
-                let since = start > 1 ? " from block \(start) on; older ones were dropped" : ""
+                let since = start > 1 ? " from block \(start) on; older ones were dropped or never downloaded" : ""
                 print("\(count) blocks are linked and complete\(since)")
                 try verifyState(of: chain)
             }

@@ -89,6 +89,12 @@ struct DatabaseCommand: AsyncParsableCommand {
         }
     }
 
+    /// Returns the first block of the stored history. If even the head lacks its body, that is left to `forEachBlock` to report.
+    static func firstBlock(of chain: ChainStore) throws -> UInt64 {
+        let complete: UInt64 = try ChainHistory(chain).firstCompleteBlock()
+        return try complete > chain.head()?.number ?? 0 ? chain.historyStart() : complete
+    }
+
     /// Calls `body` with each block of the chain from number 1 or the start of the history on, and shows the progress.
     ///
     /// - Returns: the number of blocks.
@@ -96,10 +102,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         let signals = SignalTrap()
         let bar = ProgressBar(isShown: true)
         defer { bar.clear() }
-        let (last, complete): (UInt64, UInt64) = (
-            try chain.head()?.number ?? 0, try ChainHistory(chain).firstCompleteBlock()
-        )
-        let first = max(1, complete > last ? try chain.historyStart() : complete)
+        let (first, last): (UInt64, UInt64) = (max(1, try firstBlock(of: chain)), try chain.head()?.number ?? 0)
         guard first <= last else { return 0 }
         for number in first...last {
             guard !signals.wasCaught else { throw SetupError("stopped at block \(number) of \(last)") }
