@@ -7,7 +7,7 @@ import SansIO
 import Storage
 import Sync
 
-// What is missing of the chain and of its state: the plan of `following` says what to fetch, `downloads` fetch it.
+// Downloads of the chain and its state: the plan of `following` selects the data, and `downloads` fetch it.
 extension EthNode {
     /// Begins to search for the block that the operator trusts.
     mutating func startFollowing() {

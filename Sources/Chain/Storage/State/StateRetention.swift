@@ -7,7 +7,7 @@ package struct StateRetention: Sendable {
 
     package init(_ chain: ChainStore) { self.chain = chain }
 
-    /// Returns the least `statesKept` that deletes no states which an earlier run was told to keep.
+    /// Returns the least `statesKept` that deletes no states which an earlier run was configured to keep.
     ///
     /// - Parameter requested: the length that this run was given. Releases that didn't record theirs are judged by it.
     package func required(requested: UInt64) throws(StorageError) -> UInt64 {
