@@ -1,5 +1,6 @@
 import EthCrypto
 import Primitives
+import RLP
 import SansIO
 import Testing
 import Trie
@@ -35,6 +36,24 @@ struct StackTrieTests {
             #expect(root == expected.root)
             #expect(nodes == Dictionary(uniqueKeysWithValues: expected.nodes.map { ($0.hash, $0.encoding) }))
             #expect(paths[root] == [])
+        }
+    }
+
+    @Test(arguments: [1, 2, 17, 300]) func resumesFromACheckpointAfterAnyEntry(count: Int) throws {
+        for entries in [Entry.hashed(count), Entry.numbered(count)] {
+            var nodes: [[[UInt8]]] = [[], []]
+            var (whole, resumed) = (StackTrie(), StackTrie())
+            for entry in entries {
+                try whole.append(entry.key, entry.value) { nodes[0].append($0.path + $0.encoding) }
+                try resumed.append(entry.key, entry.value) { nodes[1].append($0.path + $0.encoding) }
+                var writer = RLPWriter()
+                resumed.writeCheckpoint(to: &writer) { nodes[1].append($0.path + $0.encoding) }
+                var reader = RLPReader(writer.bytes)
+                resumed = try StackTrie(checkpoint: &reader, reportsLeaves: true)
+            }
+            let root = whole.finish { nodes[0].append($0.path + $0.encoding) }
+            #expect(resumed.finish { nodes[1].append($0.path + $0.encoding) } == root)
+            #expect(nodes[0] == nodes[1])
         }
     }
 

@@ -72,6 +72,41 @@ struct StateLoadingTests {
         #expect(try StateReader(after: node.parent, in: store) == nil)
     }
 
+    @Test("a scan resumes from its stored checkpoint, also inside a large contract")
+    func resumedScan() throws {
+        let chains = [ChainStore(MemoryStore()), ChainStore(MemoryStore())]
+        var batch = WriteBatch()
+        for index in 0..<20 as Range<UInt8> {
+            let account = Keccak256.hash([index])
+            // The slots of account 3 have no account.
+            if index != 3 { batch.put(account: Account(), at: account) }
+            for slot in 0..<(index == 7 ? 5_000 : UInt16(index % 4)) {
+                batch.put(slot: [1], at: Keccak256.hash([UInt8(slot >> 8), UInt8(slot & 255)]), of: account)
+            }
+        }
+        for chain in chains { try chain.store.write(batch, durable: false) }
+        let expected = try #require(try chains[0].buildTries())
+        var (root, steps) = (Hash32?.none, 0)
+        while root == nil, steps < 100 {
+            // Nothing but the store survives a step.
+            var scan = try chains[1].stoppedScan() ?? StateScan()
+            let before = scan.counts.slots
+            root = try chains[1].buildTries(&scan) { _, _ in false }
+            #expect(scan.counts.slots - before <= 1_024)
+            steps += 1
+        }
+        #expect(root == expected && steps == 19 + 4 + 1)
+        var counts: [StateCounts?] = []
+        for chain in chains {
+            var batch = WriteBatch()
+            batch.finishState(after: BlockID(number: 1, hash: expected), root: expected)
+            try chain.store.write(batch, durable: false)
+            counts.append(try chain.verifyState())
+            #expect(try chain.stoppedScan() == nil)
+        }
+        #expect(counts[0] == counts[1])
+    }
+
     /// A root or a hash may end like two empty strings.
     @Test("an account with storage or code isn't taken for one without, whatever its last bytes are")
     func plainAccounts() throws {

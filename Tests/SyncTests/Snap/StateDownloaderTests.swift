@@ -57,6 +57,29 @@ struct StateDownloaderTests {
         #expect(network.offences.isEmpty, "\(network.offences)")
     }
 
+    @Test("an old state stays whole until its replacement is downloaded", arguments: [false, true])
+    func oldStateIsKept(movesPivot: Bool) throws {
+        var source = try StateSource(seed: 1)
+        var network = StateNetwork(seed: 1, server: source.chain)
+        try network.follow(source.pivots[0])
+        let old = try network.finish()
+        try source.growEmptying()
+        network.finished = nil
+        try network.follow(source.pivots[1])
+        for step in 0..<8 {
+            #expect(try network.step())
+            try network.chain.loadStagedState()
+            guard step == 4 else { continue }
+            network.restart()
+            if movesPivot { try source.grow() }
+            try network.follow(source.pivots[source.pivots.count - 1])
+        }
+        #expect(try !network.chain.missingParts().isEmpty && network.chain.stateHead()?.block == old)
+        #expect(try network.chain.verifyState()?.accounts == 400)
+        try source.check(try network.finish(), in: network.chain)
+        #expect(try !network.chain.hasOutgoingState())
+    }
+
     @Test("while access lists are awaited, it wants to be called when they may be here, and not all the time")
     func awaitedLists() throws {
         var source = try StateSource(seed: 1)

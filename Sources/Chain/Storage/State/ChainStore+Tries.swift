@@ -4,31 +4,6 @@ import KeyValue
 public import Primitives
 import Trie
 
-/// What is in a state.
-public struct StateCounts: Hashable, Sendable {
-    /// The number of accounts.
-    public internal(set) var accounts = 0
-    /// The number of storage slots that aren't 0.
-    public internal(set) var slots = 0
-    /// The number of branches and extensions of all tries.
-    public internal(set) var nodes = 0
-}
-
-/// How far all accounts and slots of a state were gone through.
-public struct StateScan: Sendable {
-    fileprivate var builder = StateTrieBuilder()
-    /// What was found so far.
-    public fileprivate(set) var counts = StateCounts()
-    /// The hash of the next account, or one below it.
-    public fileprivate(set) var next = Hash32.zero
-    /// No account below this one has slots; nil if none has any from here on.
-    fileprivate var nextOwner: Hash32? = .zero
-    /// Where the table of slots has some of no account.
-    fileprivate var orphans: [(from: [UInt8], to: [UInt8]?)] = []
-
-    public init() {}
-}
-
 extension ChainStore {
     /// The most bytes of corrected accounts in memory before they are written.
     private static let maxBatchBytes = 4 << 20
@@ -43,7 +18,8 @@ extension ChainStore {
     /// Computes the tries of a state that was loaded without them, from the tables of accounts and slots, and writes them. The
     /// accounts get the roots of their storage. Slots without an account are removed.
     ///
-    /// - Parameter progress: called with the accounts so far and the hash of the last one; returns whether to go on.
+    /// - Parameter progress: called with the counts and the current account, after each account and inside large storages. It
+    ///   returns whether to continue.
     /// - Returns: the root of the state; nil if `progress` has stopped it. The caller compares it with a header, and then calls
     ///   `WriteBatch.finishState(after:root:)`.
     public func buildTries(
@@ -53,17 +29,17 @@ extension ChainStore {
         return try buildTries(&scan, progress)
     }
 
-    /// As `buildTries(_:)`, but where `progress` has stopped it, the next call with the same `scan` goes on.
+    /// As `buildTries(_:)`, but where `progress` has stopped it, the next call with the same `scan` continues.
     public func buildTries(
         _ scan: inout StateScan, _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool
     ) throws(StateError) -> Hash32? {
-        if scan.next.isZero { try inStorage { () throws(StorageError) in try removeTries() } }
+        if scan.isAtStart { try inStorage { () throws(StorageError) in try removeTries() } }
         var batch = WriteBatch()
         // Each gets its nodes in ascending order of their keys. Together they don't.
         let loaders = try inStorage { () throws(StorageError) in
             (accounts: try store.loader(for: .trieNodes), slots: try store.loader(for: .trieNodes))
         }
-        let root = try scan.run(in: store, progress) { nodes, corrected throws(StorageError) in
+        let receive: StateScan.Receiver = { nodes, corrected throws(StorageError) in
             for node in nodes {
                 let loader = node.owner.isZero ? loaders.accounts : loaders.slots
                 try loader.add(Schema.nodeKey(node.owner, node.path)[...], node.encoding[...])
@@ -72,6 +48,11 @@ extension ChainStore {
             guard batch.byteCount > Self.maxBatchBytes else { return }
             try store.write(batch, durable: false)
             batch = WriteBatch()
+        }
+        let root: Hash32? = try scan.run(in: store, progress, receive)
+        if root == nil {
+            let checkpoint: [UInt8] = try scan.checkpoint(receive)
+            batch.put(.metadata, Schema.stateScanKey, checkpoint)
         }
         for range in scan.orphans { batch.delete(.slots, from: range.from, to: range.to) }
         scan.orphans = []
@@ -83,6 +64,11 @@ extension ChainStore {
         return root
     }
 
+    /// Returns the position at which `buildTries` last stopped on this state, possibly in an earlier process; nil if there is none.
+    package func stoppedScan() throws(StorageError) -> StateScan? {
+        try store.get(Schema.stateScanKey, in: .metadata).flatMap { try? StateScan(checkpoint: $0) }
+    }
+
     private func removeTries() throws(StorageError) {
         var isEmpty = true
         try store.scan(.trieNodes, limit: 1) { _, _ in
@@ -92,6 +78,7 @@ extension ChainStore {
         guard !isEmpty else { return }
         var batch = WriteBatch()
         batch.delete(.trieNodes, from: [], to: nil)
+        batch.delete(.metadata, Schema.stateScanKey)
         // What is loaded afterwards survives a power failure.
         try store.write(batch, durable: true)
         try store.compact(.trieNodes)
@@ -143,91 +130,5 @@ extension ChainStore {
             }
         }
         return counts
-    }
-}
-
-extension StateScan {
-    /// Goes on through the accounts and slots, and builds their tries.
-    ///
-    /// - Parameter receive: called with nodes, and with an account whose storage root is wrong, as it should be.
-    /// - Returns: the root of the state; nil if `progress` has stopped it.
-    fileprivate mutating func run(
-        in store: any KeyValueReader, _ progress: (StateCounts, Hash32) -> Bool,
-        _ receive: (_ nodes: [StateNode], _ corrected: (Account, Hash32)?) throws(StorageError) -> Void
-    ) throws(StateError) -> Hash32? {
-        var failure: StateError?
-        var isStopped = false
-        try inStorage { () throws(StorageError) in
-            try store.scan(.accounts, from: next.bytes) { key, value in
-                guard let hash = Hash32(key) else { return false }
-                do throws(StateError) { try add(value, at: hash, in: store, receive) } catch { failure = error }
-                guard failure == nil else { return false }
-                isStopped = !progress(counts, hash)
-                if isStopped { isStopped = HashRange.all.after(hash).map { next = $0.first } != nil }
-                return !isStopped
-            }
-        }
-        if let failure { throw failure }
-        guard !isStopped else { return nil }
-        if let nextOwner { orphans.append((nextOwner.bytes, nil)) }
-        let root = builder.finish()
-        let nodes = builder.takeNodes()
-        counts.nodes += nodes.count
-        try inStorage { () throws(StorageError) in try receive(nodes, nil) }
-        return root
-    }
-
-    private mutating func add(
-        _ value: [UInt8], at hash: Hash32, in store: any KeyValueReader,
-        _ receive: (_ nodes: [StateNode], _ corrected: (Account, Hash32)?) throws(StorageError) -> Void
-    ) throws(StateError) {
-        // Most accounts have no slots. A search for each would take longer than all else.
-        let mayHaveSlots = nextOwner.map { $0 <= hash } ?? false
-        counts.accounts += 1
-        if !mayHaveSlots, let plain = PlainAccount.rlp(slim: value[...]) {
-            try inTrie { () throws(TrieError) in try builder.add(plain: plain, at: hash) }
-            let nodes = builder.takeNodes()
-            counts.nodes += nodes.count
-            if !nodes.isEmpty { try inStorage { () throws(StorageError) in try receive(nodes, nil) } }
-            return
-        }
-        if mayHaveSlots {
-            if let nextOwner, nextOwner < hash { orphans.append((nextOwner.bytes, hash.bytes)) }
-            try addSlots(of: hash, in: store, receive)
-        }
-        let found = try inStorage { () throws(StorageError) in try StateReader.account(value, hash) }
-        let account = try inTrie { () throws(TrieError) in try builder.add(found, at: hash) }
-        let nodes = builder.takeNodes()
-        counts.nodes += nodes.count
-        try inStorage { () throws(StorageError) in try receive(nodes, account == found ? nil : (account, hash)) }
-    }
-
-    /// Passes on the nodes of a storage trie as they are finished, so that memory doesn't grow with a contract.
-    private mutating func addSlots(
-        of account: Hash32, in store: any KeyValueReader,
-        _ receive: (_ nodes: [StateNode], _ corrected: (Account, Hash32)?) throws(StorageError) -> Void
-    ) throws(StateError) {
-        var failure: StateError?
-        nextOwner = nil
-        try inStorage { () throws(StorageError) in
-            try store.scan(.slots, from: account.bytes) { slot, value in
-                guard slot.starts(with: account.bytes), let slot = Hash32(slot[32...]) else {
-                    nextOwner = Hash32(slot.prefix(32))
-                    return false
-                }
-                counts.slots += 1
-                do throws(StateError) {
-                    try inTrie { () throws(TrieError) in try builder.add(slot: value, at: slot, of: account) }
-                    guard counts.slots.isMultiple(of: 1_024) else { return true }
-                    let nodes: [StateNode] = builder.takeNodes()
-                    counts.nodes += nodes.count
-                    try inStorage { () throws(StorageError) in try receive(nodes, nil) }
-                } catch {
-                    failure = error
-                }
-                return failure == nil
-            }
-        }
-        if let failure { throw failure }
     }
 }

@@ -36,6 +36,10 @@ import Primitives
 extension Schema {
     static let stateKey = Array("state".utf8)
     static let stateProgressKey = Array("state_progress".utf8)
+    /// The checkpoint of a `StateScan`.
+    static let stateScanKey: [UInt8] = Array("state_scan".utf8)
+    /// Present while the tables hold an old state whose replacement is being staged.
+    static let outgoingStateKey: [UInt8] = Array("state_outgoing".utf8)
 
     /// The number of blocks whose changes lie together in the history. With more, there is more to search for the changes of
     /// one block; with fewer, there are more places to look for a key.

@@ -76,6 +76,21 @@ public struct StateTrieBuilder: Sendable {
         return accounts.finish { Self.add($0, of: .zero, to: &nodes) }
     }
 
+    /// Writes the unfinished parts of both tries. Call `takeNodes` afterwards.
+    ///
+    /// - Parameter owner: the account whose slots are being added.
+    mutating func writeCheckpoint(to writer: inout RLPWriter, owner: Hash32) {
+        var nodes: [StateNode] = []
+        accounts.writeCheckpoint(to: &writer) { Self.add($0, of: .zero, to: &nodes) }
+        storage.writeCheckpoint(to: &writer) { Self.add($0, of: owner, to: &nodes) }
+        finished += nodes
+    }
+
+    init(checkpoint reader: inout RLPReader) throws(RLPError) {
+        accounts = try StackTrie(checkpoint: &reader, reportsLeaves: false)
+        storage = try StackTrie(checkpoint: &reader, reportsLeaves: false)
+    }
+
     private static func add(_ node: StackTrie.Node, of owner: Hash32, to nodes: inout [StateNode]) {
         nodes.append(StateNode(owner: owner, path: node.path, encoding: node.encoding))
     }

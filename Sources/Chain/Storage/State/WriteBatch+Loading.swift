@@ -18,7 +18,11 @@ extension WriteBatch {
     public mutating func deleteState() {
         for column in ChainStore.stateColumns { delete(column, from: [], to: nil) }
         delete(.metadata, Schema.stateKey)
-        delete(.metadata, Schema.stateProgressKey)
+        endLoading()
+    }
+
+    private mutating func endLoading() {
+        for key in [Schema.stateProgressKey, Schema.stateScanKey, Schema.outgoingStateKey] { delete(.metadata, key) }
     }
 
     /// Adds an account, or removes it.
@@ -51,7 +55,7 @@ extension WriteBatch {
     ///
     /// - Parameter root: the root of the state, which the caller has checked against the block's header.
     public mutating func finishState(after block: BlockID, root: Hash32) {
-        delete(.metadata, Schema.stateProgressKey)
+        endLoading()
         put(state: root, after: block, parent: .zero)
         var head = StateHead(from: block)
         head.move(to: block, over: block.number, keeping: .max, &self)

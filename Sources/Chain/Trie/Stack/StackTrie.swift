@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 public import Primitives
+package import RLP
 
 /// Computes the root of entries that are added in ascending order of their keys, with memory for a few thousand nodes,
 /// however many entries there are.
@@ -111,6 +112,42 @@ public struct StackTrie: Sendable {
         let root = finished[node].reference.hash
         self = StackTrie(reportsLeaves: reportsLeaves)
         return root
+    }
+
+    /// Reports all finished nodes, and writes the path of the newest key, which is all that `init(checkpoint:)` needs.
+    package mutating func writeCheckpoint(to writer: inout RLPWriter, _ receive: NodeReceiver? = nil) {
+        hashFinished(receive)
+        writer.list { list in
+            list.write(key)
+            list.write(value)
+            for branch in open {
+                list.write(UInt64(branch.depth))
+                for child in branch.children {
+                    let reference: NodeReference = finished[child].reference
+                    list.write(Array(reference.bytes.bytes.prefix(Int(reference.count))))
+                }
+            }
+        }
+    }
+
+    /// Restores a trie, to which greater keys can be appended.
+    package init(checkpoint reader: inout RLPReader, reportsLeaves: Bool) throws(RLPError) {
+        self.init(reportsLeaves: reportsLeaves)
+        var list: RLPReader = try reader.readList()
+        (key, value) = (Array(try list.readBytes()), Array(try list.readBytes()))
+        while !list.isAtEnd {
+            let depth: Int = Int(clamping: try list.read(UInt64.self))
+            guard depth > open.last?.depth ?? -1, depth < 2 * key.count else { throw .invalidValue }
+            var branch: OpenBranch = OpenBranch(depth: depth)
+            for nibble in 0..<16 {
+                let bytes: ArraySlice<UInt8> = try list.readBytes(limit: 32)
+                guard !bytes.isEmpty else { continue }
+                let reference: NodeReference =
+                    Hash32(bytes).map(NodeReference.init(hash:)) ?? bytes.withUnsafeBytes(NodeReference.init(encoding:))
+                branch.children[nibble] = add(Finished(kind: .hashed, reference: reference))
+            }
+            open.append(branch)
+        }
     }
 
     // Finishes all nodes below nibble `common` of the newest key, and opens a branch there if there is none.

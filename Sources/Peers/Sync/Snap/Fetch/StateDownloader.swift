@@ -127,7 +127,8 @@ public struct StateDownloader: Sendable {
                 .codes: estimate(progress.codes, waiting: parts.codes.count),
             ]
         case .building(let scan):
-            return [.tries: (UInt64(scan.counts.accounts), max(progress.accounts, UInt64(scan.counts.accounts)))]
+            let done: UInt64 = UInt64(scan.counts.entries)
+            return [.tries: (done, max(progress.accounts + progress.slots, done))]
         case .comparing, .changing: return [.nodes: (progress.nodes, progress.nodes + UInt64(parts.nodes.count))]
         }
     }
@@ -149,7 +150,8 @@ public struct StateDownloader: Sendable {
 
     /// Begins to fetch a state, or goes on with one that was begun before a restart. Then `follow` says which one.
     ///
-    /// - Parameter keepsState: whether the state that is here is near enough to fetch only what differs. Otherwise it is removed.
+    /// - Parameter keepsState: whether the state that is here is near enough to fetch only what differs. Otherwise it is
+    ///   replaced once the new one is downloaded.
     public mutating func begin(keepsState: Bool = false, now: Instant) {
         guard case .idle = phase else { return }
         self.keepsState = keepsState

@@ -52,8 +52,8 @@ public struct StateTask: Sendable {
 
     /// The number of ranges that are fetched beside each other.
     static let ranges = 16
-    /// The number of accounts whose tries one task computes, so that other tasks get their turn.
-    private static let accountsPerScan = 100_000
+    /// The number of accounts and slots that one task hashes. Then other tasks get their turn, and a checkpoint is stored.
+    private static let entriesPerScan: Int = 250_000
 
     let work: Work
     /// What is here, apart from what tasks that run now add.
@@ -101,19 +101,21 @@ public struct StateTask: Sendable {
     private func open(keepsState: Bool, isNew: Bool, _ chain: ChainStore) throws(StateError) -> Result.Outcome {
         try storing { () throws(StorageError) in
             if !isNew, let progress = try chain.stateProgress().flatMap(StateProgress.init(rlp:)) {
-                return .opened(try chain.missingParts(), progress, isBuilt: try chain.stateHead() != nil)
+                let isOutgoing: Bool = try chain.hasOutgoingState()
+                return .opened(try chain.missingParts(), progress, isBuilt: try chain.stateHead() != nil && !isOutgoing)
             }
-            if keepsState, let head = try chain.stateHead() {
-                return .opened([], StateProgress(since: head.block), isBuilt: true)
-            }
+            let old: BlockID? = isNew ? nil : try chain.stateHead()?.block
+            if keepsState, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
+            // The genesis state isn't worth keeping.
+            let keepsOld: Bool = old?.number ?? 0 > 0
             let progress = StateProgress()
             let parts = HashRange.all.split(into: Self.ranges).map { MissingPart.accounts($0) }
             var batch = WriteBatch()
-            batch.deleteState()
+            if keepsOld { batch.beginStagingBesideState() } else { batch.deleteState() }
             for part in parts { batch.put(part) }
             batch.put(stateProgress: progress.rlp)
             try chain.store.write(batch, durable: true)
-            try chain.compactState()
+            if !keepsOld { try chain.compactState() }
             return .opened(parts, progress, isBuilt: false)
         }
     }
@@ -136,11 +138,13 @@ public struct StateTask: Sendable {
         _ scan: StateScan, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
         var scan = scan
-        if scan.counts.accounts == 0 {
-            try storing { () throws(StorageError) in try chain.loadLastStagedState(keepsNodes: false) }
+        try storing { () throws(StorageError) in
+            guard scan.isAtStart else { return }
+            if let stopped = try chain.stoppedScan() { return scan = stopped }
+            try chain.loadLastStagedState(keepsNodes: false)
         }
-        let end = scan.counts.accounts + Self.accountsPerScan
-        guard let root = try chain.buildTries(&scan, { counts, _ in counts.accounts < end }) else {
+        let end: Int = scan.counts.entries + Self.entriesPerScan
+        guard let root = try chain.buildTries(&scan, { counts, _ in counts.entries < end }) else {
             return .scanned(scan)
         }
         return try finish(root, progress, pivots, chain)
