@@ -29,6 +29,33 @@ struct RocksStoreTests {
         #expect(try files() == before)
     }
 
+    @Test func aLargeLogIsNotReplayedAfterAClose() throws {
+        let folder = try TemporaryFolder()
+        let store = try RocksStore.open(path: folder.path)
+        try store.put((0..<8).map { ([$0], [UInt8](repeating: $0, count: 1 << 20)) }, in: .hashes)
+        store.close()
+        let logs = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".log") }
+        #expect(logs.allSatisfy { FileManager.default.contents(atPath: folder.path + "/" + $0)?.count ?? 0 < 1_000 })
+        #expect(try RocksStore.openForReading(path: folder.path, columns: Column.all).keys(.hashes).count == 8)
+    }
+
+    @Test func prefetchesInParallelOnceTheDataExceedsTheCache() throws {
+        let folder = try TemporaryFolder()
+        let store = try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1 << 20))
+        #expect(store.prefetch([.hashes], count: 4) { _ in Issue.record("nothing needs a prefetch") } == nil)
+        try store.put([([1], [UInt8](repeating: 1, count: 2 << 20))], in: .hashes)
+        try store.compact(.hashes)
+        let (begun, released) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        let prefetch = store.prefetch([.hashes], count: 4) { _ in
+            begun.signal()
+            released.wait()
+        }
+        try #require(prefetch != nil)
+        // All four have begun before any ends.
+        for _ in 0..<4 { #expect(begun.wait(timeout: .now() + 30) == .success) }
+        for _ in 0..<4 { released.signal() }
+    }
+
     @Test func isLockedWhileOpen() throws {
         let folder = try TemporaryFolder()
         let store = try RocksStore.open(path: folder.path)

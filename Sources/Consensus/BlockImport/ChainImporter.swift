@@ -68,6 +68,21 @@ public struct ChainImporter: Sendable {
         return run.finish()
     }
 
+    /// Like `importBlocks`, for blocks whose bodies aren't available. They leave a gap in the history, and the state behind.
+    package func importHeaders(_ headers: [Header], now: Instant) -> ImportOutcome {
+        var run: ImportRun = ImportRun(importer: self, known: ImportKnowledge(), now: now)
+        for (index, header) in headers.enumerated() {
+            do throws(ImportError.Reason) {
+                try run.add(header)
+            } catch {
+                let error: ImportError = ImportError(number: header.number, hash: header.hash, reason: error)
+                run.outcome.failure = ImportFailure(index: index, error: error)
+                break
+            }
+        }
+        return run.finish()
+    }
+
     /// Adds a block whose source is trusted, without making it the head.
     ///
     /// - Returns: as `importBlocks`.
@@ -172,11 +187,14 @@ public struct ChainImporter: Sendable {
     ) throws(ImportError.Reason) -> BlockExecution {
         let execution: BlockExecution
         do throws(ExecutionError) {
+            let transactions: [RecoveredTransaction] = try known.recovered(
+                block.transactions, at: config.fork(number: block.number, time: block.header.timestamp))
+            let withdrawals: [Withdrawal] = block.body.withdrawals ?? []
+            let prefetch: Prefetch? = StatePrefetch(state, executor, context, config)
+                .start(transactions, withdrawals, in: chain.store)
+            defer { prefetch?.cancel() }
             let outcome = try executor.execute(
-                try known.recovered(
-                    block.transactions, at: config.fork(number: block.number, time: block.header.timestamp)),
-                withdrawals: block.body.withdrawals ?? [], on: &state,
-                in: context, config: config)
+                transactions, withdrawals: withdrawals, on: &state, in: context, config: config)
             execution = try BlockExecution(block.header, context: context, outcome: outcome, state: &state)
         } catch {
             throw .execution(error)

@@ -51,11 +51,12 @@ struct ImportRun {
             )
             return
         }
-        guard let parent = try self.parent(of: block) else { throw .unknownParent(block.header.parentHash) }
-        let verified = try verify(block, parent: parent)
+        let (parent, verified, total) = try verify(block.header, hash: block.hash)
+        if !known.hasCheckedBodies, let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
+            throw .block(broken)
+        }
+        try WholeBlockRules(importer).check(block, on: parent, now: now)
         var batch = verified.records
-        let total = parent.totalDifficulty.adding(block.header.difficulty)
-        guard let total else { throw .header(.brokenRule(.totalDifficulty)) }
         let execution = try execute(block, on: parent, author: verified.author)
         batch.put(block: block, receipts: execution?.outcome.receipts, totalDifficulty: total)
         if let list = execution?.outcome.accessList {
@@ -67,6 +68,17 @@ struct ImportRun {
         if outcome.imported.count == 1, outcome.newHead != nil, parent.hash == current.hash {
             outcome.changedAccounts = execution?.accounts
         }
+    }
+
+    /// Adds a block without its body.
+    mutating func add(_ header: Header) throws(ImportError.Reason) {
+        let (current, hash): (ChainHead, Hash32) = (try currentHead(for: header), header.hash)
+        let (_, verified, total) = try verify(header, hash: hash)
+        var batch: WriteBatch = verified.records
+        batch.put(header: header, hash: hash, totalDifficulty: total)
+        if try reading({ () throws(StorageError) in try chain.contains(hash) }) { outcome.knownCount += 1 }
+        let candidate: ChainHead = ChainHead(hash: hash, header: header, totalDifficulty: total)
+        try commit(candidate, nil, over: prefers(candidate, to: current) ? current : nil, batch, nil, durable: false)
     }
 
     private func prefers(_ candidate: ChainHead, to current: ChainHead) -> Bool {
@@ -131,28 +143,30 @@ struct ImportRun {
         return stored
     }
 
-    private func parent(of block: Block) throws(ImportError.Reason) -> ChainHead? {
-        if let last, last.hash == block.header.parentHash { return last }
-        return try reading { () throws(StorageError) in try chain.head(block.header.parentHash) }
+    private func parent(of header: Header) throws(ImportError.Reason) -> ChainHead? {
+        if let last, last.hash == header.parentHash { return last }
+        return try reading { () throws(StorageError) in try chain.head(header.parentHash) }
     }
 
-    private func verify(_ block: Block, parent: ChainHead) throws(ImportError.Reason) -> VerifiedHeader {
+    private func verify(_ header: Header, hash: Hash32) throws(ImportError.Reason) -> (
+        parent: ChainHead, VerifiedHeader, totalDifficulty: UInt256
+    ) {
+        guard let parent = try parent(of: header) else { throw .unknownParent(header.parentHash) }
         let verified: VerifiedHeader
         do throws(ConsensusError) {
-            if let known = known.headers[block.hash] {
+            if let known = known.headers[hash] {
                 verified = known
             } else {
                 verified = try importer.rules.checkAndVerify(
-                    block.header, parent: parent, chain: chain, config: importer.config, now: now)
+                    header, parent: parent, chain: chain, config: importer.config, now: now)
             }
         } catch {
             throw .header(error)
         }
-        if !known.hasCheckedBodies, let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
-            throw .block(broken)
+        guard let total = parent.totalDifficulty.adding(header.difficulty) else {
+            throw .header(.brokenRule(.totalDifficulty))
         }
-        try WholeBlockRules(importer).check(block, on: parent, now: now)
-        return verified
+        return (parent, verified, total)
     }
 
     /// Executes the block unless `known` has the result, and checks the result. Returns nil without an executor, and while the

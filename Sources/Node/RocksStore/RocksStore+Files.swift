@@ -71,38 +71,18 @@ extension RocksStore {
     public func estimatedSize(of column: Column) throws(StorageError) -> (entries: UInt64, bytes: UInt64) {
         try enter()
         defer { gate.leave() }
-        func property(_ name: String) -> UInt64 {
-            var value: UInt64 = 0
-            return rocksdb_property_int_cf(database, handle(column), "rocksdb." + name, &value) == 0 ? value : 0
-        }
-        let bytes = property("live-sst-files-size") + property("cur-size-all-mem-tables")
-        let recent = property("num-entries-active-mem-table") + property("num-entries-imm-mem-tables")
-        return (recent + entriesInFiles(column), bytes)
+        let table: RocksTable = table(column)
+        return (table.entries, table.fileBytes + table.memoryBytes)
     }
 
-    /// RocksDB's own estimate of the number of keys leaves out the files that weren't read since the database was opened.
-    private func entriesInFiles(_ column: Column) -> UInt64 {
-        let text = rocksdb_property_value_cf(database, handle(column), "rocksdb.aggregated-table-properties")
-        guard let text else { return 0 }
-        defer { rocksdb_free(text) }
-        func number(_ name: String) -> UInt64 {
-            let fields = String(cString: text).split(separator: ";").map { $0.drop { $0 == " " } }
-            return fields.first { $0.hasPrefix(name + "=") }.flatMap { UInt64($0.dropFirst(name.count + 1)) } ?? 0
-        }
-        let (entries, removed) = (number("# entries"), number("# deletions"))
-        return entries - min(entries, 2 * removed)
-    }
+    func table(_ column: Column) -> RocksTable { RocksTable(database: database, handle: handle(column)) }
 
     public func compact(_ column: Column) throws(StorageError) {
         guard !isReadOnly else { return }
         try enter()
         defer { gate.leave() }
         // The compaction itself tells no errors. It flushes too, which is the part that needs space.
-        let options = rocksdb_flushoptions_create()
-        defer { rocksdb_flushoptions_destroy(options) }
-        try noting { () throws(StorageError) in
-            try Self.checked(path) { rocksdb_flush_cf(database, options, handle(column), $0) }
-        }
+        try noting { () throws(StorageError) in try Self.checked(path, table(column).flush) }
         let compaction = rocksdb_compactoptions_create()
         defer { rocksdb_compactoptions_destroy(compaction) }
         rocksdb_compactoptions_set_bottommost_level_compaction(compaction, Self.rewritesLastLevel)

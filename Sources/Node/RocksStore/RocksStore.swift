@@ -129,6 +129,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
 
     private func destroy() {
         releaseSnapshots()
+        if !isReadOnly, !hasFailed.load(ordering: .relaxed) { columns.keys.map(table).flushIfLarge() }
         for handle in columns.values { rocksdb_column_family_handle_destroy(handle) }
         defaultColumn.map(rocksdb_column_family_handle_destroy)
         rocksdb_close(database)

@@ -105,6 +105,19 @@ public struct StateReader: Sendable {
         hash == .emptyCodeHash ? [] : try store.get(hash.bytes, in: .code)
     }
 
+    /// Reads the branches above a key, so that the store caches them.
+    ///
+    /// - Parameter owner: zero for the account trie, else the account of a storage trie.
+    package func readPath(to key: Hash32, in owner: Hash32) throws(StorageError) {
+        var path: [UInt8] = []
+        for byte in key.bytes {
+            for nibble in [byte >> 4, byte & 15] {
+                path.append(nibble)
+                guard try store.get(Schema.nodeKey(owner, path), in: .trieNodes) != nil else { return }
+            }
+        }
+    }
+
     /// The root of the state; nil if its record isn't there.
     func root() throws(StorageError) -> Hash32? {
         if block.hash.isZero { return .emptyTrieRoot }

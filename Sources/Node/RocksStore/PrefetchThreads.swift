@@ -1,0 +1,32 @@
+import Dispatch
+import KeyValue
+import Synchronization
+
+/// The threads on which all stores of the process prefetch. They mostly wait for the disk, so there are more than cores.
+enum PrefetchThreads {
+    /// A serial queue gets its own thread while it has work; the global queue is limited to the number of cores.
+    private static let queues: [DispatchQueue] = (0..<8).map { _ in DispatchQueue(label: "starling.prefetch") }
+
+    private final class Cursor: Sendable {
+        let next: Atomic<Int> = Atomic(0)
+    }
+
+    static func start(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch {
+        let cursor: Cursor = Cursor()
+        for queue in queues.prefix(count) {
+            queue.async {
+                while case let index = cursor.next.add(1, ordering: .relaxed).oldValue, index < count { read(index) }
+            }
+        }
+        return Prefetch { cursor.next.store(count, ordering: .relaxed) }
+    }
+}
+
+extension RocksStore: PrefetchingStore {
+    package func prefetch(_ columns: [Column], count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch? {
+        guard gate.enter() else { return nil }
+        defer { gate.leave() }
+        let bytes: UInt64 = columns.reduce(0) { $0 + table($1).fileBytes }
+        return bytes > table(columns[0]).cacheBytes ? PrefetchThreads.start(count: count, read) : nil
+    }
+}

@@ -1,0 +1,53 @@
+import CRocksDB
+
+/// A column family of an open database.
+struct RocksTable {
+    let database: OpaquePointer
+    let handle: OpaquePointer
+
+    var fileBytes: UInt64 { property("live-sst-files-size") }
+    /// The size of the writes that are only in memory and in the write-ahead log.
+    var memoryBytes: UInt64 { property("cur-size-all-mem-tables") }
+    /// The capacity of the block cache, which all tables share.
+    var cacheBytes: UInt64 { property("block-cache-capacity") }
+
+    /// The estimated number of entries.
+    var entries: UInt64 {
+        property("num-entries-active-mem-table") + property("num-entries-imm-mem-tables") + entriesInFiles
+    }
+
+    private func property(_ name: String) -> UInt64 {
+        var value: UInt64 = 0
+        return rocksdb_property_int_cf(database, handle, "rocksdb." + name, &value) == 0 ? value : 0
+    }
+
+    /// RocksDB's own estimate of the number of keys leaves out the files that weren't read since the database was opened.
+    private var entriesInFiles: UInt64 {
+        guard let text = rocksdb_property_value_cf(database, handle, "rocksdb.aggregated-table-properties") else {
+            return 0
+        }
+        defer { rocksdb_free(text) }
+        let fields: [Substring] = String(cString: text).split(separator: ";").map { $0.drop { $0 == " " } }
+        func number(_ name: String) -> UInt64 {
+            fields.first { $0.hasPrefix(name + "=") }.flatMap { UInt64($0.dropFirst(name.count + 1)) } ?? 0
+        }
+        let (entries, removed): (UInt64, UInt64) = (number("# entries"), number("# deletions"))
+        return entries - min(entries, 2 * removed)
+    }
+
+    /// Writes the memtables to files.
+    func flush(_ error: RocksStore.ErrorText) {
+        let options: OpaquePointer? = rocksdb_flushoptions_create()
+        defer { rocksdb_flushoptions_destroy(options) }
+        rocksdb_flush_cf(database, options, handle, error)
+    }
+}
+
+extension [RocksTable] {
+    /// Flushes before a close if much is in memory. Otherwise every later open, also a read-only one, would replay it from the log.
+    func flushIfLarge() {
+        guard reduce(0, { $0 + $1.memoryBytes }) > 4 << 20 else { return }
+        // After a failure, the log still has everything.
+        for table in self where (try? RocksStore.checked("", table.flush)) == nil { return }
+    }
+}

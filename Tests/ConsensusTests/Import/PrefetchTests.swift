@@ -1,0 +1,80 @@
+import Chain
+import Consensus
+import EthCrypto
+import Execution
+import KeyValue
+import Primitives
+import Storage
+import Synchronization
+import Testing
+
+@testable import BlockImport
+
+struct PrefetchTests {
+    /// Prefetches at once, and records the keys of the state that are first read outside a prefetch.
+    private final class Store: PrefetchingStore {
+        private let memory = MemoryStore()
+        let reads = Mutex<(isPrefetching: Bool, warm: Set<[UInt8]>, cold: [Column])>((false, [], []))
+
+        func prefetch(_ columns: [Column], count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch? {
+            reads.withLock { $0 = (true, [], []) }
+            for index in 0..<count { read(index) }
+            reads.withLock { $0.isPrefetching = false }
+            return Prefetch {}
+        }
+
+        func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
+            reads.withLock { if $0.warm.insert(key).inserted, !$0.isPrefetching { $0.cold.append(column) } }
+            return try memory.get(key, in: column)
+        }
+
+        func scan(
+            _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool
+        ) throws(StorageError) {
+            try memory.scan(column, from: start, reverse: reverse, limit: limit, body)
+        }
+
+        func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) { memory.write(batch, durable: durable) }
+        func snapshot() throws(StorageError) -> any KeyValueReader { try memory.snapshot() }
+        func close() {}
+    }
+
+    @Test func theSlotsAndTrieNodesOfABlockAreReadBeforeItsExecution() throws {
+        let fixture = try CliqueFixture(signers: "A")
+        // SSTORE(CALLVALUE, 2), in a storage of 1,000 slots.
+        var contract = GenesisAccount(balance: .zero)
+        contract.code = [0x60, 2, 0x34, 0x55]
+        for slot in 0..<1_000 as Range<UInt64> { contract.storage[UInt256(slot).bigEndian] = UInt256(1).bigEndian }
+        var genesis = fixture.genesis
+        genesis.setAlloc([
+            GenesisAllocation(address: CliqueFixture.address("Q"), account: contract),
+            GenesisAllocation(
+                address: CliqueFixture.address("X"), account: GenesisAccount(balance: CliqueFixture.ether)),
+        ])
+        let store = Store()
+        let chain = ChainStore(store)
+        try GenesisState.commit(genesis, into: chain)
+        let head = try #require(try chain.head())
+        let calls = try (0..<20 as Range<UInt64>).map { try RecoveredTransaction(recovering: Self.call(nonce: $0)) }
+        let draft = BlockDraft(parent: head.hash, timestamp: head.timestamp + 1, author: CliqueFixture.address("A"))
+        let block = try BlockBuilder(chain: chain, config: genesis.config, executor: EVMExecutor())
+            .build(on: head, transactions: calls, draft: draft).block
+        try #require(block.transactions.count == 20)
+
+        store.reads.withLock { $0 = (false, [], []) }
+        let importer = ChainImporter(
+            chain: chain, config: genesis.config, rules: fixture.rules, executor: EVMExecutor())
+        var state = WorldState(try #require(try StateReader(after: head.hash, in: store)))
+        let context = BlockContext(block.header, author: draft.author)
+        _ = try importer.execute(block, by: EVMExecutor(), on: &state, in: context, ImportKnowledge())
+        let cold = store.reads.withLock { $0.cold }
+        // Only the two roots, and the path to the author, remain.
+        #expect(!cold.contains(.slots) && cold.count { $0 == .trieNodes } <= 3, "\(cold.map(\.name))")
+    }
+
+    private static func call(nonce: UInt64) -> Transaction {
+        LegacyTransaction(
+            nonce: nonce, gasPrice: 1, gasLimit: 60_000, to: CliqueFixture.address("Q"), value: UInt256(nonce * 7)
+        ).signed(by: CliqueFixture.key("X"), chainID: 7)
+    }
+}
