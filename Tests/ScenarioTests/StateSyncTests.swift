@@ -69,7 +69,64 @@ struct StateSyncTests {
         try check(late, since: number)
     }
 
-    @Test("it does so however often its power fails meanwhile", arguments: UInt64(0)..<4)
+    /// Two signers that keep only their newest 128 bodies.
+    private func prunedSigners() throws -> Simulation {
+        let simulation = Simulation(seed: 4, crypto: .plain)
+        for index in 0..<2 {
+            var configuration = try network.configuration(index)
+            configuration.chain.history = 128
+            try simulation.add(configuration)
+        }
+        return simulation
+    }
+
+    @Test("a signer joins peers that have pruned their history, and again after a long outage")
+    func prunedPeers() throws {
+        let simulation = try prunedSigners()
+        var nonce: UInt64 = 0
+        var head: UInt64 { simulation.nodes[0].chain.status.head.number }
+        try run(simulation, &nonce) { head >= 300 }
+        let late = try addLate(to: simulation, store: MemoryStore())
+        for isOutage in [false, true] {
+            if isOutage {
+                simulation.crash(late)
+                let end = head + 200
+                try run(simulation, &nonce) { head >= end }
+                try simulation.restart(late)
+            }
+            let number = head
+            try run(simulation, &nonce, limit: 120) {
+                late.events.contains {
+                    if case .sealed(let head, _, _)? = $0.ofChain { head.number > number } else { false }
+                }
+            }
+            simulation.run(for: .seconds(20))
+            let (chain, range) = (ChainStore(late.store), late.chain.servedRange)
+            #expect(try chain.verifyState() != nil && chain.stateHead()?.block.hash == late.chain.status.head.hash)
+            #expect(range.earliest > number - 170 && range.earliest < number - 64)
+            for number in range.earliest...range.latest {
+                let hash = try #require(try chain.canonicalHash(number))
+                let count = try #require(try chain.body(hash)).transactions.count
+                #expect(try chain.receipts(hash)?.count == count, "block \(number)")
+            }
+            #expect(late.chain.snapshot.sync.stage == nil)
+        }
+        #expect(!simulation.nodes.flatMap(\.events).contains { if case .offence = $0 { true } else { false } })
+    }
+
+    @Test("a full sync among pruned signers says what it waits for")
+    func fullSyncAmongPrunedPeers() throws {
+        let simulation = try prunedSigners()
+        var nonce: UInt64 = 0
+        try run(simulation, &nonce) { simulation.nodes[0].chain.status.head.number >= 200 }
+        let late = try simulation.add(network.configuration(2))
+        try run(simulation, &nonce, limit: 80) { late.chain.snapshot.sync.warning != nil }
+        let warning = try #require(late.chain.snapshot.sync.warning)
+        #expect(warning.contains("its peers have pruned") && warning.contains("--sync snap"))
+        #expect(late.chain.snapshot.behind != nil)
+    }
+
+    @Test("a signer gets the state however often its power fails meanwhile", arguments: UInt64(0)..<4)
     func powerCuts(seed: UInt64) throws {
         let simulation = Simulation(seed: seed, crypto: .plain)
         for index in 0..<2 { try simulation.add(network.configuration(index)) }

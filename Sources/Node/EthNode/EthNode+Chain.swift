@@ -29,7 +29,7 @@ extension EthNode {
     var seemingProgress: DownloadProgress? {
         if let syncProgress { return syncProgress }
         let head = chain.head
-        if downloads.headers.unknownBlock(now: node.now) != nil {
+        if downloads.headers.unknownBlock(now: node.now) != nil || following.plan.status.isHeadStalled {
             let latest = node.members.compactMap { downloads.blocks.head(of: $0)?.number }.max() ?? 0
             return DownloadProgress(current: head.number, target: max(head.number + 1, latest))
         }
@@ -47,6 +47,7 @@ extension EthNode {
         let isExecuted =
             switch work {
             case .download, .trusted: !postponed.downloads
+            case .headers: false
             case .pushed, .request, .state, .openState, .change, .closeGap: true
             }
         let job = ChainJob(
@@ -89,6 +90,7 @@ extension EthNode {
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
             downloads.blocks.importCompleted(id, result.outcome, now: node.now)
             relayDownloaded(blocks, head: result.outcome.newHead)
+        case .headers(let id, _): downloads.blocks.importCompleted(id, result.outcome, now: node.now)
         case .closeGap: following.indexed(result, &downloads, chain, &node)
         case .trusted(let stretch, _):
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
@@ -180,6 +182,7 @@ extension ChainQueue.Work {
     fileprivate var name: StaticString {
         switch self {
         case .download: "import downloaded blocks"
+        case .headers: "import headers"
         case .trusted: "follow the trusted chain"
         case .closeGap: "index backfilled blocks"
         case .pushed: "import a block"

@@ -58,6 +58,9 @@ extension EthNode {
         case .importBlocks(let blocks, let id):
             chain.enqueue(download: id, blocks)
             beginChainWork()
+        case .importHeaders(let headers, let id):
+            chain.enqueue(download: id, headers: headers)
+            beginChainWork()
         case .started(let target): node.emit(.syncStarted(target: target))
         case .finished(let number): node.emit(.syncFinished(number: number))
         case .trusted(let head, let changed):

@@ -56,6 +56,9 @@ struct ChainJob: Sendable {
             var known = ImportKnowledge.checkedBodies
             known.state = keptState
             result.outcome = importer.importBlocks(blocks, known: known, now: now)
+        case .headers(_, let headers):
+            result.outcome = importer.importHeaders(headers, now: now)
+            result.gaps = try? ChainHistory(store).gaps()
         case .trusted(let stretch, let top):
             result.outcome = importer.follow(stretch, now: now)
             noteInvalidBlock(below: top, &result)
@@ -91,6 +94,7 @@ struct ChainJob: Sendable {
     private func closeGap(_ numbers: Range<UInt64>, _ result: inout ChainJobResult) {
         do throws(StorageError) {
             result.isGapClosed = try ChainHistory(store).closeGap(numbers)
+            result.gaps = try ChainHistory(store).gaps()
         } catch {
             let failure: ImportError = ImportError(number: numbers.upperBound - 1, hash: .zero, reason: .storage(error))
             result.outcome.failure = ImportFailure(index: 0, error: failure)

@@ -16,6 +16,8 @@ struct ChainQueue: Sendable {
     enum Work: Sendable {
         /// Blocks that the downloader has completed, with its id for them.
         case download(id: UInt64, [Block])
+        /// The same for blocks whose bodies all peers have pruned.
+        case headers(id: UInt64, [Header])
         /// Blocks of the trusted chain, which are in the store, and the trusted block itself.
         case trusted(TrustedStretch, top: BlockID?)
         /// Backfilled blocks, whose transactions are indexed.
@@ -89,6 +91,8 @@ struct ChainQueue: Sendable {
     /// Appends blocks that the downloader has completed.
     mutating func enqueue(download id: UInt64, _ blocks: [Block]) { own.append(.download(id: id, blocks)) }
 
+    mutating func enqueue(download id: UInt64, headers: [Header]) { own.append(.headers(id: id, headers)) }
+
     /// Appends the beginning of a download of the state, which no import may cross.
     mutating func enqueue(openState task: StateTask) { own.append(.openState(task)) }
 
@@ -119,7 +123,7 @@ struct ChainQueue: Sendable {
             switch work {
             case .request(_, .user(let receiver)): users.append(receiver.reply(nil))
             case .change(_, let receiver): users.append(receiver.reply(nil))
-            case .request, .download, .trusted, .pushed, .state, .openState, .closeGap: return false
+            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .closeGap: return false
             }
             return true
         }
@@ -137,7 +141,7 @@ struct ChainQueue: Sendable {
         if let state, state.isPinned { return side = (state, 0) }
         side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
         switch work {
-        case .state, .openState, .change: keptState = nil
+        case .state, .openState, .change, .headers: keptState = nil
         case .download, .trusted, .pushed, .request, .closeGap: if let state { keptState = state }
         }
     }

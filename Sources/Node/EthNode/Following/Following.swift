@@ -31,7 +31,7 @@ struct Following: Sendable {
     {
         history = History(length: configuration.history, start: try store.historyStart())
         let mayHaveGaps: Bool = configuration.trust != nil || configuration.executor == nil || history.start > 0
-        gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : HistoryGaps()
+        gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : try ChainHistory(store).gaps() ?? HistoryGaps()
         mergeBlock = configuration.history == .max ? 0 : History.mergeBlock(ofGenesis: genesis)
     }
 
@@ -54,8 +54,9 @@ struct Following: Sendable {
         let facts: SyncFacts = facts(downloads, chain, node)
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)
-        let hasNewRange: Bool = downloads.backfill.setRange(plan.backfill, now: node.now)
-        guard plan.bodiesFrom > bodiesFrom else { return hasNewRange }
+        var hasChanged: Bool = downloads.backfill.setRange(plan.backfill, now: node.now)
+        if plan.skipsPrunedBodies, downloads.blocks.skipPrunedBodies(now: node.now) { hasChanged = true }
+        guard plan.bodiesFrom > bodiesFrom else { return hasChanged }
         bodiesFrom = plan.bodiesFrom
         recordsChanged(&downloads, chain, &node)
         return true
@@ -71,6 +72,8 @@ struct Following: Sendable {
         facts.state = downloads.states.downloader.planned ?? chain.state.planned(head: chain.head)
         // Seals prove the head, and the operator's word the trusted chain. What peers say proves nothing, however many they are.
         facts.proven = configuration.trust == .peers ? head : downloads.trustedTarget(above: head) ?? head
+        facts.prunedBlock = downloads.blocks.prunedBlock
+        facts.pivot = downloads.states.downloader.pivot?.block.number
         facts.oldestOffered = downloads.oldestOffered
         facts.hasStatePeers = downloads.states.downloader.hasPeers
         facts.isStateOffered = downloads.states.inquiry.isOffered
@@ -189,9 +192,10 @@ struct Following: Sendable {
     mutating func measure(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
+        let older: (UInt64, UInt64)? = backfillProgress(head: chain.head.number).map { ($0.current, $0.target) }
+        report.isBackfilling = older != nil
         for (kind, progress) in downloads.progress {
-            let older: DownloadProgress? = kind == .bodies ? backfillProgress(head: chain.head.number) : nil
-            report.note(kind, older.map { ($0.current, $0.target) } ?? progress, now: now)
+            report.note(kind, kind == .bodies ? older ?? progress : progress, now: now)
         }
         report.note(.state, chain.state.progress(to: chain.head), now: now)
         for phase in report.takeDue(now: now) { node.emit(.syncProgress(phase)) }

@@ -11,6 +11,8 @@ struct SyncReport: Sendable {
 
     /// What was last reported to the kernel.
     var reported = HostProgress(isSyncing: false, isHeldUp: false)
+    /// Whether the bodies that are measured are those of history backfill.
+    var isBackfilling: Bool = false
     private var meters: [SyncPhase.Kind: ProgressMeter] = [:]
     private var nextSample = Instant(nanoseconds: .min)
     private var nextReport = Instant(nanoseconds: .min)
@@ -27,8 +29,11 @@ struct SyncReport: Sendable {
 
     /// What is being downloaded, without what is nearly complete.
     func phases(now: Instant) -> [SyncPhase] {
-        SyncPhase.Kind.allCases.compactMap { meters[$0]?.phase($0, now: now) }
-            .filter { $0.total - min($0.done, $0.total) >= Self.minMissing }
+        SyncPhase.Kind.allCases.compactMap { kind in
+            guard var phase = meters[kind]?.phase(kind, now: now) else { return nil }
+            phase.isBackfill = isBackfilling && kind == .bodies
+            return phase.total - min(phase.done, phase.total) >= Self.minMissing ? phase : nil
+        }
     }
 
     /// The phases to report now: those that have taken long enough for a rate.

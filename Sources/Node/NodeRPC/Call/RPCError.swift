@@ -60,7 +60,11 @@ public struct RPCError: Error, Hashable, Sendable {
     static let stopping = internalError("the server is stopping")
 
     /// The node has dropped the block's body and receipts (EIP-4444).
-    static let prunedHistory = RPCError(code: 4444, message: "pruned history unavailable")
+    static func prunedHistory(stored: ClosedRange<UInt64>) -> RPCError {
+        RPCError(
+            code: 4444,
+            message: "pruned history unavailable: this node stores blocks \(stored.lowerBound) to \(stored.upperBound)")
+    }
 
     /// What is asked for doesn't exist (EIP-1474, "resource not found").
     static func notFound(_ why: String) -> RPCError { RPCError(code: -32001, message: why) }

@@ -35,6 +35,8 @@ extension RPCMethod {
                 JSON.Member("startingBlock", .quantity(start)), JSON.Member("currentBlock", .quantity(sync.current)),
                 JSON.Member("highestBlock", .quantity(sync.target)),
             ]
+            if let stage = chain.sync.stage { members.append("stage", .string(stage.rawValue)) }
+            if let pivot = chain.sync.pivot { members.append("pivotBlock", .quantity(pivot)) }
             if let warning = chain.sync.warning { members.append("waitingFor", .string(warning)) }
             if !chain.phases.isEmpty { members.append("stages", .array(chain.phases.map(JSON.phase))) }
             return .object(members)

@@ -40,10 +40,8 @@ struct ChainReader: Sendable {
         case .latest, .pending: return try head().hash
         // The first block that is there as a whole, as in go-ethereum.
         case .earliest:
-            let head: UInt64 = try head().number
-            return try load { () throws(StorageError) in
-                try store.canonicalHash(min(head, try ChainHistory(store).firstCompleteBlock()))
-            }
+            let number: UInt64 = try storedRange().lowerBound
+            return try load { () throws(StorageError) in try store.canonicalHash(number) }
         case .number(let number): return try load { () throws(StorageError) in try store.canonicalHash(number) }
         case .safe: return try newest(.safe)
         case .finalized: return try newest(.finalized)
@@ -55,6 +53,17 @@ struct ChainReader: Sendable {
             }
             return hash
         }
+    }
+
+    /// The newest blocks whose history is complete.
+    private func storedRange() throws(RPCError) -> ClosedRange<UInt64> {
+        let head: UInt64 = try head().number
+        return min(head, try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() })...head
+    }
+
+    private func checkStored(_ number: UInt64) throws(RPCError) {
+        let first: UInt64 = try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
+        if number < first { throw .prunedHistory(stored: try storedRange()) }
     }
 
     private func newest(_ finality: Finality) throws(RPCError) -> Hash32 {
@@ -72,10 +81,7 @@ struct ChainReader: Sendable {
             let header = try load({ () throws(StorageError) in try store.header(hash) })
         else { return nil }
         guard let body = try load({ () throws(StorageError) in try store.body(hash) }) else {
-            guard try load({ () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }) <= header.number
-            else {
-                throw .prunedHistory
-            }
+            try checkStored(header.number)
             throw .failed("header found, but block body is missing")
         }
         return Block(header: header, body: body)
@@ -107,7 +113,7 @@ struct ChainReader: Sendable {
             throw .notFound("block \(header.number) has no access list: they begin with Amsterdam")
         }
         guard let list = try load({ () throws(StorageError) in try store.encodedAccessList(header.hash) }) else {
-            throw .prunedHistory
+            throw .prunedHistory(stored: try storedRange())
         }
         return list
     }
@@ -125,6 +131,7 @@ struct ChainReader: Sendable {
         else {
             // The genesis block is stored without receipts.
             if block.transactions.isEmpty { return [] }
+            try checkStored(block.number)
             throw .failed("the receipts of block \(block.number) are not in the database yet")
         }
         return receipts

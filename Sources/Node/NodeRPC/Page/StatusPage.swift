@@ -63,7 +63,7 @@ struct StatusPage: Sendable {
         ]
         if let sync = status.sync { rows.append(("sync", "block \(sync.current) of \(sync.target)")) }
         if let warning = chain.sync.warning { rows.append(("waiting", warning)) }
-        rows += chain.phases.filter { $0.kind != .blocks }.map { ($0.kind.rawValue, $0.description) }
+        rows += chain.phases.filter { $0.kind != .blocks }.map { ($0.name, $0.description) }
         rows += [
             ("peers", "\(node.status.peerCount)"),
             ("pool", "\(status.pendingCount) pending, \(status.queuedCount) queued"),

@@ -71,7 +71,7 @@ struct NodeHealth: Sendable {
             reasons.append(warning)
         }
         // A node without old history serves its clients all the same.
-        if sync.stage != .history, let warning = sync.warning { reasons.append(warning) }
+        if sync.isHeadStalled, let warning = sync.warning { reasons.append(warning) }
         return reasons
     }
 

@@ -113,6 +113,7 @@ extension BlockDownloader {
     /// Hands the complete blocks at the front of the queue over, if no import is running.
     mutating func importReady() {
         guard importing == nil, let current = session, case .fetching = current.phase else { return }
+        guard !importPruned(session: current.id) else { return }
         let ready = queue.takeReady(maxCount: limits.maxImportBlocks, maxBytes: limits.maxImportBytes)
         guard !ready.blocks.isEmpty else { return }
         let id = nextID()

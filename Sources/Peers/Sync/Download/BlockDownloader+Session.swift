@@ -64,6 +64,7 @@ extension BlockDownloader {
     mutating func setLocal(_ head: ChainHead, _ now: Instant) {
         known.insert(head.hash, now: now)
         if head.hash != local.hash { nextProbe = now + limits.probeInterval }
+        if head.hash != local.hash { pruning.block = nil }
         local = head
         for id in order where peers[id]?.head.hash == head.hash { markHeadKnown(id) }
     }
@@ -215,6 +216,7 @@ extension BlockDownloader {
             if let master = peers[current.master.connection], queue.firstNumber.map({ master.earliest <= $0 }) ?? true {
                 outbox.append(.report(.uselessResponse, by: current.master))
             }
+            pruning.block = queue.firstNumber
             end(now, backOff: true)
         }
     }
@@ -223,6 +225,7 @@ extension BlockDownloader {
     private mutating func succeed(_ now: Instant) {
         guard let current = session else { return }
         let id = current.master.connection
+        pruning = Pruning()
         if let entry = peers[id], entry.notBefore <= now {
             peers[id]?.failures = 0
             peers[id]?.fruitlessRuns = 0

@@ -68,6 +68,7 @@ public struct BlockDownloader: Sendable {
     var tasks: [UInt64: TaskContext] = [:]
     /// The running import, which may outlive its session.
     var importing: Import?
+    var pruning: Pruning = Pruning()
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
 

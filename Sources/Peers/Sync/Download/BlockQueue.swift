@@ -118,6 +118,20 @@ struct BlockQueue: Sendable {
         return (blocks, taken)
     }
 
+    /// Removes the blocks at the front below a number, except for requested ones, and returns their headers.
+    mutating func takeHeaders(below end: UInt64, maxCount: Int) -> [Header] {
+        var headers: [Header] = []
+        for slot in slots.prefix(maxCount) {
+            guard slot.header.number < end else { break }
+            if case .underway = slot.body { break }
+            if case .here(_, let size) = slot.body { bytes -= size }
+            bytes -= Self.headerBytes(slot.header)
+            headers.append(slot.header)
+        }
+        slots.removeFirst(headers.count)
+        return headers
+    }
+
     private func index(_ number: UInt64) -> Int? {
         guard let first = firstNumber, number >= first, number - first < UInt64(slots.count) else { return nil }
         return Int(number - first)

@@ -13,7 +13,9 @@ extension Downloads {
         case .oldBodies: backfill.bodies.takeActions().map { action($0, .bodies, of: source) }
         case .oldReceipts: backfill.receipts.takeActions().map { action($0, .receipts, of: source) }
         case .headers: headers.takeActions().map { action($0) }
-        case .blocks: outbox.drain() + blocks.takeActions().compactMap { action($0) }
+        case .blocks:
+            outbox.drain() + blocks.takeActions().compactMap { action($0) }
+                + (blocks.pruning.ready.take().map { [.importHeaders($0.headers, id: $0.id)] } ?? [])
         // The state may need access lists.
         case .state:
             states.downloader.takeActions().compactMap { action($0, now) } + takeActions(of: .accessLists, now: now)

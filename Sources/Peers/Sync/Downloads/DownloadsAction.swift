@@ -18,6 +18,8 @@ package enum DownloadsAction: Sendable {
 
     /// Import blocks, then call `blocks.importCompleted`. The bodies match their headers.
     case importBlocks([Block], id: UInt64)
+    /// The same for blocks whose bodies all peers have pruned.
+    case importHeaders([Header], id: UInt64)
     /// The node is behind and has begun to catch up, with this target so far.
     case started(target: UInt64)
     /// It has caught up. The head has this number.

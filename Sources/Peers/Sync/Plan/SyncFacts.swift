@@ -37,6 +37,10 @@ package struct SyncFacts: Sendable {
     package var firstMissingBody: UInt64?
     /// Whether whole blocks are being downloaded, on a chain whose seals the node checks itself.
     package var isDownloadingBlocks: Bool = false
+    /// On such a chain, the next block if all peers have pruned its body.
+    package var prunedBlock: UInt64?
+    /// The block whose state is being downloaded.
+    package var pivot: UInt64?
 
     // MARK: Trusted
 
@@ -78,7 +82,7 @@ package struct SyncFacts: Sendable {
     func cursor(of stage: SyncStatus.Stage) -> UInt64? {
         switch (stage, state) {
         case (.headers, _): unlinked
-        case (.bodies, _): linked.map { _ in max(head + 1, firstMissingBody ?? 0) }
+        case (.bodies, _): linked.map { _ in max(head + 1, firstMissingBody ?? 0) } ?? prunedBlock
         case (.state, .downloading(let progress, _)): progress
         case (.state, _), (.execution, .atHead), (.execution, .downloading): nil
         // Whether to execute or to download a state is decided near the head.

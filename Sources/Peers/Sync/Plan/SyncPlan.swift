@@ -26,6 +26,8 @@ package struct SyncPlan: Hashable, Sendable {
 
     /// Trusted blocks below this number join the chain without waiting for their bodies.
     package private(set) var bodiesFrom: UInt64 = 0
+    /// On a chain whose seals the node checks itself: whether blocks join as headers if all peers have pruned their bodies.
+    package private(set) var skipsPrunedBodies: Bool = false
     package private(set) var state: StateWork = .none
     /// The blocks to backfill; empty while the head or the state needs the bandwidth.
     package private(set) var backfill: Range<UInt64> = 0..<0
@@ -35,7 +37,11 @@ package struct SyncPlan: Hashable, Sendable {
 
     package init(_ facts: SyncFacts, _ clocks: SyncClocks) {
         bodiesFrom = Self.bodiesFrom(facts, clocks)
+        if let block = facts.prunedBlock, facts.mayDownloadState, facts.hasStatePeers {
+            skipsPrunedBodies = Self.isUnavailable(block, to: .bodies, facts, clocks)
+        }
         state = Self.stateWork(facts, clocks)
+        status.pivot = facts.pivot
         let isBusy: Bool = facts.cursor(of: .state) != nil || facts.isCatchingUp
         backfill = isBusy ? 0..<0 : facts.wantedGap
         let active: [SyncStatus.Stage] = SyncStatus.Stage.allCases.filter {
@@ -110,7 +116,9 @@ package struct SyncPlan: Hashable, Sendable {
         case (.execution, .awaitingBlock) where isInquiring && facts.hasStatePeers: return .stateNotServed
         case (.execution, .awaitingBlock): return missing(cursor + 1)
         case (.execution, _): return .stateUnreachable
-        case (.bodies, _) where cursor > facts.linked ?? 0: return .failure(facts.head + 1)
+        case (.bodies, _) where cursor > facts.linked ?? .max: return .failure(facts.head + 1)
+        case (.bodies, _) where facts.prunedBlock != nil && facts.mayDownloadState && !facts.hasStatePeers:
+            return .noStatePeers
         case (.state, .downloading(_, waitsFor: .localWork)): return .localWork
         case _ where facts.oldestOffered == nil: return .noPeers
         case (.headers, _): return .notDelivered(max(cursor, 1) - 1)

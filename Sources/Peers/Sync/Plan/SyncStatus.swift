@@ -4,7 +4,7 @@ package struct SyncStatus: Hashable, Sendable {
     package enum Stage: String, CaseIterable, Hashable, Sendable {
         /// Downloads the headers between the local chain and a trusted block.
         case headers
-        /// Downloads the bodies of trusted blocks above the head.
+        /// Downloads the bodies of blocks above the head.
         case bodies
         /// Downloads the state of a recent block.
         case state
@@ -37,10 +37,15 @@ package struct SyncStatus: Hashable, Sendable {
     package var stage: Stage?
     /// Set once the stage has made no progress for a minute.
     package var obstacle: Obstacle?
+    /// The block whose state is being downloaded.
+    package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
     var needsSnap: Bool = false
 
     package init() {}
+
+    /// Whether a stall keeps the node from reaching the head.
+    package var isHeadStalled: Bool { obstacle != nil && stage != .history }
 
     /// The obstacle with its remedy; nil if there is none.
     package var warning: String? {
@@ -73,7 +78,7 @@ extension SyncStatus.Obstacle {
         case .noStatePeers, .stateNotServed, .stateUnreachable:
             "add a synced peer with --staticnodes, and check that the consensus client is synced"
         case .noRepairMethod: "add a peer that supports snap/1 with --staticnodes"
-        case .localWork: "a large contract takes several minutes, so wait unless the log has a disk error"
+        case .localWork: "this can take many minutes, so wait unless the log has a disk error"
         case .failure: "see the earlier error in the log"
         }
     }

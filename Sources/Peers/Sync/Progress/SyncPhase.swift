@@ -19,7 +19,7 @@ public struct SyncPhase: Hashable, Sendable {
         case slots
         /// The codes of these accounts.
         case codes
-        /// Accounts whose tries are computed.
+        /// Accounts and slots whose tries are computed.
         case tries
         /// Trie nodes, which show what has changed while the accounts came.
         case nodes
@@ -35,6 +35,8 @@ public struct SyncPhase: Hashable, Sendable {
     public var total: UInt64
     /// Items per second during the last minute; nil if that isn't known yet.
     public var rate: Double?
+    /// Whether the bodies are those of history backfill.
+    package var isBackfill: Bool = false
 
     public init(kind: Kind, done: UInt64, total: UInt64, rate: Double? = nil) {
         (self.kind, self.done, self.total, self.rate) = (kind, done, total, rate)
@@ -50,14 +52,19 @@ public struct SyncPhase: Hashable, Sendable {
 }
 
 extension SyncPhase: CustomStringConvertible {
+    /// The name in the log and on the status page.
+    package var name: String {
+        switch kind {
+        case .bodies where isBackfill: "history"
+        case .accessLists: "access lists"
+        case .nodes: "trie nodes"
+        case .state: "execution"
+        default: kind.rawValue
+        }
+    }
+
     /// For example `bodies 1200 of 5000, 310/s, 12 s left`.
     public var description: String {
-        let name =
-            switch kind {
-            case .accessLists: "access lists"
-            case .nodes: "trie nodes"
-            default: kind.rawValue
-            }
         var text = "\(name) \(done) of \(total)"
         if let rate { text += ", \(rate < 10 ? "\((rate * 10).rounded() / 10)" : "\(UInt64(rate))")/s" }
         if let remaining { text += ", \(Self.words(remaining)) left" }

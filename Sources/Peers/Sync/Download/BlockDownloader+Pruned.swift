@@ -1,0 +1,45 @@
+import Chain
+package import SansIO
+
+// Blocks whose bodies all peers have pruned. If the planner allows it, they join the chain as verified headers.
+extension BlockDownloader {
+    /// The progress with pruned bodies since the last complete download.
+    struct Pruning: Sendable {
+        /// The block at which a session ended because no peer offered its body.
+        var block: UInt64?
+        var isSkipping: Bool = false
+        /// Headers to import, with the id for `importCompleted`.
+        var ready: (headers: [Header], id: UInt64)?
+    }
+
+    /// The oldest block whose body any peer claims to have.
+    var oldestOffered: UInt64 { peers.values.lazy.map(\.earliest).min() ?? 0 }
+
+    /// The next block of a better chain, if all peers have pruned its body.
+    package var prunedBlock: UInt64? {
+        pruning.block.flatMap { block in
+            block < oldestOffered && peers.values.contains { !$0.isHeadKnown } ? block : nil
+        }
+    }
+
+    /// Imports only the headers of pruned blocks, until the download is complete. Returns false if it does so already.
+    package mutating func skipPrunedBodies(now: Instant) -> Bool {
+        guard !pruning.isSkipping else { return false }
+        pruning.isSkipping = true
+        // The peers were backed off for bodies that they never offered.
+        for id in order { peers[id]?.notBefore = now }
+        proceed(now)
+        return true
+    }
+
+    /// Begins to import the pruned blocks at the front of the queue, and returns whether there are any.
+    mutating func importPruned(session: UInt64) -> Bool {
+        guard pruning.isSkipping else { return false }
+        let headers: [Header] = queue.takeHeaders(below: oldestOffered, maxCount: limits.maxImportBlocks)
+        guard !headers.isEmpty else { return false }
+        let id: UInt64 = nextID()
+        importing = Import(id: id, session: session, count: headers.count, bytes: 0)
+        (pruning.block, pruning.ready) = (nil, (headers, id))
+        return true
+    }
+}
