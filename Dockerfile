@@ -1,4 +1,4 @@
-# An image with the Debian package that Tools/package makes. docs/NODE.md shows how to use it.
+# An image with the Debian package that Tools/package makes. docs/guides/node.md shows how to use it.
 FROM swift:6.3-bookworm AS build
 WORKDIR /starling
 COPY . .

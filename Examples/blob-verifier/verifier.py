@@ -6,7 +6,7 @@
     /tmp/blobs/bin/python verifier.py /run/starling/kzg.sock
     starling node --blob-verifier /run/starling/kzg.sock
 
-A frame has four bytes of length, one byte of type, and the fields; docs/FRAMES.md describes them.
+A frame has four bytes of length, one byte of type, and the fields; docs/specs/plugin-frames.md describes them.
 """
 import importlib.util
 import os

@@ -7,7 +7,7 @@
 Each node connects, and needs this program for its own blocks only, so nodes on several machines have one each. If the account whose
 turn it is makes no block, the next one steps in after another period. A block is final once most accounts have built on it.
 
-A frame has four bytes of length, one byte of type, and the fields; docs/FRAMES.md describes them.
+A frame has four bytes of length, one byte of type, and the fields; docs/specs/plugin-frames.md describes them.
 """
 
 import os

@@ -1,6 +1,6 @@
 """The socket of a consensus program: subclass `Consensus`, and pass the class to `serve`.
 
-Copy this file beside your own. docs/CONSENSUS-PROGRAM.md describes the events and requests.
+Copy this file beside your own. docs/specs/consensus-plugin.md describes the events and requests.
 """
 
 import json

@@ -4,7 +4,7 @@
 //     node streamlet.js /tmp/streamlet.sock
 //     starling cluster --consensus program -- --consensus-program /tmp/streamlet.sock
 //
-// docs/CONSENSUS-PROGRAM.md describes the events and requests.
+// docs/specs/consensus-plugin.md describes the events and requests.
 "use strict";
 
 const fs = require("node:fs");

@@ -7,7 +7,7 @@
 
 The EVM is Ethereum's executable specification (ethereum/execution-specs): slow, but right. The node sends one transaction
 at a time. While it is executed, accounts and slots are read from the node; then the node is told what has changed.
-docs/FRAMES.md describes the frames.
+docs/specs/plugin-frames.md describes the frames.
 """
 
 import importlib

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A capability of a Starling node, served by this program: python3 chat.py SOCKET
 
-It greets every peer, answers what peers say, and prints both. The frames are those of docs/FRAMES.md; a chat
+It greets every peer, answers what peers say, and prints both. The frames are those of docs/specs/plugin-frames.md; a chat
 message has id 0 and is an RLP list of one string.
 """
 import socket

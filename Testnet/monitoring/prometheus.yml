@@ -1,4 +1,4 @@
-# Prometheus for nodes that serve metrics on a port of their own (starling node --metrics.port 6060); docs/MONITORING.md.
+# Prometheus for nodes that serve metrics on a port of their own (starling node --metrics.port 6060); docs/guides/monitoring.md.
 # With Debian's package: copy this file and starling-alerts.yml to /etc/prometheus, and restart the service.
 global:
   scrape_interval: 15s

@@ -1,4 +1,4 @@
-# Alerts for nodes that Prometheus scrapes as the job "starling"; docs/MONITORING.md.
+# Alerts for nodes that Prometheus scrapes as the job "starling"; docs/guides/monitoring.md.
 groups:
   - name: starling
     rules:

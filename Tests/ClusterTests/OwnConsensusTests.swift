@@ -173,7 +173,7 @@ struct OwnConsensusTests {
         #expect(status != 3 && status != 1 && output.contains("ok   all chains agree"), "\(output.suffix(2000))")
     }
 
-    /// The consensus of README.md in the package of docs/EXTEND.md, as printed, beside a clone. It builds everything anew.
+    /// The consensus of README.md in the package of docs/guides/extending.md, as printed, beside a clone. It builds everything anew.
     @Test(.enabled(if: ProcessInfo.processInfo.environment["STARLING_LONG"] != nil, "only with --long"))
     func thePrintedPackage() throws {
         let files = FileManager.default
@@ -184,7 +184,7 @@ struct OwnConsensusTests {
         try files.createDirectory(at: sources, withIntermediateDirectories: true)
         try files.createSymbolicLink(at: folder.appendingPathComponent("starling"), withDestinationURL: Self.root)
         for (page, file) in [
-            ("docs/EXTEND.md", package.appendingPathComponent("Package.swift")),
+            ("docs/guides/extending.md", package.appendingPathComponent("Package.swift")),
             ("README.md", sources.appendingPathComponent("main.swift")),
         ] { try code(in: page).write(to: file, atomically: true, encoding: .utf8) }
         let command = "swift run my-chain cluster --consensus lottery --nodes 4 --block-time 1 --until-block 10"

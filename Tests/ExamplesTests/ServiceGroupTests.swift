@@ -14,7 +14,7 @@ import UnixSignals
     import FoundationNetworking
 #endif
 
-/// docs/MONITORING.md prints a part of it.
+/// docs/guides/monitoring.md prints a part of it.
 @Suite("A node among the services of a program", .timeLimit(.minutes(1)))
 struct ServiceGroupTests {
     /// A node that makes a block each second.

@@ -4,7 +4,7 @@
     STARLING_GETH=PATH-OF-GETH python geth.py PATH-OF-STARLING
 
 Any geth from 1.13 on. What one version can't do is left out, and said: since 1.14 geth neither seals Clique blocks nor
-passes blocks on, and must be told each head. docs/INTEROP.md says what was tried besides.
+passes blocks on, and must be told each head. docs/reference/interop.md says what was tried besides.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Nodes behind routers, firewalls and proxies, in network namespaces (docs/REACH.md).
+"""Nodes behind routers, firewalls and proxies, in network namespaces (docs/guides/nat.md).
 
     ./Tools/interop reach [--geth PATH] [--only PART,…]
 

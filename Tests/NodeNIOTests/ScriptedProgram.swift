@@ -2,7 +2,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 
-/// A program that listens on a Unix socket, and answers each frame (docs/FRAMES.md) as a test wants.
+/// A program that listens on a Unix socket, and answers each frame (docs/specs/plugin-frames.md) as a test wants.
 final class ScriptedProgram: Sendable {
     /// What to send after a frame; nil to close the connection.
     typealias Script = @Sendable (_ type: UInt8, _ content: [UInt8]) -> [ByteBuffer]?

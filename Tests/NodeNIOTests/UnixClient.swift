@@ -35,7 +35,7 @@ final class UnixClient: ChannelInboundHandler, Sendable {
     }
 }
 
-/// A frame of docs/FRAMES.md.
+/// A frame of docs/specs/plugin-frames.md.
 func frame(_ type: UInt8, _ body: [UInt8]) -> ByteBuffer {
     var buffer = ByteBuffer(integer: UInt32(body.count + 1))
     buffer.writeInteger(type)

@@ -2,12 +2,12 @@ import Foundation
 import NodeRPC
 import Testing
 
-/// `docs/RPC.md` is what the tables of methods say. With `STARLING_REGENERATE=1` in the environment it is written anew.
+/// `docs/reference/rpc.md` is what the tables of methods say. With `STARLING_REGENERATE=1` in the environment it is written anew.
 @Suite("The reference of the methods")
 struct ReferenceTests {
     static let page = URL(fileURLWithPath: #filePath).resolvingSymlinksInPath()
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .appendingPathComponent("docs/RPC.md")
+        .appendingPathComponent("docs/reference/rpc.md")
 
     @Test func pageIsUpToDate() throws {
         if ProcessInfo.processInfo.environment["STARLING_REGENERATE"] == "1" {
@@ -16,7 +16,7 @@ struct ReferenceTests {
         let found = try String(contentsOf: Self.page, encoding: .utf8)
         #expect(
             found == RPCMethod.reference,
-            "write docs/RPC.md anew: STARLING_REGENERATE=1 swift test --filter ReferenceTests")
+            "write docs/reference/rpc.md anew: STARLING_REGENERATE=1 swift test --filter ReferenceTests")
     }
 
     @Test func namesAreUniqueAndExplained() {

@@ -7,9 +7,9 @@ import Testing
 struct ReputationTableTests {
     private static let page = URL(fileURLWithPath: #filePath).resolvingSymlinksInPath()
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .appendingPathComponent("docs/REPUTATION.md")
+        .appendingPathComponent("docs/reference/reputation.md")
 
-    @Test("docs/REPUTATION.md is the table")
+    @Test("docs/reference/reputation.md is the table")
     func pageIsUpToDate() throws {
         if ProcessInfo.processInfo.environment["STARLING_REGENERATE"] == "1" {
             try Data(ReputationTable.standard.reference.utf8).write(to: Self.page)
@@ -17,7 +17,7 @@ struct ReputationTableTests {
         let found = try String(contentsOf: Self.page, encoding: .utf8)
         #expect(
             found == ReputationTable.standard.reference,
-            "write docs/REPUTATION.md anew: STARLING_REGENERATE=1 swift test --filter ReputationTableTests")
+            "write docs/reference/reputation.md anew: STARLING_REGENERATE=1 swift test --filter ReputationTableTests")
     }
 
     @Test("what it writes, it reads")

@@ -86,7 +86,7 @@ struct SimulatedProgramTests {
 
     @Test func theProgramOfTheDocsMakesAChain() throws {
         let page = try String(
-            contentsOfFile: ExampleProgram.folder + "/../../docs/CONSENSUS-PROGRAM.md", encoding: .utf8)
+            contentsOfFile: ExampleProgram.folder + "/../../docs/specs/consensus-plugin.md", encoding: .utf8)
         let program = try ExampleProgram(code: String(try #require(page.firstMatch(of: /(?s)```python\n(.*?)```/)).1))
         let simulation = try network(
             [LockstepProgram(path: program.path)], genesis: Committee.genesis(ProgramConsensus<AuthorSealing>.self))

@@ -15,9 +15,9 @@ struct PrintedCommandTests {
         try String(contentsOf: root.appendingPathComponent(page), encoding: .utf8)
     }
 
-    @Test("the scenario in docs/SIMULATOR.md is one")
+    @Test("the scenario in docs/guides/simulator.md is one")
     func scenario() throws {
-        let block = try Self.text("docs/SIMULATOR.md").components(separatedBy: "```js\n").last
+        let block = try Self.text("docs/guides/simulator.md").components(separatedBy: "```js\n").last
         let document = try #require(block?.components(separatedBy: "```").first)
         let scenario = try ScenarioFile.parse(Array(document.utf8), file: "mine.json5")
         #expect(scenario.faults.count == 2 && scenario.adversaries.count == 1 && scenario.newcomers?.nodes == 2)
@@ -37,8 +37,9 @@ struct PrintedCommandTests {
     @Test(
         "each command is understood",
         arguments: [
-            "README.md", "Testnet/README.md", "docs/CLUSTER.md", "docs/CONFIG.md", "docs/EXTEND.md",
-            "docs/MONITORING.md", "docs/NODE.md", "docs/SIMULATOR.md",
+            "README.md", "Testnet/README.md", "docs/guides/cluster.md", "docs/reference/configuration.md",
+            "docs/guides/extending.md",
+            "docs/guides/monitoring.md", "docs/guides/node.md", "docs/guides/simulator.md",
         ])
     func understood(_ page: String) throws {
         let commands = try Self.commands(page)

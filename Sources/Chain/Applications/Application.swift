@@ -1,6 +1,6 @@
 public import Primitives
 
-/// Transactions of one's own, which blocks carry beside Ethereum's, and the state that they change (docs/APPLICATIONS.md).
+/// Transactions of one's own, which blocks carry beside Ethereum's, and the state that they change (docs/guides/applications.md).
 ///
 /// A transaction of an application is a signed transaction to `Address(application:)`, whose data is the payload. The methods run on
 /// worker threads, and must give the same result on all nodes: they depend on their arguments only. Anybody chooses the payload, so

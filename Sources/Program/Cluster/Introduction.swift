@@ -28,7 +28,7 @@ struct Introduction {
         }
         let keys = size.map { size in accounts.allSatisfy { $0.0.count + $0.1.count <= size.width } } ?? true
         lines += accounts.map { keys ? $0.0 + $0.1 : $0.0 }
-        lines.append("  web3.py needs its ExtraDataToPOAMiddleware (docs/RPC.md)")
+        lines.append("  web3.py needs its ExtraDataToPOAMiddleware (docs/reference/rpc.md)")
         // Four nodes and all of these lines must fit into 24 rows.
         if fits { lines.append("") }
         for node in fits ? layout.nodes : [] {

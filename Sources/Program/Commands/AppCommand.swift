@@ -10,7 +10,7 @@ import Primitives
 struct AppCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "app", abstract: "Send a transaction or a query to an application of a chain.",
-        discussion: "An application has transactions of its own beside Ethereum's; see docs/APPLICATIONS.md.",
+        discussion: "An application has transactions of its own beside Ethereum's; see docs/guides/applications.md.",
         subcommands: [Send.self, Query.self])
 
     /// A node, one of its chain's applications, and bytes for it.

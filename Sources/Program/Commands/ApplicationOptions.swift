@@ -6,7 +6,7 @@ import Execution
 import Networks
 import Primitives
 
-/// The applications of a chain: the program's own, and programs outside the node (docs/APPLICATIONS.md).
+/// The applications of a chain: the program's own, and programs outside the node (docs/guides/applications.md).
 struct ApplicationOptions: ParsableArguments {
     @Option(
         name: .customLong("application"),

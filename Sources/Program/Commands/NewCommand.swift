@@ -81,7 +81,8 @@ struct NewCommand: ParsableCommand {
         print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
         guard !built.isEmpty else {
             return print(
-                "The first build takes some minutes. docs/EXTEND.md says how to use a Starling that is built already.")
+                "The first build takes some minutes. docs/guides/extending.md says how to use a Starling that is built already."
+            )
         }
         let tests =
             built.contains("debug") ? "" : "\nThe first 'swift test' takes some minutes: there is no debug build yet."

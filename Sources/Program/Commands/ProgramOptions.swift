@@ -3,7 +3,7 @@ import Consensus
 import EthService
 import Execution
 
-/// The programs outside the node that work for its chain (docs/OUT-OF-PROCESS.md).
+/// The programs outside the node that work for its chain (docs/guides/plugins.md).
 struct ProgramOptions: ParsableArguments {
     @Option(
         name: .customLong("executor"),

@@ -6,7 +6,7 @@ import NodeNIO
 import Primitives
 import Reach
 
-/// The options of `starling node` about routers and proxies (docs/REACH.md).
+/// The options of `starling node` about routers and proxies (docs/guides/nat.md).
 struct ReachFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(

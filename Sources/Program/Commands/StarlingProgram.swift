@@ -32,7 +32,7 @@ public enum StarlingProgram {
         await main(consensus: consensus, capabilities: capabilities, applications: [])
     }
 
-    /// As the other `main`, for a program with transactions of its own (docs/APPLICATIONS.md).
+    /// As the other `main`, for a program with transactions of its own (docs/guides/applications.md).
     ///
     /// - Parameter applications: those that a genesis file can name. The chains that this program makes have all of them.
     public static func main(

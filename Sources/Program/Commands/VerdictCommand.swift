@@ -12,7 +12,7 @@ struct VerdictCommand: ParsableCommand {
             ones run twice. No two blocks of a height may become final, nobody honest may be blamed, no node may trap, and after \
             the faults the chain must go on.
 
-            A failure is shrunk to its fewest steps, and drawn. The exit code is then 1. See docs/VERDICT.md.
+            A failure is shrunk to its fewest steps, and drawn. The exit code is then 1. See docs/guides/fuzzer.md.
             """)
 
     @Option(
@@ -22,7 +22,7 @@ struct VerdictCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Unix socket of a program that is the consensus (docs/CONSENSUS-PROGRAM.md).", valueName: "path"),
+            "Unix socket of a program that is the consensus (docs/specs/consensus-plugin.md).", valueName: "path"),
         completion: .file())
     var consensusProgram: String?
 
@@ -115,7 +115,7 @@ struct VerdictCommand: ParsableCommand {
         do throws(ScheduleError) {
             result = try ConsensusVerdict.repeat(schedule, with: contender, isUnguarded: backtrace)
         } catch {
-            throw ValidationError("--repeat: \(error); docs/VERDICT.md has the form")
+            throw ValidationError("--repeat: \(error); docs/guides/fuzzer.md has the form")
         }
         guard let failure = result.failure else {
             return print("\(result.chart)\n\n\(contender.plugin.title) holds in this schedule.")

@@ -3,7 +3,7 @@ import Dispatch
 import SansIO
 import Synchronization
 
-/// What a search for the mistakes of a consensus has found (docs/VERDICT.md). In a test:
+/// What a search for the mistakes of a consensus has found (docs/guides/fuzzer.md). In a test:
 ///
 ///     let verdict = ConsensusVerdict(of: Rotation.self, schedules: 500)
 ///     #expect(verdict.holds, "\(verdict)")

@@ -30,7 +30,7 @@ package protocol ProgramPlugin: ConsensusPlugin {
     var link: (any ProgramLink)? { get set }
 }
 
-/// The driver of a consensus that is a program outside the node (docs/CONSENSUS-PROGRAM.md). It turns what happens into events
+/// The driver of a consensus that is a program outside the node (docs/specs/consensus-plugin.md). It turns what happens into events
 /// for the program, and carries out the requests of the answers. Keys, signatures, encodings and the disk stay here.
 ///
 /// Without a program it still checks and relays the validators' messages.

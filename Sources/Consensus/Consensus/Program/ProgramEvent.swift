@@ -6,7 +6,7 @@ import RLP
 import SansIO
 import Storage
 
-/// An event for a consensus program (docs/CONSENSUS-PROGRAM.md).
+/// An event for a consensus program (docs/specs/consensus-plugin.md).
 struct ProgramEvent: Sendable {
     typealias Members = KeyValuePairs<String, ConsensusValue>
 

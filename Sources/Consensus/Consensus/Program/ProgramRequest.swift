@@ -3,7 +3,7 @@ import EthCrypto
 import Primitives
 import Storage
 
-/// A request in the answer of a consensus program (docs/CONSENSUS-PROGRAM.md).
+/// A request in the answer of a consensus program (docs/specs/consensus-plugin.md).
 enum ProgramRequest: Sendable {
     case timer(String, after: Duration?)
     case build(parent: Hash32, timestamp: UInt64, content: [UInt8], allowsEmptyBlock: Bool)

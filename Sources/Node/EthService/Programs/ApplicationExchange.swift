@@ -2,7 +2,7 @@ import Applications
 import Primitives
 
 /// The frames of one call of an application's program: the request, what the program does with the state, and the result
-/// (docs/APPLICATIONS.md).
+/// (docs/guides/applications.md).
 struct ApplicationExchange {
     /// The first frame of a connection.
     enum Request: UInt8 {

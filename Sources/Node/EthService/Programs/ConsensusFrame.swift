@@ -4,7 +4,7 @@ import Primitives
 import RLP
 import Storage
 
-/// A frame from the node to a program that decides on its blocks (docs/FRAMES.md).
+/// A frame from the node to a program that decides on its blocks (docs/specs/plugin-frames.md).
 enum ConsensusFrame {
     /// The first frame.
     case attached(External)

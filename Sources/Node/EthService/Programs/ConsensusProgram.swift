@@ -8,7 +8,7 @@ import Sidecar
 import Storage
 
 /// Lets a program behind a Unix socket decide on the blocks of a node whose chain has the consensus `program`, `program-solo`
-/// or `external` (docs/CONSENSUS-PROGRAM.md; Examples/consensus-program).
+/// or `external` (docs/specs/consensus-plugin.md; Examples/consensus-program).
 ///
 /// The program may come and go. Meanwhile the node follows the chain, and makes no blocks.
 public struct ConsensusProgram: Sendable {

@@ -3,7 +3,7 @@ import Execution
 import Primitives
 import RLP
 
-/// The frames between the node and a program that executes transactions (docs/FRAMES.md).
+/// The frames between the node and a program that executes transactions (docs/specs/plugin-frames.md).
 enum ExecutorFrame {
     // From the node.
     static let execute: UInt8 = 0x01

@@ -8,7 +8,7 @@ import Sidecar
     import Darwin
 #endif
 
-/// A connection to a program that listens on a Unix socket (docs/OUT-OF-PROCESS.md), for threads that may wait.
+/// A connection to a program that listens on a Unix socket (docs/guides/plugins.md), for threads that may wait.
 ///
 /// Every call has a deadline, so a program that hangs costs time, and nothing else.
 struct ProgramSocket: Sendable {

@@ -2,7 +2,7 @@ public import Applications
 public import Primitives
 import Synchronization
 
-/// An application that is a program behind a Unix socket (docs/APPLICATIONS.md; Examples/application-program).
+/// An application that is a program behind a Unix socket (docs/guides/applications.md; Examples/application-program).
 ///
 /// Each call has a connection of its own, so the program may be restarted at any time. One that has ended, hangs or sends nonsense makes
 /// that call `unavailable`.

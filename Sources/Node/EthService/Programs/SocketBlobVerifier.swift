@@ -1,7 +1,7 @@
 public import Chain
 import Synchronization
 
-/// Has blobs verified by a program behind a Unix socket (docs/OUT-OF-PROCESS.md; Examples/blob-verifier).
+/// Has blobs verified by a program behind a Unix socket (docs/guides/plugins.md; Examples/blob-verifier).
 ///
 /// There is one connection, on which requests wait for each other. If it is lost, the next request opens a new one.
 public final class SocketBlobVerifier: BlobVerifier {

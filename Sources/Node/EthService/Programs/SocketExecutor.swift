@@ -4,7 +4,7 @@ public import Primitives
 import RLP
 import Synchronization
 
-/// Has transactions executed by a program behind a Unix socket (docs/OUT-OF-PROCESS.md; Examples/contracts).
+/// Has transactions executed by a program behind a Unix socket (docs/guides/plugins.md; Examples/contracts).
 ///
 /// The program reads the state through the same connection while it executes. Each thread of the node has a connection of its own.
 /// A program that has ended, hangs or sends nonsense is an error of that transaction; the next one tries again. For blocks that are made here

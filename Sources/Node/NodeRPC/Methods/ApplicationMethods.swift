@@ -3,11 +3,12 @@ import Chain
 import Execution
 import Primitives
 
-/// The methods about the applications of a chain (docs/APPLICATIONS.md).
+/// The methods about the applications of a chain (docs/guides/applications.md).
 enum ApplicationMethods {
     static let all: [RPCMethod] = [
         RPCMethod(
-            "starling_applications", [], "The applications of the chain (docs/APPLICATIONS.md): `name` and `address`."
+            "starling_applications", [],
+            "The applications of the chain (docs/guides/applications.md): `name` and `address`."
         ) { (context, _) async throws(RPCError) in
             let names = context.chain.applications?.names ?? []
             return .array(names.map { ["name": .string($0.name), "address": .data($0.address)] })

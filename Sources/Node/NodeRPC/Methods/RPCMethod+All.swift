@@ -30,7 +30,7 @@ extension RPCMethod {
         }
     }
 
-    /// The content of `docs/RPC.md`.
+    /// The content of `docs/reference/rpc.md`.
     package static var reference: String { referenceHead + "\n" + tableHead + all.map(\.row).joined() }
 
     /// A reference of methods as Markdown: a heading and a table for each namespace.
@@ -62,7 +62,7 @@ extension RPCMethod {
         The node answers JSON-RPC 2.0 over HTTP: `POST /` with `Content-Type: application/json`, one request or a batch. Names,
         parameters, results and errors are go-ethereum's, so that its wallets and libraries work. What differs:
 
-        - With `--executor` (docs/OUT-OF-PROCESS.md), eth_call and eth_estimateGas ask that program. It knows neither overrides nor
+        - With `--executor` (docs/guides/plugins.md), eth_call and eth_estimateGas ask that program. It knows neither overrides nor
           authorizations nor blobs. These, and the other methods that execute, need the node's own EVM.
         - Overrides with an unknown name are refused.
         - `pending` is the latest block, except in eth_getTransactionCount: the node builds no block of pending transactions.
@@ -72,14 +72,14 @@ extension RPCMethod {
           restart.
         - `eth_syncing` has `stages` too: how far headers, bodies, receipts, access lists and the state are, with rate and remaining
           time.
-        - `debug_verbosity` and `debug_vmodule` change what is logged while the node runs (docs/MONITORING.md).
+        - `debug_verbosity` and `debug_vmodule` change what is logged while the node runs (docs/guides/monitoring.md).
         - Blocks have a `totalDifficulty` only where it decides which chain counts: on chains that proof of stake never takes over.
         - The state can be read for the last 8,192 blocks, or as many as `--state-history` says, and proved for the last 128. For
           others, error -32000 says which blocks have one. With `--state-history all` from the first block on, the node is an archive: each
           read takes one look-up more for 64 blocks below the head. eth_simulateV1 needs one of the last 8,192 blocks.
         - `latest` is never answered with an older block's state. Without an executor, the state comes from peers (`--sync snap`) and
           follows the blocks where they have access lists (from Amsterdam on). Calls wait for it up to 2 seconds after a new head.
-        - Subscriptions, filters to poll, WebSocket and IPC: docs/SUBSCRIPTIONS.md.
+        - Subscriptions, filters to poll, WebSocket and IPC: docs/reference/subscriptions.md.
 
         ## Who may call what
 
@@ -178,10 +178,10 @@ extension RPCMethod {
         - `GET /` shows the node and its chain in a browser, with peers and addresses only if `admin_peers` and `admin_nodeInfo` are
           enabled. What it shows is in the address, so it can be sent to others. Without scripts it is the node at a glance.
         - `GET /health` has status 200 if the node has peers, a recent head, free disk space and no stalled local transaction
-          (docs/TRANSACTIONS.md). Otherwise it has 503, and the `reasons` as JSON. `?min_peers=3&max_head_age=30&max_stalled=10` sets
+          (docs/guides/transactions.md). Otherwise it has 503, and the `reasons` as JSON. `?min_peers=3&max_head_age=30&max_stalled=10` sets
           the thresholds. `min_peers` defaults to 1, or 0 on a validator, and `max_stalled` to 0. `max_head_age` is in seconds, and
           defaults to ten block periods, at least 60; with period 0 it is unlimited.
-        - `GET /metrics`, with `--metrics`, is in Prometheus' text format; `/debug/metrics/prometheus` is the same. docs/MONITORING.md says
+        - `GET /metrics`, with `--metrics`, is in Prometheus' text format; `/debug/metrics/prometheus` is the same. docs/guides/monitoring.md says
           how to have it on a port of its own, and what is in it.
 
         ## Methods

@@ -20,7 +20,7 @@ extension RPCMethod {
             "The node at a glance: name, head, numbers of peers and of transactions in the pool, whether it syncs, uptime in seconds. "
                 + "`problems` are the reasons of `GET /health`, a sentence each. "
                 + "`unknownFork` is a fork that other nodes know and this node's configuration doesn't, or null. "
-                + "`reach` says whether others can dial the node (docs/REACH.md); null on loopback and behind a proxy."
+                + "`reach` says whether others can dial the node (docs/guides/nat.md); null on loopback and behind a proxy."
         ) { (context, _) async throws(RPCError) in
             let (node, chain) = try await context.snapshot()
             let (status, profile) = (chain.status, context.node.profile)
@@ -40,7 +40,7 @@ extension RPCMethod {
         RPCMethod(
             "starling_transactionStatus", ["hash"],
             "The status of a transaction. `status` is pending, queued, parked, mined, replaced, dropped or unknown; "
-                + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/TRANSACTIONS.md)."
+                + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/guides/transactions.md)."
         ) { (context, arguments) async throws(RPCError) in
             let hash: Hash32 = try arguments.hash(0)
             // The pool first: a transaction leaves it when it is already in the chain.

@@ -5,7 +5,7 @@ public import Primitives
 import SansIO
 public import Topics
 
-/// `blocks/1`: block gossip over a mesh of the peers that share the capability (docs/blocks-1.md).
+/// `blocks/1`: block gossip over a mesh of the peers that share the capability (docs/specs/blocks-1.md).
 ///
 /// `TopicMesh` decides which peers get a block; this type encodes its decisions as messages, and assembles compact
 /// blocks. It doesn't validate. It emits `assemble`, so that the owner lends its pool, then `block`, once for each

@@ -5,7 +5,7 @@ public import Primitives
 public import RLP
 public import Topics
 
-/// The messages of `blocks/1` (docs/blocks-1.md).
+/// The messages of `blocks/1` (docs/specs/blocks-1.md).
 ///
 ///     0   Graft                 []                          the sender has added the receiver to its mesh
 ///     1   Prune                 [seconds, [[ip, port, key], …]]   it has removed the receiver; other peers to try

@@ -1,7 +1,7 @@
 package import SansIO
 
 /// Measures the round trip to one peer of `blocks/1`, by a request for no blocks. The request also tells the peer that
-/// this node pulls (docs/blocks-1.md).
+/// this node pulls (docs/specs/blocks-1.md).
 package struct RoundTripProbe: Sendable {
     private var pending: (id: UInt64, sentAt: Instant)?
     private var next: Instant?

@@ -5,7 +5,7 @@ package import Primitives
 import SansIO
 
 /// `gossip/1`, by which nodes of the first release spread blocks: as much of it as is needed to get theirs. They take ours by
-/// NewBlock (docs/blocks-1.md, "Earlier releases").
+/// NewBlock (docs/specs/blocks-1.md, "Earlier releases").
 ///
 /// The peer pushes and announces its blocks to whoever has subscribed. Only the name of a block is read from that; the owner
 /// decides whether to `request` it, and it comes whole.

@@ -1,7 +1,7 @@
 import DevP2P
 
 extension ReputationTable {
-    /// The table as Markdown, with the meaning of each entry: the content of `docs/REPUTATION.md`.
+    /// The table as Markdown, with the meaning of each entry: the content of `docs/reference/reputation.md`.
     package var reference: String {
         var text = Self.referenceHead
         text +=

@@ -2,7 +2,7 @@ package import DevP2P
 package import Primitives
 package import RLP
 
-/// The messages of `reach/1` (docs/reach-1.md).
+/// The messages of `reach/1` (docs/specs/reach-1.md).
 ///
 ///     0   Wait      [whom]                            the sender wants to be introduced to others
 ///     1   Find      [id] or []                        asks for an introduction to one node, or to any

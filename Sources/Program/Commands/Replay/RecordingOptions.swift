@@ -4,7 +4,7 @@ import Foundation
 import Logging
 import Recording
 
-/// The options of `starling node` about its record (docs/REPLAY.md).
+/// The options of `starling node` about its record (docs/guides/replay.md).
 struct RecordingOptions: ParsableArguments {
     @Option(
         name: .customLong("record"),

@@ -8,7 +8,7 @@ public import SansIO
 /// Alternates between perfect behaviour, which earns it protected slots and good positions in the meshes, and relaying
 /// nothing. All the attacker's nodes switch at the same moments.
 ///
-/// During an attack it announces what it never delivers. It knows the rules of reputation (docs/REPUTATION.md), and
+/// During an attack it announces what it never delivers. It knows the rules of reputation (docs/reference/reputation.md), and
 /// behaves well wherever one more offence would have a consequence.
 public struct ScoreGaming: Behaviour {
     private let calm: Duration

@@ -1,7 +1,7 @@
 import DevP2P
 import Primitives
 
-/// A frame from the node to the program (docs/FRAMES.md).
+/// A frame from the node to the program (docs/specs/plugin-frames.md).
 enum SidecarNotice: Sendable {
     case attached(CapabilityDescriptor, own: PublicKey)
     /// Why the node ends the connection; the last frame.

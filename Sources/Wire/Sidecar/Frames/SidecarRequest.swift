@@ -1,7 +1,7 @@
 import DevP2P
 import Primitives
 
-/// A frame from the program to the node (docs/FRAMES.md).
+/// A frame from the program to the node (docs/specs/plugin-frames.md).
 enum SidecarRequest: Hashable, Sendable {
     case attach(version: UInt8, name: String)
     case send(RawMessage, to: ConnectionID)

@@ -2,7 +2,7 @@ public import DevP2P
 import Primitives
 import SansIO
 
-/// `topics/1`: messages between capabilities of nodes any number of hops apart (docs/topics-1.md).
+/// `topics/1`: messages between capabilities of nodes any number of hops apart (docs/specs/topics-1.md).
 ///
 /// `TopicMesh` decides which peers get a message. This type encodes its decisions, maps each peer's topic numbers, and
 /// stores the content of messages. It doesn't validate: it emits each message once as an event, and relays it after its

@@ -1,7 +1,7 @@
 public import DevP2P
 public import RLP
 
-/// The messages of `topics/1` (docs/topics-1.md). Each names a topic by the number that its sender has given in
+/// The messages of `topics/1` (docs/specs/topics-1.md). Each names a topic by the number that its sender has given in
 /// `subscribe`.
 ///
 ///     0   Subscribe    [[number, name], …]                      the sender subscribes to topics
