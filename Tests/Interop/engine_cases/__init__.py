@@ -1,0 +1,1 @@
+"""Black-box tests of the Engine API and of syncing. See README.md."""
