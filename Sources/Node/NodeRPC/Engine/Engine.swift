@@ -112,7 +112,8 @@ actor Engine {
     // MARK: engine_forkchoiceUpdated
 
     func choose(
-        _ state: ForkchoiceState, _ attributes: PayloadAttributes?, version: Int, _ context: RPCContext
+        _ state: ForkchoiceState, _ attributes: Result<PayloadAttributes, RPCError>?, version: Int,
+        _ context: RPCContext
     ) async throws(RPCError) -> JSON {
         guard !state.head.isZero else { return Self.response(.invalid("the head is zero")) }
         node.clients.noteForkchoice()
@@ -146,7 +147,7 @@ actor Engine {
         try await declare(.safe, state.safe)
         guard try await hasExecuted(state.head, context) else { return Self.response(.syncing) }
         guard let attributes else { return Self.response(.valid(state.head)) }
-        let id = try await prepare(attributes, on: head, state.head, version: version)
+        let id = try await prepare(attributes.get(), on: head, state.head, version: version)
         return Self.response(.valid(state.head), payloadID: id)
     }
 

@@ -36,10 +36,13 @@ extension RPCMethod {
             "Makes a block the head, or follows the chain that leads to it. With attributes it prepares the next block."
         ) { (context, arguments) async throws(RPCError) in
             let state = try arguments.value(0) { (json) throws(ArgumentError) in try ForkchoiceState(json) }
-            let attributes = try arguments.optional(1) { (json) throws(ArgumentError) in try PayloadAttributes(json) }
-            if let attributes {
-                let fork = context.node.profile.config.fork(number: .max, time: attributes.timestamp)
-                try EngineVersions.check(attributes, version: version, fork: fork)
+            let attributes: Result<PayloadAttributes, RPCError>? = arguments[1].map { json in
+                EngineVersions.attributes(json, version: version, config: context.node.profile.config)
+            }
+            // From V3 on, attributes are rejected only after the forkchoice state is applied (cancun.md).
+            if version < 3, case .failure(let error)? = attributes { throw error }
+            if version >= 4, arguments[2] != nil, try arguments.bytes(2).count != 16 {
+                throw .invalidArgument(2, "the custody columns must have 16 bytes")
             }
             let engine = try context.running()
             return try await context.decide { () async throws(RPCError) in
@@ -84,6 +87,7 @@ extension RPCMethod {
         ) { (context, arguments) async throws(RPCError) in
             let id = try arguments.bytes(0)
             guard id.count == 8 else { throw .invalidArgument(0, "a payload id has 8 bytes") }
+            guard try await context.running().payloads.contains(id) else { throw .unknownPayload }
             // The id begins with the version of forkchoiceUpdated.
             let creators = version == 1 ? 1...1 : version == 2 ? 1...2 : version == 6 ? 4...4 : 3...3
             guard creators.contains(Int(id[0])) else { throw .unsupportedFork("the payload is of another version") }

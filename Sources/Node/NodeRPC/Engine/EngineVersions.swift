@@ -2,7 +2,7 @@ import Chain
 import Primitives
 
 /// The rules of the Engine API about which version of a method belongs to which fork, and which fields it has. Where
-/// go-ethereum differs from the specification, they are go-ethereum's.
+/// the specification is silent, they are go-ethereum's.
 enum EngineVersions {
     /// Checks the fields of a payload against the version of engine_newPayload.
     static func check(
@@ -14,7 +14,7 @@ enum EngineVersions {
         case 1:
             try require(payload.withdrawals == nil, "withdrawals not supported in V1")
         case 2:
-            try require(fork < .cancun, "can't use newPayloadV2 post-cancun")
+            guard fork < .cancun else { throw .unsupportedFork("newPayloadV2 isn't for \(fork)") }
             try require((payload.withdrawals != nil) == (fork >= .shanghai), "withdrawals belong to Shanghai")
             try require(!hasBlobGas, "non-nil blob gas pre-cancun")
         default:
@@ -31,6 +31,10 @@ enum EngineVersions {
                 version == 3 ? .cancun ... .cancun : version == 4 ? .prague ... .osaka : .amsterdam ... .amsterdam
             guard forks.contains(fork) else { throw .unsupportedFork("newPayloadV\(version) isn't for \(fork)") }
         }
+        if version < 5 {
+            try require(header.slotNumber == nil, "non-nil slot number pre-amsterdam")
+            try require(payload.accessList == nil, "non-nil block access list pre-amsterdam")
+        }
         try check(companions.requests ?? [])
     }
 
@@ -41,8 +45,25 @@ enum EngineVersions {
         try require(zip(types, types.dropFirst()).allSatisfy { $0 < $1 }, "the types of execution requests must ascend")
     }
 
+    /// Reads and checks the second parameter of engine_forkchoiceUpdated. The caller decides when to report a failure.
+    static func attributes(_ json: JSON, version: Int, config: ChainConfig) -> Result<PayloadAttributes, RPCError> {
+        let parsed: PayloadAttributes
+        do throws(ArgumentError) {
+            parsed = try PayloadAttributes(json)
+        } catch {
+            let why: String = error.description
+            return .failure(version < 3 ? RPCError.invalidArgument(1, why) : RPCError.invalidPayloadAttributes(why))
+        }
+        do throws(RPCError) {
+            try check(parsed, version: version, fork: config.fork(number: .max, time: parsed.timestamp))
+        } catch {
+            return .failure(error)
+        }
+        return .success(parsed)
+    }
+
     /// Checks payload attributes against the version of engine_forkchoiceUpdated.
-    static func check(_ attributes: PayloadAttributes, version: Int, fork: Fork) throws(RPCError) {
+    private static func check(_ attributes: PayloadAttributes, version: Int, fork: Fork) throws(RPCError) {
         let (withdrawals, root) = (attributes.withdrawals, attributes.parentBeaconBlockRoot)
         switch version {
         case 1:

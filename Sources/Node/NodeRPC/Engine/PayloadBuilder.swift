@@ -48,6 +48,9 @@ actor PayloadBuilder {
         Task { await improve(id, draft, targetGasLimit) }
     }
 
+    /// Returns whether a build process with this id exists.
+    func contains(_ id: [UInt8]) -> Bool { drafts.contains { $0.id == id } }
+
     /// The best payload until now.
     ///
     /// - Throws: `unknownPayload`, or why none could be built.
