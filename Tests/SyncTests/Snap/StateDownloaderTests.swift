@@ -230,6 +230,27 @@ struct StateDownloaderTests {
         return .response(kind, id: id, items)
     }
 
+    @Test("a proof without its entries is no offence, and the range is requested again soon")
+    func emptyRanges() throws {
+        let source = try StateSource(seed: 1)
+        var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
+        network.answerBytes[network.peers[0].connection] = 4_000
+        var emptied: Set<SnapMessageID> = []
+        network.lie = { _, message, random in
+            guard case .response(let kind, let id, let items) = message, kind != .byteCodes else { return message }
+            var reader = RLPReader(items)
+            guard (try? reader.skip()) != nil, reader.remaining.count > 1, Int.random(in: 0..<3, using: &random) == 0
+            else { return message }
+            emptied.insert(kind)
+            return .response(kind, id: id, [0xc0] + reader.remaining)
+        }
+        let start = network.now
+        try network.follow(source.pivots[0])
+        try source.check(try network.finish(), in: network.chain)
+        #expect(emptied == [.accountRange, .storageRanges] && network.offences.isEmpty)
+        #expect(network.now - start < .seconds(30))
+    }
+
     @Test("peers that lie anywhere in a response do no harm, and honest ones aren't blamed", arguments: 0..<5)
     func liars(seed: UInt64) throws {
         var source = try StateSource(seed: seed)

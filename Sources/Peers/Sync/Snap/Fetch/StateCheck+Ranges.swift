@@ -25,6 +25,19 @@ extension StateCheck {
         /// Accounts with storage or code, which are few.
         var contracts: [(hash: Hash32, account: Account)] = []
 
+        /// Reads the slots of one account.
+        static func slots(_ lists: inout RLPReader) throws(RLPError) -> Entries {
+            var list: RLPReader = try lists.readList()
+            var entries: Entries = Entries(items: list.remaining)
+            while !list.isAtEnd {
+                var item: RLPReader = try list.readList()
+                let hash: Hash32 = try item.read(Hash32.self)
+                try item.readBytes(limit: 33).withUnsafeBytes { entries.append(hash, $0) }
+                try item.expectEnd()
+            }
+            return entries
+        }
+
         mutating func append(_ key: Hash32, _ value: UnsafeRawBufferPointer) {
             keys.append(key)
             key.withUnsafeBytes { packed.append($0, value) }
@@ -120,7 +133,13 @@ extension StateCheck {
             }
             // Without a proof the accounts are all that the state has.
             let nodes = proof.isEmpty ? nil : proof
-            let hasMore = try verify(entries, of: .zero, range, request.pivot.root, nodes)
+            let hasMore: Bool
+            do throws(TrieError) {
+                hasMore = try verify(entries, of: .zero, range, request.pivot.root, nodes)
+            } catch {
+                guard entries.keys.isEmpty else { throw error }
+                return nil
+            }
             try entries.cut(to: range)
             return (entries, hasMore)
         }
@@ -175,12 +194,16 @@ extension StateCheck {
                 continue
             }
             let isLast = lists.isAtEnd
-            var entries = isLast ? Entries() : try ResponseError.checking { try Self.readSlots(&lists) }
+            var entries = isLast ? Entries() : try ResponseError.checking { try Entries.slots(&lists) }
             let nodes = lists.isAtEnd && !proof.isEmpty ? proof : nil
             let hasMore: Bool
             do throws(TrieError) {
                 hasMore = try verify(entries, of: part.account, part.range, part.root, nodes)
             } catch {
+                if isLast, !isOld(part) {
+                    verdict = .absent
+                    return giveBack()
+                }
                 // The storage of an account that comes from an earlier pivot may have changed. If it has become empty, it has no list, and
                 // an equal one of the next account was taken for it. Then nobody is wrong.
                 guard parts[...index].contains(where: isOld) else { throw .invalid }
@@ -196,18 +219,6 @@ extension StateCheck {
 
     /// Whether the account of these slots comes from an earlier pivot.
     private func isOld(_ part: MissingSlots) -> Bool { part.state != request.pivot.root }
-
-    private static func readSlots(_ lists: inout RLPReader) throws(RLPError) -> Entries {
-        var list = try lists.readList()
-        var entries = Entries(items: list.remaining)
-        while !list.isAtEnd {
-            var item = try list.readList()
-            let hash = try item.read(Hash32.self)
-            try item.readBytes(limit: 33).withUnsafeBytes { entries.append(hash, $0) }
-            try item.expectEnd()
-        }
-        return entries
-    }
 
     private mutating func store(_ slots: Entries, of part: MissingSlots, hasMore: Bool) {
         guard !request.isRepair else {

@@ -10,6 +10,7 @@ struct StateCheck: Sendable {
     enum Verdict: Sendable {
         case valid
         /// The peer doesn't have the state, or none of what was asked. That is no offence: states are kept for some time only.
+        /// It includes a proof without entries, which go-ethereum sends if it imports a block while it reads the range.
         case absent
         /// The root that was asked for proves it wrong.
         case invalid

@@ -291,7 +291,7 @@ public struct StateDownloader: Sendable {
             peers[peer.connection]?.served(after: latency)
             outbox.append(.credit(.usefulResponse, to: peer, bytes: check.items.count, latency: latency))
         // It may not have this state yet, or not any more. That says nothing of a newer one.
-        case .absent where request.pivot == pivot: peers[peer.connection]?.pause(now: now)
+        case .absent where request.pivot == pivot: peers[peer.connection]?.lacked(now: now)
         case .absent: break
         case .invalid:
             outbox.append(.report(.invalidResponse, by: peer))

@@ -15,6 +15,8 @@ struct StatePeer: Sendable {
     private(set) var latency: Duration?
     /// How often in a row it was much slower than others, or gave much less.
     private(set) var setbacks = 0
+    /// The number of consecutive responses without data.
+    private var absences: Int = 0
 
     init(peer: Peer) { self.peer = peer }
 
@@ -33,7 +35,13 @@ struct StatePeer: Sendable {
     /// It has sent what was asked for, or a good part of it.
     mutating func served(after latency: Duration) {
         self.latency = self.latency.map { $0 + (latency - $0) / 8 } ?? latency
-        setbacks = 0
+        (setbacks, absences) = (0, 0)
+    }
+
+    /// It has sent no data. A single such response may be transient, so the first pauses are short.
+    mutating func lacked(now: Instant) {
+        pausedUntil = max(pausedUntil, now + min(Self.pause, .milliseconds(250 << Int64(min(absences, 6)))))
+        absences += 1
     }
 
     mutating func pause(now: Instant) { pausedUntil = now + Self.pause }
