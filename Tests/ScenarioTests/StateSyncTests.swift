@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 import EthNode
+import EthWire
 import Execution
 import KeyValue
 import NodeCore
@@ -8,6 +9,7 @@ import Primitives
 import SansIO
 import Simulator
 import Storage
+import Sync
 import Testing
 
 @Suite("State sync of whole nodes (snap)")

@@ -44,12 +44,7 @@ extension EthNode {
     mutating func beginChainWork() {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
-        let isExecuted =
-            switch work {
-            case .download, .trusted: !postponed.downloads
-            case .headers: false
-            case .pushed, .request, .state, .openState, .change, .closeGap: true
-            }
+        let isExecuted: Bool = work.isExecuted(postponesDownloads: postponed.downloads)
         let job = ChainJob(
             store: node.store, genesis: configuration.genesis, networkID: configuration.networkID, rules: node.rules,
             forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
@@ -179,6 +174,14 @@ extension EthNode {
 }
 
 extension ChainQueue.Work {
+    fileprivate func isExecuted(postponesDownloads: Bool) -> Bool {
+        switch self {
+        case .download, .trusted: !postponesDownloads
+        case .headers: false
+        case .pushed, .request, .state, .openState, .change, .closeGap: true
+        }
+    }
+
     fileprivate var name: StaticString {
         switch self {
         case .download: "import downloaded blocks"

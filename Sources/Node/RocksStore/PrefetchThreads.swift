@@ -1,5 +1,5 @@
 import Dispatch
-import KeyValue
+package import KeyValue
 import Synchronization
 
 /// The threads on which all stores of the process prefetch. They mostly wait for the disk, so there are more than cores.

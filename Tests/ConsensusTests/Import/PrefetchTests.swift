@@ -25,17 +25,17 @@ struct PrefetchTests {
 
         func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
             reads.withLock { if $0.warm.insert(key).inserted, !$0.isPrefetching { $0.cold.append(column) } }
-            return try memory.get(key, in: column)
+            return memory.get(key, in: column)
         }
 
         func scan(
             _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool
         ) throws(StorageError) {
-            try memory.scan(column, from: start, reverse: reverse, limit: limit, body)
+            memory.scan(column, from: start, reverse: reverse, limit: limit, body)
         }
 
         func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) { memory.write(batch, durable: durable) }
-        func snapshot() throws(StorageError) -> any KeyValueReader { try memory.snapshot() }
+        func snapshot() throws(StorageError) -> any KeyValueReader { memory.snapshot() }
         func close() {}
     }
 

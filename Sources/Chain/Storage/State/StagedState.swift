@@ -85,10 +85,6 @@ extension WriteBatch {
 }
 
 extension ChainStore {
-    /// A file of the tables has at least so many bytes, if there are as many, and not much more than the other number. A small state
-    /// doesn't need a file for each sixteenth of all hashes.
-    private static let fileBytes = (least: 256 << 10, most: 32 << 20)
-
     /// Frees the tables of a state that was deleted. What is loaded then lies below everything, and isn't rewritten.
     public func compactState() throws(StorageError) {
         for column in Self.stateColumns { try store.compact(column) }
@@ -116,19 +112,19 @@ extension ChainStore {
         var mark = WriteBatch()
         mark.delete(.stagedState, [])
         try store.write(mark, durable: true)
-        try load(.accounts, into: .accounts) { items, _ throws(RLPError) in
+        try StagedLoader(store: store).load(.accounts, into: .accounts) { items, _ throws(RLPError) in
             var item = try items.readList()
             return (try item.readBytes(), item.remaining)
         }
         var slot = [UInt8](repeating: 0, count: 64)
-        try load(.slots, into: .slots) { items, key throws(RLPError) in
+        try StagedLoader(store: store).load(.slots, into: .slots) { items, key throws(RLPError) in
             var item = try items.readList()
             slot.replaceSubrange(..<32, with: key[1..<33])
             slot.replaceSubrange(32..., with: try item.readBytes())
             return (slot[...], try item.readBytes())
         }
         var node: [UInt8] = []
-        try load(.nodes, into: .trieNodes) { items, key throws(RLPError) in
+        try StagedLoader(store: store).load(.nodes, into: .trieNodes) { items, key throws(RLPError) in
             node.removeAll(keepingCapacity: true)
             node += key[1..<33]
             node += try items.readBytes()
@@ -148,7 +144,7 @@ extension ChainStore {
             try store.write(batch, durable: false)
         }
         try loadStagedState()
-        try load(.edgeNode, into: .trieNodes) { items, key throws(RLPError) in
+        try StagedLoader(store: store).load(.edgeNode, into: .trieNodes) { items, key throws(RLPError) in
             defer { items = RLPReader([]) }
             return (key.dropFirst(), items.remaining)
         }
@@ -162,12 +158,21 @@ extension ChainStore {
         try store.write(batch, durable: false)
         try store.compact(.stagedState)
     }
+}
+
+/// Turns staged records into sorted files of their tables.
+private struct StagedLoader {
+    /// A file of the tables has at least so many bytes, if there are as many, and not much more than the other number. A small state
+    /// doesn't need a file for each sixteenth of all hashes.
+    private static let fileBytes = (least: 256 << 10, most: 32 << 20)
+
+    let store: any KeyValueStore
 
     /// Loads the records of one kind, several into one file. What comes from different sixteenths of all hashes is in different files:
     /// accounts are fetched in that many ranges beside each other, and so later files don't lie within these. RocksDB would merge them.
     ///
     /// - Parameter next: takes the next entry of the table from a record.
-    private func load(
+    func load(
         _ kind: StagedKind, into column: Column,
         _ next: (_ items: inout RLPReader, _ key: [UInt8]) throws(RLPError) -> (
             key: ArraySlice<UInt8>, value: ArraySlice<UInt8>

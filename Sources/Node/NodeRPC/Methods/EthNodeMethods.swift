@@ -17,6 +17,21 @@ extension JSON {
     }
 }
 
+extension ChainSnapshot {
+    /// The result of `eth_syncing`.
+    fileprivate func syncing(_ progress: DownloadProgress, start: UInt64) -> JSON {
+        var members: [JSON.Member] = [
+            JSON.Member("startingBlock", .quantity(start)), JSON.Member("currentBlock", .quantity(progress.current)),
+            JSON.Member("highestBlock", .quantity(progress.target)),
+        ]
+        if let stage = sync.stage { members.append("stage", .string(stage.rawValue)) }
+        if let pivot = sync.pivot { members.append("pivotBlock", .quantity(pivot)) }
+        if let warning = sync.warning { members.append("waitingFor", .string(warning)) }
+        if !phases.isEmpty { members.append("stages", .array(phases.map(JSON.phase))) }
+        return .object(members)
+    }
+}
+
 extension RPCMethod {
     static let ethNode: [RPCMethod] = [
         RPCMethod("eth_chainId", [], "The chain id, which transactions are signed for.") {
@@ -31,15 +46,7 @@ extension RPCMethod {
             let chain = try await context.snapshot().chain
             guard let sync = chain.status.sync ?? chain.bodies ?? chain.behind else { return false }
             let start = context.syncStart.note(sync.current) ?? sync.current
-            var members = [
-                JSON.Member("startingBlock", .quantity(start)), JSON.Member("currentBlock", .quantity(sync.current)),
-                JSON.Member("highestBlock", .quantity(sync.target)),
-            ]
-            if let stage = chain.sync.stage { members.append("stage", .string(stage.rawValue)) }
-            if let pivot = chain.sync.pivot { members.append("pivotBlock", .quantity(pivot)) }
-            if let warning = chain.sync.warning { members.append("waitingFor", .string(warning)) }
-            if !chain.phases.isEmpty { members.append("stages", .array(chain.phases.map(JSON.phase))) }
-            return .object(members)
+            return chain.syncing(sync, start: start)
         },
         RPCMethod("eth_mining", [], "Whether the node seals blocks.") { (context, _) async throws(RPCError) in
             .bool(context.node.profile.isSealing)

@@ -10,17 +10,14 @@ extension BlockDownloader {
         var isSkipping: Bool = false
         /// Headers to import, with the id for `importCompleted`.
         var ready: (headers: [Header], id: UInt64)?
-    }
 
-    /// The oldest block whose body any peer claims to have.
-    var oldestOffered: UInt64 { peers.values.lazy.map(\.earliest).min() ?? 0 }
-
-    /// The next block of a better chain, if all peers have pruned its body.
-    package var prunedBlock: UInt64? {
-        pruning.block.flatMap { block in
-            block < oldestOffered && peers.values.contains { !$0.isHeadKnown } ? block : nil
+        func block(among peers: some Collection<DownloadPeer>) -> UInt64? {
+            block.flatMap { $0 < peers.oldestOffered && peers.contains { !$0.isHeadKnown } ? $0 : nil }
         }
     }
+
+    /// The next block of a better chain, if all peers have pruned its body.
+    package var prunedBlock: UInt64? { pruning.block(among: peers.values) }
 
     /// Imports only the headers of pruned blocks, until the download is complete. Returns false if it does so already.
     package mutating func skipPrunedBodies(now: Instant) -> Bool {
@@ -35,11 +32,16 @@ extension BlockDownloader {
     /// Begins to import the pruned blocks at the front of the queue, and returns whether there are any.
     mutating func importPruned(session: UInt64) -> Bool {
         guard pruning.isSkipping else { return false }
-        let headers: [Header] = queue.takeHeaders(below: oldestOffered, maxCount: limits.maxImportBlocks)
+        let headers: [Header] = queue.takeHeaders(below: peers.values.oldestOffered, maxCount: limits.maxImportBlocks)
         guard !headers.isEmpty else { return false }
         let id: UInt64 = nextID()
         importing = Import(id: id, session: session, count: headers.count, bytes: 0)
         (pruning.block, pruning.ready) = (nil, (headers, id))
         return true
     }
+}
+
+extension Collection<DownloadPeer> {
+    /// The oldest block whose body any of these peers claims to have.
+    fileprivate var oldestOffered: UInt64 { lazy.map(\.earliest).min() ?? 0 }
 }
