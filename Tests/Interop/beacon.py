@@ -41,11 +41,11 @@ def token(secret, claims, algorithm="HS256", digest=hashlib.sha256):
 class Engine:
     """Calls the Engine API of a node."""
 
-    def __init__(self, port, secret_file):
+    def __init__(self, port, secret_file, address="127.0.0.1"):
         with open(secret_file) as file:
             self.secret = bytes.fromhex(file.read().strip().removeprefix("0x"))
         self.port = port
-        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+        self.connection = http.client.HTTPConnection(address, port, timeout=60)
 
     def post(self, body, authorization):
         """The status and the body of the answer; `authorization` is left out if it is None."""

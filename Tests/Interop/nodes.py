@@ -194,26 +194,25 @@ class Network:
         self.nodes.append(node)
         return node
 
-    def start_starling(self, name, genesis, *options, engine=False, address="127.0.0.1"):
+    def start_starling(self, name, genesis, *options, engine=False):
         node = self.new_node(name)
         command = [self.starling, "node", "--genesis", genesis, "--datadir", node.folder]
-        command += ["--addr", address, "--port", str(node.port), "--http.port", str(node.http), *options]
+        command += ["--addr", "127.0.0.1", "--port", str(node.port), "--http.port", str(node.http), *options]
         if engine:
             command += ["--engine-port", str(node.engine), "--jwt-secret", node.secret]
         return node.launch(command)
 
-    def start_geth(self, name, genesis, *options, network_id, bootnodes="", is_archive=False, address="127.0.0.1"):
+    def start_geth(self, name, genesis, *options, network_id, bootnodes="", is_archive=False):
         """With `is_archive` it traces old blocks too."""
         node = self.new_node(name)
         scheme = ["--state.scheme", "hash"] if is_archive else []
         subprocess.run([self.geth, "--datadir", node.folder, *scheme, "init", genesis], capture_output=True, check=True)
         options = [*options, *scheme, *(["--gcmode", "archive"] if is_archive else [])]
         # The only way to make geth listen on one address.
-        listen = f'[Node.P2P]\nListenAddr = "{address}:{node.port}"\nBootstrapNodesV5 = []\n'
+        listen = f'[Node.P2P]\nListenAddr = "127.0.0.1:{node.port}"\nBootstrapNodesV5 = []\n'
         config = self.write(name + ".toml", listen)
         command = [self.geth, "--config", config, "--datadir", node.folder, "--networkid", str(network_id)]
-        nat, allowed = ("none", "127.0.0.0/8") if address == "127.0.0.1" else (f"extip:{address}", f"{address}/16")
-        command += ["--syncmode", "full", "--nat", nat, "--netrestrict", allowed, "--bootnodes", bootnodes]
+        command += ["--syncmode", "full", "--nat", "none", "--netrestrict", "127.0.0.0/8", "--bootnodes", bootnodes]
         command += ["--ipcdisable", "--authrpc.port", str(node.engine), "--authrpc.jwtsecret", node.secret]
         command += ["--cache", "128", "--http", "--http.port", str(node.http)]
         command += ["--http.api", "admin,eth,net,debug,txpool", *options]

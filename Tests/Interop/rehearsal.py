@@ -1,86 +1,63 @@
 #!/usr/bin/env python3
 """A public network in miniature: snap sync with default options under a consensus client that pauses, skips and reorganizes.
 
-    ./Tools/interop rehearsal --geth PATH [--accounts N] [--slots N]
+    ./Tools/interop rehearsal --geth PATH [--accounts N] [--slots N] [--keep DIRECTORY]
 
-It needs root: all nodes run in a new network namespace, with public addresses. go-ethereum builds a chain with many accounts and
-one large contract that changes in every block. Then a node syncs from it, while the chain grows by 100 blocks ten times and the node is
-killed three times. Once it is synced, the chain is reorganized below its pivot, and the consensus client skips 500 blocks.
+It needs root: each node runs in its own network namespace, with a public address. go-ethereum builds a chain with many accounts and
+one large contract that changes in every block. Then a node syncs from it:
 
-Starling and go-ethereum go through that in turn. At last Starling does so again, from a peer that has pruned its history.
-With a much smaller state than the default, the download ends before the pivot has moved ten times, and the run fails for that reason.
+1. The consensus client pauses and skips 100 blocks ten times, which moves the pivot. The node is killed three times.
+2. Once the node is synced, the chain is reorganized below its pivot.
+3. The consensus client skips 500 blocks.
+
+Starling and go-ethereum run this in turn, each after an undisturbed sync. Finally Starling runs it against a peer that has pruned its
+history. With a much smaller state than the default, the download ends before the pivot has moved ten times, and the run fails.
 """
 
 import argparse
 import os
+import shutil
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from pathlib import Path
 
-from beacon import Beacon, Engine, EngineError
+from beacon import Engine, EngineError
+from large_state import CHAIN_ID, CONTRACT, GAS_LIMIT, LargeChain, genesis
 from nodes import Network, Node
-from traffic import assemble
+from sites import Site
 
-CHAIN_ID = 20_263
-# Every block calls this address with its beacon root (EIP-4788), which leaves gas for 1,300 new slots.
-CONTRACT = "0x000F3df6D732807Ef1319fB7B8bB8522d0Beac02"
-SLOTS_PER_BLOCK, WITHDRAWALS_PER_BLOCK = 1_300, 1_000
-# For i from the input down to 1: SSTORE(NUMBER << 16 | i, i).
-CODE = assemble(
-    0x5F, 0x35,
-    "next:", 0x80, 0x15, "end", 0x57,
-    0x80, 0x80, 0x43, 0x60, 16, 0x1B, 0x17, 0x55,
-    0x60, 1, 0x90, 0x03, "next", 0x56,
-    "end:",
-)  # fmt: skip
 ROUNDS, KILLS, MAX_MEMORY = 10, (2, 5, 8), 1024
-
-
-def genesis() -> dict:
-    forks = "homestead eip150 eip155 eip158 byzantium constantinople petersburg istanbul berlin london"
-    config = {"chainId": CHAIN_ID, "terminalTotalDifficulty": 0, "shanghaiTime": 0, "cancunTime": 0}
-    config |= {f"{fork}Block": 0 for fork in forks.split()}
-    config["blobSchedule"] = {"cancun": {"target": 3, "max": 6, "baseFeeUpdateFraction": 3338477}}
-    alloc = {CONTRACT: {"balance": "0x0", "nonce": "0x1", "code": "0x" + CODE.hex()}}
-    return {"config": config, "alloc": alloc, "timestamp": hex(1_700_000_000), "gasLimit": hex(60_000_000), "difficulty": "0x0"}
-
-
-class GrowingChain(Beacon):
-    """Each block adds at least one account and one slot."""
-
-    accounts_per_block = slots_per_block = 1
-    latest: tuple[int, list]
-
-    def attributes(self, moment: int) -> dict:
-        attributes = super().attributes(moment)
-        attributes["parentBeaconBlockRoot"] = f"0x{self.slots_per_block:064x}"
-        for index in range(self.withdrawals, self.withdrawals + self.accounts_per_block):
-            address = f"0x{index + 4096:040x}"
-            attributes["withdrawals"].append({"index": hex(index), "validatorIndex": "0x1", "amount": "0x1", "address": address})
-        self.withdrawals += self.accounts_per_block
-        return attributes
-
-    def build(self, moment: int, parent: str | None = None, wait: float = 0.0) -> tuple[int, list]:
-        self.latest = super().build(moment, parent, wait)
-        return self.latest
-
-    def grow(self, count: int) -> None:
-        for _ in range(count):
-            self.add_block()
 
 
 @dataclass
 class Result:
     name: str
-    synced: float = 0
-    reorganized: float = 0
-    caught_up: float = 0
+    # Seconds for each step.
+    times: list[float] = field(default_factory=list)
+    cpu: float = 0
     memory: float = 0
-    # The rounds that began during the state download; each moves the pivot. Only Starling reports it.
-    moves: int = 0
+    disk: float = 0
+    pivots: set[int] = field(default_factory=set)
+
+    def measure(self, node: Node) -> None:
+        """Call it before each process of the node exits."""
+        self.cpu += node.cpu()
+        self.memory = max(self.memory, node.memory())
+        self.disk = int(subprocess.run(["du", "-sm", node.folder], capture_output=True, text=True, check=False).stdout.split()[0])
+
+    def row(self) -> str:
+        times = [f"{seconds:.0f} s" for seconds in self.times] + [""] * (3 - len(self.times))
+        cells = [self.name, *times, f"{self.cpu:.1f} s", f"{self.memory:.0f} MiB", f"{self.disk} MiB", str(max(0, len(self.pivots) - 1))]
+        return "| " + " | ".join(cells) + " |"
+
+
+def engine(node: Node) -> Engine:
+    return Engine(node.engine, node.secret, node.address)
 
 
 class Rehearsal(Network):
@@ -89,104 +66,171 @@ class Rehearsal(Network):
         self.options = options
         self.genesis = self.write("genesis.json", genesis())
 
-    def new_address(self) -> str:
-        address = f"198.18.{len(self.nodes) + 1}.1"
-        subprocess.run(["ip", "addr", "add", address + "/32", "dev", "lo"], check=True)
-        return address
+    def place(self, name: str) -> tuple[Node, list[str], list[str]]:
+        """Returns a node on a new host, the command prefix for that host, and the options that both clients share."""
+        node, site = self.new_node(name), Site(self)
+        node.address = site.address
+        options = ["--datadir", node.folder, "--nat", f"extip:{node.address}", "--port", "30303"]
+        options += ["--http", "--http.addr", node.address, "--http.port", str(node.http), "--http.api", "admin,eth,net,testing"]
+        options += ["--authrpc.addr", node.address, "--authrpc.port", str(node.engine), "--authrpc.jwtsecret", node.secret]
+        return node, site.host.prefix, options
 
-    def new_geth(self, name: str, *options: str) -> Node:
-        options += ("--engine.maxreorgdepth", "0")
-        return self.start_geth(name, self.genesis, *options, network_id=CHAIN_ID, address=self.new_address())
+    def new_geth(self, name: str, *extra: str, peer: Node | None = None, database: str | None = None) -> Node:
+        node, prefix, options = self.place(name)
+        if database:
+            shutil.copytree(database, node.folder, dirs_exist_ok=True)
+        else:
+            subprocess.run([self.geth, "--datadir", node.folder, "init", self.genesis], capture_output=True, check=True)
+        config = self.write(name + ".toml", f"[Node.P2P]\nStaticNodes = {[peer.enode] if peer else []}\n".replace("'", '"'))
+        options += ["--config", config, "--networkid", str(CHAIN_ID), "--nodiscover", "--ipcdisable", "--engine.maxreorgdepth", "0"]
+        return node.launch([*prefix, self.geth, *options, *extra], 120)
 
-    def new_starling(self, name: str, peer: Node, *options: str) -> Node:
-        options += ("--staticnodes", peer.enode)
-        return self.start_starling(name, self.genesis, *options, engine=True, address=self.new_address())
+    def new_starling(self, name: str, peer: Node) -> Node:
+        node, prefix, options = self.place(name)
+        options[options.index("--http.api") + 1] = "admin,eth,net"
+        return node.launch([*prefix, self.starling, "node", "--genesis", self.genesis, *options, "--staticnodes", peer.enode])
 
-    def fill(self) -> None:
-        self.server = self.new_geth("server")
-        self.chain = GrowingChain(genesis(), self.server.block("0x0")["hash"], Engine(self.server.engine, self.server.secret))
+    def start_server(self) -> None:
         accounts, slots = self.options.accounts, self.options.slots
-        blocks = max(200, -(-accounts // WITHDRAWALS_PER_BLOCK), -(-slots // SLOTS_PER_BLOCK))
-        self.chain.accounts_per_block, self.chain.slots_per_block = -(-accounts // blocks), -(-slots // blocks)
-        for done in range(0, blocks, 500):
-            self.chain.grow(min(500, blocks - done))
-            self.ok(f"go-ethereum {self.geth_version()} has {self.server.height} of {blocks} blocks")
-        self.chain.accounts_per_block = self.chain.slots_per_block = 1
+        kept = os.path.join(self.options.keep or self.folder, f"{accounts}-accounts-{slots}-slots")
+        # A small write buffer: go-ethereum sorts a contract's buffered slots again after each block, which slows its responses.
+        options = ("--syncmode", "full", "--miner.gaslimit", str(GAS_LIMIT), "--cache.gc", "1")
+        if not os.path.exists(kept):
+            builder = self.new_geth("builder", *options)
+            LargeChain(builder, accounts, slots).fill()
+            builder.process.terminate()
+            builder.process.wait()
+            shutil.move(builder.folder, kept)
+        self.server = self.new_geth("server", *options, database=kept)
+        self.chain = LargeChain(self.server, accounts, slots)
+        self.ok(f"go-ethereum {self.geth_version()} has {self.server.height} blocks, {accounts} accounts and {slots} slots")
 
-    def slot(self, node: Node) -> bool:
-        """Adds a block, hands it to the node, and returns whether that says VALID."""
+    def slot(self, node: Node, result: Result) -> bool:
+        """Adds a block, sends it to the node, and returns whether the node responds VALID."""
         self.chain.grow(1)
         try:
-            answer = self.chain.tell(Engine(node.engine, node.secret), *self.chain.latest)[1]
+            answer = self.chain.tell(engine(node), *self.chain.latest)[1]
         except EngineError as error:
             # go-ethereum refuses a new head while its downloader restarts.
-            assert node.name == "go-ethereum", f"{node.name}: {error}"
+            assert node.name.startswith("go-ethereum"), f"{node.name}: {error}"
             return False
         assert answer["status"] != "INVALID", answer
+        if pivot := (node.call("eth_syncing") or {}).get("pivotBlock"):
+            result.pivots.add(int(pivot, 16))
         return answer["status"] == "VALID"
 
-    def follow(self, node: Node) -> float:
-        """Plays a slot each second until the node has the head's state. Returns the seconds."""
-        began = time.monotonic()
-        while not self.slot(node):
-            assert time.monotonic() < began + self.options.timeout, f"{node.name} doesn't reach the head"
+    def play_until(self, node: Node, result: Result, is_done: Callable[[], bool] = lambda: False) -> None:
+        """Plays one slot per second until the node is VALID or `is_done`."""
+        end = time.monotonic() + self.options.timeout
+        while not self.slot(node, result) and not is_done():
+            assert time.monotonic() < end, f"{node.name} doesn't reach the head"
             time.sleep(1)
-        seconds, head = time.monotonic() - began, self.server.block()
-        proof = ("eth_getProof", CONTRACT, [hex(int(head["number"], 16) << 16 | 1), hex(1 << 16 | 1)], head["number"])
-        ours, theirs = node.call(*proof), self.server.call(*proof)
-        assert node.block()["hash"] == head["hash"] and ours["accountProof"] == theirs["accountProof"]
-        assert [int(one["value"], 16) for one in ours["storageProof"]] == [1, 1], ours
-        return seconds
 
-    def play(self, node: Node, connect: Callable[[], object] = lambda: None) -> Result:
+    def follow(self, node: Node, result: Result, event: str, began: float | None = None) -> None:
+        """Waits until the node has the head's state, and compares it with the server's."""
+        began = began or time.monotonic()
+        self.play_until(node, result)
+        result.times.append(time.monotonic() - began)
+        head = self.server.block()
+        proof = ("eth_getProof", CONTRACT, ["0x0", hex(self.options.slots - 1)], head["number"])
+        ours, theirs = node.call(*proof), self.server.call(*proof)
+        assert node.block()["hash"] == head["hash"] and ours == theirs, f"{ours}\ninstead of\n{theirs}"
+        assert all(int(one["value"], 16) for one in ours["storageProof"]), ours
+        assert "invalid response" not in node.text(), f"{node.name} has blamed an honest peer"
+        self.ok(f"{node.name} is VALID at block {node.height} after {event}, in {result.times[-1]:.0f} s")
+
+    def sync(self, node: Node) -> Result:
+        result = Result(node.name)
+        self.follow(node, result, "an undisturbed sync")
+        result.measure(node)
+        node.stop()
+        if node.name.startswith("starling"):
+            self.verify(node)
+        self.import_cold(node)
+        node.stop()
+        shutil.rmtree(node.folder)
+        return result
+
+    def verify(self, node: Node) -> None:
+        """Times `db verify`, which hashes the state as a sync with several pivots does."""
+        command = [self.starling, "db", "verify", "--genesis", self.genesis, "--datadir", node.folder]
+        _, status, usage = os.wait4(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).pid, 0)
+        assert status == 0, "db verify fails"
+        self.ok(f"db verify takes {usage.ru_utime + usage.ru_stime:.1f} s of CPU and {usage.ru_maxrss / 1024:.0f} MiB")
+
+    def import_cold(self, node: Node) -> None:
+        """Restarts the node with its files evicted from the page cache, and times blocks that write random slots."""
+        os.sync()
+        for path in Path(node.folder).rglob("*.sst"):
+            with path.open("rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        node.launch(node.command, 120)
+        self.play_until(node, Result(node.name))
+        times = []
+        for _ in range(5):
+            block = self.chain.add_busy_block()
+            began = time.monotonic()
+            assert all(answer["status"] == "VALID" for answer in self.chain.tell(engine(node), *block))
+            times.append(time.monotonic() - began)
+        self.ok(f"{node.name} imports a block of 1,000 slot writes from a cold disk in {statistics.median(times) * 1000:.0f} ms")
+
+    def play(self, node: Node) -> Result:
         result, began = Result(node.name), time.monotonic()
-        connect()
-        for round_number in range(ROUNDS):
-            self.slot(node)
-            time.sleep(2.5)
-            result.moves += is_downloading_state(node)
+        for round_number in range(ROUNDS + 1):
+            # Each pivot is used for at least a second before the next pause.
+            height, seen = self.server.height, downloaded(node)
+            self.play_until(node, result, lambda: self.server.height > height + 1 and downloaded(node) not in (0, seen))  # noqa: B023
             if round_number in KILLS:
-                result.memory = max(result.memory, node.memory())
+                result.measure(node)
                 node.kill()
                 node.launch(node.command, 120)
-                connect()
             self.chain.grow(100)
-        self.follow(node)
-        result.synced = time.monotonic() - began
-        self.ok(f"{node.name} is VALID at block {node.height}")
-
+        self.follow(node, result, "the pauses and kills", began)
         # A pivot is at most 104 blocks below the head, and go-ethereum keeps 128 states.
         self.chain.head = self.server.block(hex(self.server.height - 120))["hash"]
         self.chain.grow(122)
-        result.reorganized = self.follow(node)
-        self.ok(f"{node.name} has followed a reorganization of 120 blocks")
+        self.follow(node, result, "a reorganization of 120 blocks")
         self.chain.grow(500)
-        result.caught_up = self.follow(node)
-        self.ok(f"{node.name} has caught up after a gap of 500 blocks")
-        result.memory = max(result.memory, node.memory())
+        self.follow(node, result, "a gap of 500 blocks")
+        result.measure(node)
         return result
 
-    def run(self) -> list[Result]:
-        self.fill()
-        # It is also the pruned peer of the last run.
-        first = self.new_starling("starling", self.server)
-        results = [self.play(first)]
-        first.stop()
-        geth = self.new_geth("go-ethereum", "--syncmode", "snap")
+    def run_geth(self) -> list[Result]:
+        results = [self.sync(self.new_geth("go-ethereum-undisturbed", peer=self.server))]
+        if self.options.undisturbed:
+            return results
+        geth = self.new_geth("go-ethereum", peer=self.server)
         try:
-            results.append(self.play(geth, lambda: geth.call("admin_addPeer", self.server.enode)))
+            results.append(self.play(geth))
         except (AssertionError, RuntimeError) as error:
             print(f"go-ethereum hasn't finished: {error}", flush=True)
         geth.stop()
+        return results
+
+    def run_starling(self) -> list[Result]:
+        results = [self.sync(self.new_starling("starling-undisturbed", self.server))]
+        if self.options.undisturbed:
+            return results
+        first = self.new_starling("starling", self.server)
+        results.append(self.play(first))
+        first.stop()
+        # go-ethereum can't prune the history of a custom chain.
         first.launch([*first.command, "--history", "128"], 120)
-        self.follow(first)
-        self.chain.engines.append(Engine(first.engine, first.secret))
-        return [*results, self.play(self.new_starling("starling-pruned-peer", first))]
+        self.follow(first, Result(first.name), "a restart with pruning")
+        self.chain.engines.append(engine(first))
+        results.append(self.play(self.new_starling("starling-pruned-peer", first)))
+        self.chain.engines.pop()
+        for node in self.nodes[-2:]:
+            node.stop()
+        return results
 
 
-def is_downloading_state(node: Node) -> bool:
-    stages = (node.call("eth_syncing") or {}).get("stages", [])
-    return any(stage["name"] in ("accounts", "slots", "codes", "tries", "nodes") for stage in stages)
+def downloaded(node: Node) -> int:
+    """The number of accounts and slots that the node's snap sync has downloaded."""
+    status = node.call("eth_syncing") or {}
+    counts = [stage["block"] for stage in status.get("stages", []) if stage["name"] in ("accounts", "slots", "tries", "nodes")]
+    counts += [status.get(name, "0x0") for name in ("syncedAccounts", "syncedStorage", "healedTrienodes")]
+    return sum(int(count, 16) for count in counts)
 
 
 def main() -> int:
@@ -196,20 +240,22 @@ def main() -> int:
     parser.add_argument("--geth", required=True)
     parser.add_argument("--accounts", type=int, default=2_000_000)
     parser.add_argument("--slots", type=int, default=10_000_000)
+    parser.add_argument("--keep", metavar="DIRECTORY", help="saves the built chain there, and reuses it in later runs")
+    parser.add_argument("--only", choices=["starling", "go-ethereum"], help="syncs only this client")
+    parser.add_argument("--undisturbed", action="store_true", help="runs only the undisturbed syncs")
     parser.add_argument("--timeout", type=int, default=900, help="seconds for each catch-up")
     options = parser.parse_args()
     if not os.environ.get("IS_IN_NAMESPACE"):
         os.execvpe("unshare", ["unshare", "-n", sys.executable, *sys.argv], os.environ | {"IS_IN_NAMESPACE": "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
     with tempfile.TemporaryDirectory() as folder, Rehearsal(options, folder) as network:
-        results = network.run()
-    print("\n| node | synced after | reorganization | gap | peak memory | pivot moves |\n|---|---|---|---|---|---|")
-    for one in results:
-        times = " | ".join(f"{seconds:.0f} s" for seconds in (one.synced, one.reorganized, one.caught_up))
-        print(f"| {one.name} | {times} | {one.memory:.0f} MiB | {one.moves or ''} |")
-    ours = [one for one in results if one.name.startswith("starling")]
+        network.start_server()
+        ours = network.run_starling() if options.only != "go-ethereum" else []
+        theirs = network.run_geth() if options.only != "starling" else []
+    print("\n| node | sync | reorganization | gap | CPU | peak memory | disk | pivot moves |\n|---|---|---|---|---|---|---|---|")
+    print("\n".join(one.row() for one in ours + theirs))
     problems = [f"{one.name} needs more than {MAX_MEMORY} MiB" for one in ours if one.memory > MAX_MEMORY]
-    problems += [f"{one.name}'s pivot has moved fewer than {ROUNDS} times" for one in ours if one.moves < ROUNDS]
+    problems += [f"{one.name}'s pivot has moved fewer than {ROUNDS} times" for one in ours[1:] if len(one.pivots) <= ROUNDS]
     print("fails: " + "; ".join(problems) if problems else "passes")
     return bool(problems)
 
