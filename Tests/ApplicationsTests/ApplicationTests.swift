@@ -114,7 +114,7 @@ struct ApplicationTests {
     @Test func etherIsRefusedByThePoolAndComesBackInABlock() throws {
         var bench = try Bench()
         let transaction = try bench.transaction(value: 5)
-        #expect(throws: ExecutionError.refused("test: an application takes no ether, blobs or authorizations")) {
+        #expect(throws: ExecutionError.refused("test: an application accepts no ether, blobs or authorizations")) {
             try bench.check(transaction) { _ in }
         }
         #expect(try bench.apply(transaction) { try $0.set([1], for: [1]) }.status == .failed)

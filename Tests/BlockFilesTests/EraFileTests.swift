@@ -145,7 +145,7 @@ struct EraFileTests {
         }
         let whole = archive(blocks, from: 1_000).bytes
         #expect(try failure(whole) == nil)
-        #expect(try failure(Array(whole.dropLast(whole.count / 2)))?.contains("it ends or is damaged") == true)
+        #expect(try failure(Array(whole.dropLast(whole.count / 2)))?.contains("it is truncated or damaged") == true)
         var other = whole
         other[60] ^= 1
         #expect(try failure(other) != nil)
@@ -154,10 +154,10 @@ struct EraFileTests {
         #expect(try failure(archive(changed).bytes)?.contains("block 174010 is damaged") == true)
         changed = blocks
         changed[10].1 = []
-        #expect(try failure(archive(changed).bytes)?.contains("its receipts have another root") == true)
+        #expect(try failure(archive(changed).bytes)?.contains("don't match the receipts root") == true)
         changed = blocks
         changed.remove(at: 5)
-        #expect(try failure(archive(changed).bytes)?.contains("doesn't follow the one before it") == true)
+        #expect(try failure(archive(changed).bytes)?.contains("doesn't follow the previous block") == true)
     }
 
     private static let archives = ProcessInfo.processInfo.environment["STARLING_ERA1"]

@@ -48,16 +48,16 @@ struct RLPBlockFileTests {
         let cut = try read(Self.bytes.dropLast())
         #expect(cut.blocks.count == 49 && cut.error?.contains("FILE ends in the middle of the block at byte") == true)
         let more = try read(Self.blocks[0].rlp + [1, 2, 3])
-        #expect(more.blocks.count == 1 && more.error == "FILE has no block at byte \(first), after valid ones")
+        #expect(more.blocks.count == 1 && more.error?.hasPrefix("FILE has valid blocks up to byte \(first),") == true)
         let huge = try read([0xfb, 0x7f, 0xff, 0xff, 0xff] + [UInt8](repeating: 0, count: 100))
-        #expect(huge.error == "FILE has no valid block at byte 0: it would have 2147483652 bytes")
+        #expect(huge.error == "FILE has no valid block at byte 0: its length prefix claims 2147483652 bytes")
         #expect(try read([UInt8](repeating: 0xff, count: 100)).error?.contains("no valid block at byte 0") == true)
         #expect(try read([]).error == "FILE is empty: there are no blocks to read")
-        #expect(try read(Array("{}".utf8)).error?.hasPrefix("FILE is no file of blocks") == true)
+        #expect(try read(Array("{}".utf8)).error?.hasPrefix("FILE is not a block file") == true)
     }
 
     /// Endless input is refused after its first bytes.
     @Test func aDeviceIsNoFileOfBlocks() throws {
-        #expect(try read("/dev/zero").error?.hasPrefix("FILE is no file of blocks") == true)
+        #expect(try read("/dev/zero").error?.hasPrefix("FILE is not a block file") == true)
     }
 }

@@ -55,7 +55,7 @@ struct FileHabitTests {
         // What is there is imported, and the status tells that it isn't all.
         let cut = try shell("head -c 100000 \(vectors)/chain.rlp | \"$0\" db import /dev/stdin \(options) cut")
         #expect(
-            cut.status == 1 && cut.output.contains("a part of the file is missing") && !cut.output.contains("0 new"),
+            cut.status == 1 && cut.output.contains("the file is truncated") && !cut.output.contains("0 new"),
             "\(cut)")
         #expect(try shell("\"$0\" db export x.gz \(options) piped").output.contains("| gzip >"))
         #expect(folder.names == ["cut", "piped"])

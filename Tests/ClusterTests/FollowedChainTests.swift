@@ -79,7 +79,7 @@ struct FollowedChainTests {
         (request.httpMethod, request.httpBody) = ("POST", Data(body.utf8))
         request.setValue("application/json", forHTTPHeaderField: "Content-Type")
         let answer = try await URLSession.shared.data(for: request).0
-        #expect(String(decoding: answer, as: UTF8.self).contains("accounts of block 0, and keeps the blocks after"))
+        #expect(String(decoding: answer, as: UTF8.self).contains("the state of block 0, and stores later blocks"))
     }
 
     /// The state of a chain that isn't executed comes from a file, and is whole and usable.

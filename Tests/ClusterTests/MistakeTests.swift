@@ -35,7 +35,7 @@ struct MistakeTests {
         (["rlpx", "ping", Self.enode + "@127.0.0.1:1"], "127.0.0.1:1"), (["rlpx", "ping", Self.enode], "no host"),
         (["rlpx", "ping", Self.enode + "@127.0.0.1"], "port"), (["rlpx", "ping", Self.enode + "@a b:1"], "host"),
         (["rlpx", "ping", Self.enode + "@nobody.invalid:1"], "nobody.invalid"),
-        (["key", "show", "@/none"], "@/none"), (["key", "show", "@"], "folder"),
+        (["key", "show", "@/none"], "@/none"), (["key", "show", "@"], "directory"),
         (["key", "show", "@/badkey"], "64 hex"),
         (["key", "show", "@/binary"], "not a text file"), (["key", "generate", "@/key"], "exists"),
         (["key", "generate", "@/none/key"], "@/none/key"), (["genesis", "hash", "@/none"], "@/none"),

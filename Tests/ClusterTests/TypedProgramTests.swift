@@ -42,7 +42,7 @@ struct TypedProgramTests {
     @Test(arguments: ["chat", "key-value", "crawler"])
     func mistakesAreExplained(program: String) throws {
         let wrong = try TypedProgram(program, program == "crawler" ? ["enode://12"] : ["30303", "enode://12"])
-        #expect(try wrong.line().contains("128 hexadecimal digits of a public key must follow enode://"))
+        #expect(try wrong.line().contains("enode:// must be followed by a public key"))
         #expect(wrong.status() == 64)
         let help = try TypedProgram(program, ["--help"])
         #expect(try help.line().hasPrefix("OVERVIEW: ") && help.status() == 0)

@@ -31,8 +31,8 @@ struct DisconnectReasonTests {
 
     @Test("causes read well")
     func descriptions() {
-        #expect("\(CloseCause.remote(.tooManyPeers))" == "peer said: too many peers")
-        #expect("\(CloseCause.local(.quitting))" == "we said: client quitting")
+        #expect("\(CloseCause.remote(.tooManyPeers))" == "closed by the peer: too many peers")
+        #expect("\(CloseCause.local(.quitting))" == "closed by this node: client quitting")
         #expect("\(CloseCause.timeout(.idle))" == "timeout: peer was silent")
         #expect(
             "\(CloseCause.protocolError(.frame(.badHeaderMAC)))" == "protocol error: frame: bad header MAC")

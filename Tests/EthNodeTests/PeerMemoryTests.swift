@@ -95,7 +95,7 @@ struct PeerMemoryTests {
         var lines: [String] = []
         for case .event(.peersForgotten(let line)) in core.takeEffects() { lines.append(line) }
         #expect(lines.count == 1)
-        #expect(lines.first?.hasPrefix("record 010505") == true, "\(lines)")
+        #expect(lines.first?.hasPrefix("entry 010505") == true, "\(lines)")
         #expect(store.count(.peers) == 2)
         core.handle(.deadlineReached, now: start + .seconds(123))
         for case .run(let id, let job) in core.takeEffects() {

@@ -73,12 +73,12 @@ struct StandstillTests {
     @Test func noPeersAfterAMinuteAndAgain() {
         var facts = well()
         facts.peerCount = 0
-        facts.obstacles = [("unreachable", 3), ("of another genesis block", 1)]
+        facts.obstacles = [("unreachable", 3), ("on a different network id", 1)]
         let lines = said(facts, until: 700)
         #expect(lines.map(\.second) == [60, 360, 660])
-        #expect(lines.allSatisfy { $0.text.hasSuffix("3 were unreachable, 1 was of another genesis block") })
+        #expect(lines.allSatisfy { $0.text.hasSuffix("3 were unreachable, 1 was on a different network id") })
         facts.obstacles = []
-        #expect(said(facts, until: 60).map(\.text).allSatisfy { $0.contains("is this clock right?") })
+        #expect(said(facts, until: 60).map(\.text).allSatisfy { $0.contains("clock is correct") })
         facts.givenNodes = 0
         #expect(said(facts, until: 60).map(\.text).allSatisfy { $0.contains("--bootnodes") })
         // A cause that has ended begins anew.
@@ -101,7 +101,7 @@ struct StandstillTests {
         facts.sealer = own
         let lines = said(facts, until: 310)
         #expect(lines.map(\.second) == [0, 300])
-        #expect(lines.allSatisfy { $0.text.hasPrefix("\(own.checksummed) is none of the 4 signers") })
+        #expect(lines.allSatisfy { $0.text.hasPrefix("\(own.checksummed) is not one of the 4 validators") })
         facts.signers?.includesSealer = true
         #expect(said(facts, until: 310).isEmpty)
     }
@@ -113,8 +113,8 @@ struct StandstillTests {
         #expect(lines.map(\.second) == [0, 300])
         #expect(
             lines.first?.text
-                == "nothing can be stored, so the chain stands still: the disk is full; free some space (while appending to "
-                + "file 000032.log)")
+                == "the chain has stalled because the database can't be written: the disk is full; free some space "
+                + "(while appending to file 000032.log)")
     }
 
     @Test func aHeadInTheFuture() {
@@ -133,14 +133,15 @@ struct StandstillTests {
         let lines = said(facts, until: 370, moving: false)
         #expect(lines.map(\.second) == [60, 360])
         let text = try #require(lines.first?.text)
-        #expect(text.hasPrefix("no block for 60 s after block 9: only "))
+        #expect(text.hasPrefix("chain stalled at block 9, no block for 60 s: waiting for a block from "))
         #expect(
             text.contains(
-                "\(Self.signers[2].checksummed) (this node), \(Self.signers[3].checksummed) can seal the next"))
+                "\(Self.signers[2].checksummed) (this node), \(Self.signers[3].checksummed); "))
         #expect(
-            text.contains("of the chain's 4 signers 3 must be running and connected; this node has 2 peers and seals"))
+            text.contains(
+                "3 of 4 validators must be running and connected, and this node has 2 peers and runs with --mine"))
         facts.signers?.next = (0..<10).map { DevAccounts.address($0) }
-        #expect(said(facts, until: 60, moving: false).first?.text.contains(" or 2 others can seal") == true)
+        #expect(said(facts, until: 60, moving: false).first?.text.contains(" or 2 others;") == true)
         // Ten periods where these are longer; nothing while it is in sync with others, or where blocks wait for
         // transactions.
         facts.period = 30

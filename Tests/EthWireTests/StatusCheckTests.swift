@@ -43,14 +43,14 @@ import Testing
     /// In words for the log, and as a token for counters.
     @Test(arguments: [
         (StatusRefusal.wrongNetwork(8), "wrongNetwork", "its network id is 8, not this node's"),
-        (.wrongVersion(68), "wrongVersion", "its Status is of eth/68, which wasn't negotiated"),
-        (.wrongGenesis, "wrongGenesis", "its genesis block is another"),
-        (.wrongFork(.remoteStale), "wrongFork", "it doesn't know a fork that this chain has had"),
+        (.wrongVersion(68), "wrongVersion", "its Status message is for eth/68, which wasn't negotiated"),
+        (.wrongGenesis, "wrongGenesis", "it has a different genesis block"),
+        (.wrongFork(.remoteStale), "wrongFork", "its fork id is stale: it lacks a fork that this chain has passed"),
         (
             .wrongFork(.localIncompatibleOrStale), "wrongFork",
-            "its forks are another chain's, or this node doesn't know one of them"
+            "its fork id is incompatible: it is on another chain, or this node lacks a fork"
         ),
-        (.invalidRange, "invalidRange", "its range of blocks is impossible"),
+        (.invalidRange, "invalidRange", "its block range is invalid"),
     ])
     func words(refusal: StatusRefusal, label: String, text: String) {
         #expect(refusal.label == label && "\(refusal)" == text)

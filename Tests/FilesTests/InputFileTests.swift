@@ -70,11 +70,11 @@ struct InputFileTests {
             #expect(text == long)
         }
         try Self.withFile(bytes.dropLast(10)) { path in
-            #expect { try InputFile.text(path, .nodes) } throws: { "\($0)".contains("damaged or ends too early") }
+            #expect { try InputFile.text(path, .nodes) } throws: { "\($0)".contains("damaged or truncated") }
         }
         // What unpacks to too much is as large as that.
         try Self.withFile(bytes) { path in
-            #expect { try InputFile.text(path, .key) } throws: { "\($0)".contains("is too large: it may have 64 KiB") }
+            #expect { try InputFile.text(path, .key) } throws: { "\($0)".contains("is too large: the limit is 64 KiB") }
         }
     }
 
@@ -97,13 +97,13 @@ struct InputFileTests {
     @Test func whatIsTooLargeOrNoTextIsRefusedAtOnce() throws {
         for device in ["/dev/zero", "/dev/urandom"] {
             #expect { try InputFile.text(device, .genesis) } throws: {
-                "\($0)" == "the genesis file \(device) is not a text file; check the path, or save it as text in UTF-8"
+                "\($0)" == "the genesis file \(device) is not a text file; check the path, or save it as UTF-8 text"
             }
         }
         try Self.withFile([]) { path in
             try #require(truncate(path, 5 << 30) == 0)
             #expect { try InputFile.text(path, .genesis) } throws: {
-                "\($0)" == "the genesis file \(path) is too large: it may have 256 MiB; check the path"
+                "\($0)" == "the genesis file \(path) is too large: the limit is 256 MiB; check the path"
             }
         }
     }
@@ -117,11 +117,11 @@ struct InputFileTests {
                 return (error.problem, error.isMissing)
             }
         }
-        #expect(try #require(problem("/nowhere/at/all")) == ("can't be read: no such file or folder", true))
-        #expect(try #require(problem("/tmp")) == ("can't be read: it is a folder; name a file", false))
+        #expect(try #require(problem("/nowhere/at/all")) == ("can't be read: no such file or directory", true))
+        #expect(try #require(problem("/tmp")) == ("can't be read: it is a directory, not a file", false))
         try Self.withFile(Array("PK\u{3}\u{4}".utf8)) { path in
             let found = try #require(problem(path))
-            #expect(found == ("is a zip archive; unpack it first", false))
+            #expect(found == ("is a zip archive; extract it first", false))
         }
         try Self.withFile([]) { path in
             let text = try InputFile.text(path, .key)

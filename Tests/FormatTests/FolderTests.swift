@@ -151,6 +151,6 @@ struct FolderTests {
         store.close()
         let error = #expect(throws: SetupError.self) { try Self.folder(old).open(isStopped: { false }) }
         let text = "\(error.map { "\($0)" } ?? "")"
-        #expect(text.contains("run version 0.7.1 of the program, or a later one") && !text.contains("remove"))
+        #expect(text.contains("run Starling 0.7.1 or later") && !text.contains("remove"))
     }
 }

@@ -161,7 +161,7 @@ import Testing
         let rows: [(PoolError, String)] = [
             (.queueFull, "txpool is full: too many transactions wait"),
             (.poolFull, "txpool is full: the node has no capacity"),
-            (.blockedWhenFull(baseFee: 7), "transaction underpriced: the pool is full, and it or an earlier one"),
+            (.blockedWhenFull(baseFee: 7), "transaction underpriced: the pool is full, and this or an earlier"),
             (.senderShareReached(slots: 16), "account limit exceeded: the pool is full, and the sender has its share"),
         ]
         for (error, text) in rows { #expect(error.description.hasPrefix(text) && !error.isInvalid) }

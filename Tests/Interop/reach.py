@@ -114,7 +114,7 @@ def checks(network: Network) -> None:
     assert 'starling_reachable{family="ipv4"} 0' in hidden[0].get("/metrics")
     assert 'starling_reachable{family="ipv4"} 1' in public[1].get("/metrics")
     wait_for(lambda: all(one.peer(other) for one, other in itertools.permutations(hidden, 2)), "the hidden nodes have each other")
-    network.ok("three nodes behind NATs have found each other: " + hidden[0].says("is connected by"))
+    network.ok("three nodes behind NATs have found each other: " + hidden[0].says("is connected through"))
     flows = f"conntrack -L -p udp -d {sites[1].v4} 2>/dev/null"
     wait_for(lambda: any("UNREPLIED" not in line for line in sites[0].router.run(flows).splitlines()), "UDP goes through", 10)
     network.ok("their discovery goes through both NATs")
@@ -151,7 +151,7 @@ def mapping(network: Network) -> None:
         site = Site(network, kind)
         start_miniupnpd(network, site)
         node = site.host.node(f"home{site.number}", "--nat", option)
-        line = node.says(f"the router forwards the port, by {method}")
+        line = node.says(f"the router forwards the port ({method})")
         assert site.address in line and forwards(site), line
         if option == "pcp":
             # Its leases are short here.
@@ -255,7 +255,7 @@ def changes(network: Network) -> None:
         began = time.monotonic()
         wait_for(lambda: is_back() and all(peer.peer(node) for peer in public), f"peers after {what}", 60, 0.1)
         seconds = time.monotonic() - began
-        network.ok(f"{what}: all peers are back after {seconds:.1f} s; " + node.says("connecting again"))
+        network.ok(f"{what}: all peers are back after {seconds:.1f} s; " + node.says("; reconnecting"))
         assert seconds <= 10
 
     def move() -> None:

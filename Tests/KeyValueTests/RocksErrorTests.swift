@@ -16,7 +16,7 @@ struct RocksErrorTests {
             ),
             (
                 "IO error: While appending to file: /d/000032.log: Disk quota exceeded",
-                "the database failed: the disk quota is used up; free some space, and start again (while appending to file "
+                "the database failed: the disk quota is exceeded; free some space and restart (while appending to file "
                     + "/d/000032.log)"
             ),
             (
@@ -27,12 +27,12 @@ struct RocksErrorTests {
             (
                 "Corruption: Corruption: IO error: No such file or directory: While open a file for random read: "
                     + "/d/000045.ldb: No such file or directory in file /d/MANIFEST-000084",
-                "the database is damaged; restore the folder chain of the datadir from a copy; or, if other nodes have the whole "
+                "the database is damaged; restore DATADIR/chain from a backup or, if other nodes have the full "
                     + "chain, move it away and sync again (/d/000045.sst is missing)"
             ),
             (
                 "Corruption: Missing WAL with log number: 4.",
-                "the database is damaged; restore the folder chain of the datadir from a copy; or, if other nodes have the whole "
+                "the database is damaged; restore DATADIR/chain from a backup or, if other nodes have the full "
                     + "chain, move it away and sync again (missing WAL with log number 4.)"
             ),
         ])

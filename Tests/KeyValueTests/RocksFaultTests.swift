@@ -163,7 +163,7 @@ struct RocksFaultTests {
             Issue.record("\(damage): \(String(describing: error))")
             return
         }
-        #expect("\(error ?? .closed)".contains("restore the folder chain of the datadir from a copy"))
+        #expect("\(error ?? .closed)".contains("restore DATADIR/chain from a backup"))
     }
 
     private static func flip(_ path: String, at offset: Int) throws {

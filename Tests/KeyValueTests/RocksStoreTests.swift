@@ -188,7 +188,7 @@ struct RocksStoreTests {
         try Self.addTable("moon_rocks", to: folder.path)
         let error = StorageError.unknownColumn("moon_rocks")
         #expect(throws: error) { try RocksStore.open(path: folder.path) }
-        #expect("\(error)".contains("moon_rocks: run that version, or a later one"))
+        #expect("\(error)".contains("moon_rocks: run that version or a later one"))
     }
 
     /// What a newer program would have done, with RocksDB's own calls.

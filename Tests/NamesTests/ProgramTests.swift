@@ -80,11 +80,11 @@ final class ProgramTests {
         "a program that sends nonsense counts as away",
         arguments: [
             ("0000000177", "unknown frame of type 119"), ("0000000592ffffffff", "wrong length"),
-            ("000000029401", "wrong length"), ("000000029501", "wrong length"), ("7fffffff81", "sends"),
-            ("000000028f21", "has failed: !"), ("00000009950000000000000000", "takes too long"),
+            ("000000029401", "wrong length"), ("000000029501", "wrong length"), ("7fffffff81", " sent "),
+            ("000000028f21", "has failed: !"), ("00000009950000000000000000", "didn't respond in time"),
         ])
     func nonsense(frame: String, reason: String) throws {
-        let program = try Child.answering(frame, forever: reason == "takes too long", at: socket)
+        let program = try Child.answering(frame, forever: reason == "didn't respond in time", at: socket)
         defer { program.end() }
         let registry = try Registry(validators: 1)
         try registry.add(SocketApplication(name: "names", path: socket))
@@ -111,7 +111,7 @@ final class ProgramTests {
         _ = try call("evm_mine")
         #expect(try call("starling_query", #""names","0x61""#).contains(hex("\(alice) b")))
         #expect(try call("starling_query", #""other","0x61""#).contains("this chain has no application other"))
-        #expect(try call("eth_call", #"{"to":"\#(address)"},"latest",{}"#).contains("takes no overrides"))
+        #expect(try call("eth_call", #"{"to":"\#(address)"},"latest",{}"#).contains("doesn't support overrides"))
         #expect(try call("debug_traceBlockByNumber", #""0x1""#).contains("can't be traced"))
         // The transaction before it is executed again, by the application.
         let hash = try #require(transfer.firstMatch(of: /0x\w{64}/)).0
@@ -167,10 +167,10 @@ final class ProgramTests {
         let new = ["genesis", "new", "--signers", "\(alice)", "--application", "votes", "--output", file]
         try #require(try Child.names(new).result().status == 0)
         let cases = [
-            ([], "the genesis names the application votes, which this program lacks"),
+            ([], "the genesis requires the application votes, which this binary doesn't include"),
             (["--application", "more@\(socket)"], "--application more: the genesis doesn't name it"),
             (["--application", "votes@\(socket)"], "this program has only the application names"),
-            (["--application", "votes@\(folder)/none"], "no program answers at \(folder)/none"),
+            (["--application", "votes@\(folder)/none"], "no plugin is listening at \(folder)/none"),
             (["--application", "votes"], "write NAME@PATH"),
         ]
         let node = ["node", "--genesis", file, "--datadir", folder, "--addr", "127.0.0.1", "--port", "0", "--no-http"]

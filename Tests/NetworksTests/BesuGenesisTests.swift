@@ -117,9 +117,9 @@ struct BesuGenesisTests {
         (#""evmStackSize": 2048"#, "config.evmStackSize must be 1024 or absent"),
         (
             #""transitions": [{"block": 3, "blockperiodseconds": 4}]"#,
-            "config.transitions must be absent or without a change"
+            "config.transitions must be absent or empty"
         ),
-        (#""isQuorum": true"#, "config.isQuorum must be false or absent; this node doesn't know GoQuorum's"),
+        (#""isQuorum": true"#, "config.isQuorum must be false or absent; Starling doesn't support GoQuorum's"),
         (#""qip714Block": 0"#, "config.qip714Block must be absent"),
         (#""maxCodeSize": 64"#, "config.maxCodeSize must be"),
         (#""experimentalEipsTime": 0"#, "config.experimentalEipsTime must be absent"),
@@ -191,7 +191,7 @@ struct BesuGenesisTests {
         #expect(genesis == plain.genesis && notes.isEmpty)
         #expect(
             try parse(text.replacing(/"pragueTime": 0/, with: #""colour": "red""#)).notes.first?
-                .hasSuffix("config.colour isn't known to this node, and has no effect.") == true)
+                .hasSuffix("config.colour is an unknown setting, and has no effect.") == true)
     }
 
     @Test func extraDataOfAnotherConsensusIsRefused() throws {
@@ -201,7 +201,7 @@ struct BesuGenesisTests {
         let text = try BesuForm.londonAndPrague.text()
         refuses(text.replacing(/"mixHash": "[^"]*"/, with: "\"mixHash\": \"\(Hash32.zero)\""), "mixHash must be 0x6374")
         let twice = text.replacing(String(repeating: "2", count: 40), with: String(repeating: "1", count: 40))
-        refuses(twice, "extraData must be a list with each validator once")
+        refuses(twice, "extraData must be a list without duplicate validators")
     }
 
     /// 0 lifts Osaka's limit for the gas of a transaction, and without Osaka there is none.

@@ -14,7 +14,7 @@ struct ForkMoveTests {
         #expect(network.genesis.config.amsterdamTime == 1_900_000_000 && network.bootnodes == bootnodes)
         #expect(
             network.notes == [
-                "amsterdamTime is 1900000000 by an option; the genesis file has amsterdamTime 1791294816"
+                "amsterdamTime is overridden to 1900000000; the genesis file has amsterdamTime 1791294816"
             ])
         let expected = try #require(network.expected)
         #expect(expected.hash == before.hash && expected.forkIDs.last?.time == 1_900_000_000)
@@ -29,7 +29,7 @@ struct ForkMoveTests {
             if why != nil { #expect(copy == network) }
             return why
         }
-        #expect(why(("osakaTime", 5)) == "pragueTime must be set then, and not be later than osakaTime")
+        #expect(why(("osakaTime", 5)) == "pragueTime must also be set, and not be later than osakaTime")
         #expect(why(("amsterdamTime", 5))?.contains("not be later than amsterdamTime") == true)
         #expect(why(("londonBlock", 5)) == "there is no londonBlock")
         // Together they are in order.
@@ -40,7 +40,9 @@ struct ForkMoveTests {
 
     @Test func theGenesisBlockStays() throws {
         var network = NetworkDefinition(name: "own", genesis: try BesuForm.londonAndPrague.genesis())
-        #expect(network.moveForks([("osakaTime", 5), ("amsterdamTime", 5)])?.contains("must be after it") == true)
+        #expect(
+            network.moveForks([("osakaTime", 5), ("amsterdamTime", 5)])?.contains("must be scheduled after the genesis")
+                == true)
         #expect(network.moveForks([("osakaTime", network.genesis.timestamp + 1)]) == nil)
     }
 

@@ -114,14 +114,14 @@ import Testing
         ).notes
         #expect(
             notes == [
-                "g.json, line 1, column 27: config.fooTime looks like a fork, which this node doesn't know and ignores.",
-                "g.json, line 1, column 41: config.barBlock looks like a fork, which this node doesn't know and ignores.",
-                "g.json, line 1, column 56: config.blocks isn't known to this node, and has no effect.",
+                "g.json, line 1, column 27: config.fooTime looks like a fork that this node doesn't support, and is ignored.",
+                "g.json, line 1, column 41: config.barBlock looks like a fork that this node doesn't support, and is ignored.",
+                "g.json, line 1, column 56: config.blocks is an unknown setting, and has no effect.",
             ])
     }
 
     static let mistakes: [(json: String, sentence: String)] = [
-        ("{", "g.json: this is not JSON, a name in quotation marks is expected here."),
+        ("{", "g.json: invalid JSON, expected a key in double quotes."),
         ("[]", "g.json: the document must be an object."),
         ("{}", "g.json: config is missing."),
         (document(config: ""), "g.json: config.chainId is missing."),
@@ -141,7 +141,7 @@ import Testing
         (document(fields: "\"gasLimit\": 5000"), "g.json: difficulty is missing."),
         (
             document(fields: "\"gasLimit\": \"0x10000000000000000\", \"difficulty\": 1"),
-            "g.json: gasLimit must be a number from 5000 to 2^63 - 1; no block can follow others."
+            "g.json: gasLimit must be a number from 5000 to 2^63 - 1, or no block can follow the genesis."
         ),
         (
             document(fields: "\"gasLimit\": 5000, \"difficulty\": 1, \"extraData\": \"0x123\""),
@@ -154,12 +154,12 @@ import Testing
         ("{\"config\": {\"chainId\": 1}, \"gasLimit\": 5000, \"difficulty\": 1}", "g.json: alloc is missing."),
         (
             document(alloc: "\"0x12\": {\"balance\": 1}"),
-            "g.json: alloc.0x12 must be under an address of 40 hexadecimal digits."
+            "g.json: alloc.0x12 must be keyed by an address of 40 hexadecimal digits."
         ),
         (document(alloc: "\"\(address)\": {}"), "g.json: alloc.\(address).balance is missing."),
         (
             document(alloc: "\"\(address)\": {\"balance\": 1, \"storage\": {\"0xzz\": \"1\"}}"),
-            "g.json: alloc.\(address).storage.0xzz must be under a slot of at most 64 hexadecimal digits."
+            "g.json: alloc.\(address).storage.0xzz must be keyed by a slot of at most 64 hexadecimal digits."
         ),
         (
             document(alloc: "\"\(address)\": {\"balance\": 1, \"storage\": {\"1\": 1}}"),
@@ -192,8 +192,8 @@ import Testing
         ),
         (
             document(config: "\"chainId\": 5, \"clique\": {\"period\": 5}"),
-            "g.json: extraData must be 32 bytes, then 20 bytes for each of one or more signers, "
-                + "then 65 bytes, config.clique being set."
+            "g.json: extraData must be 32 vanity bytes, 20 bytes for each signer (at least one), "
+                + "then 65 bytes when config.clique is set."
         ),
     ]
 
@@ -251,13 +251,13 @@ import Testing
 
     @Test func keysAndSlotsStandOnce() {
         for config in ["\"chainId\": 5, \"chainId\": 5", "\"chainId\": 5, \"CHAINID\": 6"] {
-            refuses(Self.document(config: config), with: "is given twice, first in line 1; leave one of them out.")
+            refuses(Self.document(config: config), with: "is given twice, first in line 1; remove one of them.")
         }
-        refuses("{\"other\": {\"a\": 1, \"a\": 1}}", with: "a is given twice, first in line 1; leave one of them out.")
+        refuses("{\"other\": {\"a\": 1, \"a\": 1}}", with: "a is given twice, first in line 1; remove one of them.")
         let account = "{\"balance\": 1, \"storage\": {\"0x1\": \"1\", \"0x01\": \"2\"}}"
         refuses(
             Self.document(alloc: "\"\(Self.address)\": \(account)"),
-            with: "alloc.\(Self.address).storage.0x01 is given twice, first in line 1; leave one of them out.")
+            with: "alloc.\(Self.address).storage.0x01 is given twice, first in line 1; remove one of them.")
     }
 
     @Test(arguments: ["1", "4999", "\"0x1\"", "\"0xffffffffffffffff\"", "9223372036854775808", "-5000"])
@@ -287,15 +287,15 @@ import Testing
         refuses("\"number\": 1", with: "number must be 0: a chain begins with block 0.")
         refuses("\"gasUsed\": 5001", with: "gasUsed must be at most the gas limit.")
         refuses("\"timestamp\": -1", with: "in hexadecimal after 0x.")
-        refuses("\"timestamp\": \"0xffffffffffffffff\"", with: "63 bits: seconds since 1970.")
+        refuses("\"timestamp\": \"0xffffffffffffffff\"", with: "a Unix time in seconds, of at most 63 bits.")
         self.refuses(Self.document(config: "\"chainId\": 0"), with: "from 1 to 9223372036854775789.")
         var genesis = Genesis.devnet()
         genesis.extraData = Genesis.cliqueExtraData(signers: [DevAccounts.signer(0), DevAccounts.signer(0)])
         self.refuses(
             GenesisFile.json(genesis),
-            with: "must be a list with each signer once, \(DevAccounts.signer(0)) is there twice.")
+            with: "must be a list without duplicate signers, but \(DevAccounts.signer(0)) occurs twice.")
         genesis.extraData = Genesis.cliqueExtraData(signers: [DevAccounts.signer(0)]) + [0]
-        self.refuses(GenesisFile.json(genesis), with: "then 65 bytes, config.clique being set.")
+        self.refuses(GenesisFile.json(genesis), with: "then 65 bytes when config.clique is set.")
     }
 
     @Test(arguments: [

@@ -54,9 +54,12 @@ struct StateDumpTests {
 
     @Test func mistakesHaveAPosition() {
         for (text, expected) in [
-            ("{}", "accounts is missing"), (#"{"accounts":{"0x1":{}}}"#, "under an address"),
+            ("{}", "accounts is missing"), (#"{"accounts":{"0x1":{}}}"#, "keyed by an address"),
             (#"{"accounts":{"0x0000000000000000000000000000000000000001":{"nonce":1}}}"#, "balance is missing"),
-            (#"{"accounts":{"0x0000000000000000000000000000000000000001":{"storage":{"0x1":"1"}}}}"#, "under a slot"),
+            (
+                #"{"accounts":{"0x0000000000000000000000000000000000000001":{"storage":{"0x1":"1"}}}}"#,
+                "keyed by a slot"
+            ),
             (
                 #"{"accounts":{"0x0000000000000000000000000000000000000001":{"storage":{"\#(Hash32.zero)":"x"}}}}"#,
                 "64 hexadecimal digits"

@@ -78,7 +78,7 @@ struct ConnectionDiagnosticsTests {
                 isFirst ? .local(.subprotocolError) : .remote(.uselessPeer))
             $0.note(end, in: core, now: $1)
         }
-        #expect(log.seconds == [0] && log.texts[0].contains("another genesis block; start both nodes with"))
+        #expect(log.seconds == [0] && log.texts[0].contains("different genesis block; start both nodes with"))
     }
 
     @Test func ofDialsToDiscoveredNodesOnlyTheProxyIsReported() throws {

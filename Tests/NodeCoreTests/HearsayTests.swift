@@ -145,7 +145,7 @@ struct HearsayTests {
         var core = try Self.node { $0.hearsay.nodeLists = [list.url] }
         let deeds = run(&core, 600)
         #expect(deeds.lookups > 3)
-        #expect(deeds.warnings == ["no name server has answered the lookup of the node list at example.org"])
+        #expect(deeds.warnings == ["the DNS lookup of the node list at example.org got no response"])
         texts = list.texts
         #expect(run(&core, 1800).dials.count == 1)
     }

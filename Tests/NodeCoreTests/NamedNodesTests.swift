@@ -92,7 +92,7 @@ struct NamedNodesTests {
     mutating func noAnswer() throws {
         var core = try Self.node { $0.staticPeers = [.named(Self.url)] }
         let deeds = run(&core, 60, nil)
-        #expect(deeds.warnings == ["no answer yet to the lookup of the host name 'a.example', again in 5 s"])
+        #expect(deeds.warnings == ["the DNS lookup of the host name 'a.example' is still pending, again in 5 s"])
         core.handle(.resolved(try #require(deeds.lookups.first), [Self.first.ip]), now: now)
         #expect(deeds.lookups.count == 1)
         #expect(run(&core, 1, nil).dials == [Self.first])

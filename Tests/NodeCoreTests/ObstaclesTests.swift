@@ -32,7 +32,7 @@ struct ObstaclesTests {
             (70, .handshakeEnded(endpoint, node(3), isInbound: false, .remote(.subprotocolError))),
             (60, .handshakeEnded(endpoint, node(4), isInbound: false, .remote(.tooManyPeers))),
         ])
-        #expect(said == ["2 unreachable", "1 full (too many peers)", "1 of another genesis block"])
+        #expect(said == ["2 unreachable", "1 full (too many peers)", "1 on a chain with a different genesis block"])
     }
 
     @Test func nodesThatDiscoveryFindsOnAnotherChainCount() {

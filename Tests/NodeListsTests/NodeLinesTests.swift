@@ -49,11 +49,12 @@ struct NodeLinesTests {
     /// What may be a mistyped node isn't passed over as a title or a column.
     @Test func mistakesHaveTheirLine() throws {
         let wrong = [
-            (enode.replacing("enode", with: "enod"), "has neither"), (record.replacing(":", with: ""), "has neither"),
-            (String(record.dropLast(3)), "the record in line"),
+            (enode.replacing("enode", with: "enod"), "is not an enode"),
+            (record.replacing(":", with: ""), "is not an enode"),
+            (String(record.dropLast(3)), "the node record in line"),
             (enode.replacing("[::1]", with: "[::1"), "the enode URL in line"),
-            ("enrtree://AAAA@nodes.example.org", "line 2"), ("see: our page", "has neither"),
-            ("10.0.0.1:30303", "has neither"),
+            ("enrtree://AAAA@nodes.example.org", "line 2"), ("see: our page", "is not an enode"),
+            ("10.0.0.1:30303", "is not an enode"),
         ]
         for (text, problem) in wrong {
             let error = #expect(throws: NodeLinesError.self) { try NodeLines.read("# ours\n\(text)\n\(enode)") }

@@ -227,7 +227,7 @@ struct SidecarTests {
             let error = await #expect(throws: NodeServiceError.self) {
                 try await service.register(SidecarReservation(name: name, messageCount: 1, path: "/nonexistent"))
             }
-            #expect(error.map { "\($0)" } == "the node has the capability \(name) already")
+            #expect(error.map { "\($0)" } == "the node already has the capability \(name)")
         }
         await service.stop()
     }

@@ -169,7 +169,7 @@ struct SocketExecutorTests {
         #expect(try execute(executor).ending == .reverted([1, 2]))
         isClosing.withLock { $0 = true }
         #expect { try execute(executor) } throws: { error in
-            if case .executorFailed(let why)? = error as? ExecutionError { why.contains("has ended") } else { false }
+            if case .executorFailed(let why)? = error as? ExecutionError { why.contains("has exited") } else { false }
         }
         try await program.stop()
         isClosing.withLock { $0 = false }
@@ -193,11 +193,11 @@ struct SocketExecutorTests {
         let program = try await Self.looping()
         let executor = SocketExecutor(path: program.path, patience: .milliseconds(200))
         for _ in 0..<2 {
-            #expect(throws: ExecutionError.executorFailed("the program at \(program.path) takes too long")) {
+            #expect(throws: ExecutionError.executorFailed("the plugin at \(program.path) didn't respond in time")) {
                 try execute(executor)
             }
         }
-        #expect(throws: ExecutionError.refused("it has taken too long before")) { try execute(executor) }
+        #expect(throws: ExecutionError.refused("it timed out earlier")) { try execute(executor) }
         try await program.stop()
     }
 
@@ -212,7 +212,7 @@ struct SocketExecutorTests {
         for _ in 0..<3 { #expect(throws: ExecutionError.self) { try execute(executor, to: DevAccounts.address(1)) } }
         let block = try newBlock()
         for _ in 0..<100 {
-            #expect(throws: ExecutionError.executorFailed("the program at \(program.path) doesn't answer")) {
+            #expect(throws: ExecutionError.executorFailed("the plugin at \(program.path) isn't responding")) {
                 try execute(block, to: DevAccounts.address(1))
             }
         }
@@ -233,9 +233,13 @@ struct SocketExecutorTests {
         }
         let block = try newBlock()
         #expect { try execute(block) } throws: { error in
-            if case .executorFailed(let why)? = error as? ExecutionError { why.hasSuffix("has to wait") } else { false }
+            if case .executorFailed(let why)? = error as? ExecutionError {
+                why.hasSuffix("is postponed")
+            } else {
+                false
+            }
         }
-        let waits = ExecutionError.refused("it, or others of its kind, have taken too long before")
+        let waits = ExecutionError.refused("it or a similar transaction timed out earlier")
         for nonce in 0...2 as ClosedRange<UInt64> {
             #expect(throws: waits) { try execute(block, nonce: nonce) }
             #expect(throws: waits) { try execute(try newBlock(), nonce: nonce) }

@@ -42,10 +42,10 @@ struct StandstillWatchTests {
         try await service.start()
         var watch = StandstillWatch()
         let lines = try await said(&watch, service, [0, 30, 60, 90, 300, 330, 360, 390])
-        let signer = lines.filter { $0.text.contains("is none of the 1 signers of this chain") }
+        let signer = lines.filter { $0.text.contains("is not one of the 1 validators of this chain") }
         #expect(signer.map(\.second) == [0, 300])
         #expect(signer.first?.text.hasPrefix(DevAccounts.nodeKey(5).publicKey.address.checksummed) == true)
-        let peers = lines.filter { $0.text.hasPrefix("no peers: no nodes are given") }
+        let peers = lines.filter { $0.text.hasPrefix("no peers: no nodes are configured") }
         #expect(peers.map(\.second) == [60, 360])
         await service.stop()
     }
@@ -66,8 +66,8 @@ struct StandstillWatchTests {
         let lines = try await said(&watch, service, [0, 60])
         #expect(
             lines.map(\.text) == [
-                "no peers: the given node isn't connected; of the nodes tried in the last 5 minutes 1 was of another genesis "
-                    + "block; start both nodes with the same --network or --genesis"
+                "no peers: the configured node isn't connected; of the nodes tried in the last 5 minutes 1 was on a chain "
+                    + "with a different genesis block; start both nodes with the same --network or --genesis"
             ])
         await service.stop()
         await stranger.stop()
@@ -84,12 +84,12 @@ struct StandstillWatchTests {
         // Whoever's turn it is: this one seals the first block, and may not seal the next two.
         _ = try await events.first { if case .sealed(let head, _, _)? = $0.ofChain { head } else { nil } }
         var watch = StandstillWatch()
-        let lines = try await said(&watch, service, [0, 59, 60]).filter { $0.text.hasPrefix("no block") }
+        let lines = try await said(&watch, service, [0, 59, 60]).filter { $0.text.hasPrefix("chain stalled") }
         #expect(lines.map(\.second) == [60])
         let text = try #require(lines.first?.text)
         #expect(!text.contains(signers[0].checksummed))
         for signer in signers[1...] { #expect(text.contains(signer.checksummed)) }
-        #expect(text.contains("of the chain's 4 signers 3 must be running"))
+        #expect(text.contains("3 of 4 validators must be running"))
         await service.stop()
     }
 

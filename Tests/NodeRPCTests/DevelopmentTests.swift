@@ -246,7 +246,7 @@ struct DevelopmentTests {
             for method in ["evm_mine", "evm_snapshot", "hardhat_setBalance", "anvil_impersonateAccount"] {
                 let error = try await client.error(method)
                 #expect(error.code == -32601)
-                #expect(error.message.hasSuffix("only development chains have it (starling dev)"))
+                #expect(error.message.hasSuffix("only available on development chains (starling dev)"))
             }
             #expect(try await client.result("eth_accounts") == .array([]))
             #expect(try await client.error("eth_sendTransaction", Self.transaction()).message == "unknown account")

@@ -42,8 +42,8 @@ struct HistoryMethodTests {
         for _ in 0..<5 { try node.seal() }
         try putState(after: 3, in: node.chain)
         let end =
-            "accounts of block 3, and "
-            + (isExecuting ? "is on its way to block 5" : "keeps the blocks after them without executing them")
+            "the state of block 3, and "
+            + (isExecuting ? "is catching up to block 5" : "stores later blocks without executing them")
         try await withServer(node) { (client) async throws in
             let account = #""\#(Address())""#
             #expect(try await client.result("eth_getBalance", account + #","0x3""#).string != nil)

@@ -267,7 +267,7 @@ struct NodeMethodTests {
             #expect(events.count == 2)
             #expect(events[0]["event"]?.string == "inboundRefused")
             #expect(events[0]["endpoint"]?.string == "127.0.0.1:5")
-            #expect(events[0]["reason"]?.string == "its address connected a moment ago")
+            #expect(events[0]["reason"]?.string == "its address is reconnecting too quickly")
             #expect(events[0]["label"]?.string == "throttled")
             #expect(events[0]["id"] == nil && events[0]["score"] == nil)
             #expect(events[1]["id"]?.string == id.hex)

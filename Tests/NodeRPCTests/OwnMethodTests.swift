@@ -61,7 +61,7 @@ struct OwnMethodTests {
             #expect(try await client.error("tally_add", #""many""#).message == "invalid argument 0: expected a number")
             // What changes the node must be enabled by name.
             let disabled = try await client.error("tally_reset")
-            #expect(disabled.code == -32601 && disabled.message.contains("--http.api and tally"))
+            #expect(disabled.code == -32601 && disabled.message.contains("add tally to --http.api"))
             #expect(try await client.result("rpc_modules")["tally"]?.string == "1.0")
             let request = "GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             let metrics = try await client.http.send(Array(request.utf8)).text

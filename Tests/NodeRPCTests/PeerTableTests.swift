@@ -48,7 +48,7 @@ struct PeerTableTests {
         #expect(
             words == [
                 "node or address for ends in bans so far", "aa invalidBlock 10 min 2",
-                "1.2.3.4 3 banned nodes there 0 s -", "2 bans",
+                "1.2.3.4 3 banned nodes at this address 0 s -", "2 bans",
             ])
     }
 

@@ -146,7 +146,9 @@ struct RunningNodeTests {
                 #expect(decisions.contains { $0["event"]?.string == "dialing" && $0["label"]?.string == "staticPeer" })
                 let accepted = try #require(try await first.result("starling_peerEvents").array)
                 #expect(
-                    accepted.contains { $0["event"]?.string == "connected" && $0["reason"]?.string == "it dialed us" })
+                    accepted.contains {
+                        $0["event"]?.string == "connected" && $0["reason"]?.string == "inbound connection"
+                    })
 
                 // A transfer given to one node is sealed by the other, and known to both.
                 let transaction = EthMethodTests.transfer()

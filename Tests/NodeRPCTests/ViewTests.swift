@@ -79,8 +79,8 @@ struct ViewTests {
     func standingStill() async throws {
         let node = try TestNode()
         let text = try await get(node, "/").text
-        #expect(text.contains(#"<p class="bad">"#) && text.contains(" s old, at most 60 s wanted. "), "\(text)")
-        #expect(!text.contains("All is well") && !text.contains("<dt>sync"))
+        #expect(text.contains(#"<p class="bad">"#) && text.contains(" s old, at most 60 s allowed. "), "\(text)")
+        #expect(!text.contains("Healthy.") && !text.contains("<dt>sync"))
     }
 
     /// Its record has no UDP port then.
@@ -110,10 +110,10 @@ struct ViewTests {
     /// The test chain's head is years old.
     @Test(
         arguments: [
-            ("", 503, ["healthy\":false", "s old, at most 60 s wanted"]),
+            ("", 503, ["healthy\":false", "s old, at most 60 s allowed"]),
             ("?max_head_age=2000000000", 400, ["max_head_age must be"]),
             ("?max_head_age=1000000000", 200, ["\"healthy\":true", "\"reasons\":[]", "\"peers\":1"]),
-            ("?max_head_age=1000000000&min_peers=2", 503, ["1 peer, at least 2 wanted"]),
+            ("?max_head_age=1000000000&min_peers=2", 503, ["1 peer, at least 2 required"]),
             ("?min_peers=-1", 400, ["min_peers must be"]), ("?min_peers=x", 400, ["min_peers must be"]),
             ("?max_head_age=nan", 400, ["max_head_age must be"]), ("?peers=1", 400, ["the parameters are"]),
         ] as [(String, Int, [String])])

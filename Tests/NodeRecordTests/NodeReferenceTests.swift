@@ -37,7 +37,7 @@ struct NodeReferenceTests {
         for (text, words) in [
             ("http://x", "must begin with enode:// or enr:"), ("enode://12@1.2.3.4:5", "128 hexadecimal digits"),
             ("enode://\(Self.id)@1.2.3.4", "TCP port"), ("enode://\(Self.id)", "has no address"),
-            ("enr:-abc", "no valid node record"), ("\(noAddress)", "has no address"),
+            ("enr:-abc", "not a valid node record"), ("\(noAddress)", "has no address"),
         ] {
             do throws(NodeReferenceError) {
                 _ = try NodeReference(text)
@@ -56,7 +56,7 @@ struct NodeReferenceTests {
         #expect(try NodeReference("enode://\(Self.id)@1.2.3.4:9?discport=0").discoveryObstacle != nil)
         for ip in ["0.0.0.0", "224.0.0.1", "[::]", "[ff02::1]"] {
             let node = try NodeReference("enode://\(Self.id)@\(ip):30303")
-            #expect(node.dialObstacle?.contains("no node") == true && node.discoveryObstacle != nil)
+            #expect(node.dialObstacle?.contains("unusable address") == true && node.discoveryObstacle != nil)
         }
         #expect(try NodeReference("\(try record(ip: .loopback, tcp: 0))").dialObstacle != nil)
     }

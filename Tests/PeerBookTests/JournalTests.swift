@@ -26,7 +26,8 @@ struct JournalTests {
         }
         #expect(
             story == [
-                "candidateAdded: worth a dial", "candidateAdded: worth a dial", "dialing: it is a static peer",
+                "candidateAdded: added as a dial candidate", "candidateAdded: added as a dial candidate",
+                "dialing: it is a static peer",
                 "dialing: a slot is free, and it is a candidate", "dialFailed: it can't be reached",
                 "backedOff: it can't be reached", "handshakeEnded: timeout: no key exchange",
                 "backedOff: the handshake failed",
@@ -44,8 +45,8 @@ struct JournalTests {
         }
         #expect(
             story == [
-                "connected: it dialed us", "inboundRefused: its address connected a moment ago",
-                "handshakeEnded: network: connection closed", "disconnected: peer said: client quitting",
+                "connected: inbound connection", "inboundRefused: its address is reconnecting too quickly",
+                "handshakeEnded: network: connection closed", "disconnected: closed by the peer: client quitting",
             ])
     }
 
@@ -58,10 +59,11 @@ struct JournalTests {
         }
         #expect(
             story == [
-                "connected: it dialed us", "offence: invalid transaction, score 2",
+                "connected: inbound connection", "offence: invalid transaction, score 2",
                 "offence: malformed message, score 102",
-                "disconnected: we said: breach of protocol", "backedOff: this node ended the session for an offence",
-                "pardoned: the operator wants it, its score was 102, score 0",
+                "disconnected: closed by this node: breach of protocol",
+                "backedOff: this node disconnected it for an offence",
+                "pardoned: the operator added it; its score was 102, score 0",
             ])
     }
 
@@ -103,7 +105,7 @@ struct JournalTests {
         let endpoint = Endpoint(ip: .loopback, port: 1)
         #expect(
             "\(PeerEvent.evicted(endpoint, nil, for: .tooManyPending))"
-                == "evicted 127.0.0.1:1: replaced by a newcomer: too many handshakes are under way")
+                == "evicted 127.0.0.1:1: replaced by a new peer: too many pending handshakes")
         let line = "\(PeerEvent.offence(Node(1).id, .spam, score: 100))"
         #expect(line.hasPrefix("offence ") && line.hasSuffix(": spam, score 100"))
         #expect(

@@ -45,17 +45,17 @@ struct ReputationTableTests {
     @Test(
         "errors name the line and what would do",
         arguments: [
-            ("# x\noffense spam 1 fact", "line 2: 'offense' is none of offence, merit, setting"),
+            ("# x\noffense spam 1 fact", "line 2: unknown keyword 'offense'; expected offence, merit or setting"),
             (
                 "merit firstblock 1",
-                "line 1: 'firstblock' is unknown; there are firstBlock, firstTransaction, includedTransaction, usefulResponse"
+                "line 1: unknown name 'firstblock'; valid names: firstBlock, firstTransaction, includedTransaction, usefulResponse"
             ),
-            ("offence spam 1", "line 1: the line must be: offence NAME POINTS fact|judgement"),
+            ("offence spam 1", "line 1: expected: offence NAME POINTS fact|judgement"),
             ("offence spam 1 maybe", "line 1: 'maybe' is neither fact nor judgement"),
-            ("offence spam -1 fact", "line 1: '-1' is no number from 0 to 100000"),
-            ("setting pointSeconds 0", "line 1: '0' is no number from 1 to 3600"),
-            ("setting banAt 99999999999999999999", "line 1: '99999999999999999999' is no number from 1 to 100000"),
-            ("merit firstBlock 1\nmerit firstBlock 2", "line 2: merit firstBlock is there already"),
+            ("offence spam -1 fact", "line 1: '-1' is not a number from 0 to 100000"),
+            ("setting pointSeconds 0", "line 1: '0' is not a number from 1 to 3600"),
+            ("setting banAt 99999999999999999999", "line 1: '99999999999999999999' is not a number from 1 to 100000"),
+            ("merit firstBlock 1\nmerit firstBlock 2", "line 2: merit firstBlock is set twice"),
             ("setting disconnectAt 201", "disconnectAt must be at most banAt"),
             ("setting readmitAt 100", "readmitAt must be below disconnectAt"),
             ("setting serveAgainAt 50", "serveAgainAt must be below ignoreAt"),

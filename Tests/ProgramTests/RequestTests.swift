@@ -106,13 +106,13 @@ struct RequestTests {
 
     @Test(
         arguments: [
-            ("", "the JSON is wrong at byte 0"), ("{}", "must be a list"), ("[1]", "must be an object"),
-            (#"[{"request":"vote"}]"#, "there is no request 'vote'"),
-            (#"[{"request":"judge","block":"0x12"}]"#, "judge: 'block' must be the hash of a block"),
+            ("", "invalid JSON at byte 0"), ("{}", "must be a list"), ("[1]", "must be an object"),
+            (#"[{"request":"vote"}]"#, "unknown request 'vote'"),
+            (#"[{"request":"judge","block":"0x12"}]"#, "judge: 'block' must be a block hash"),
             (#"[{"request":"send","kind":"a","rund":1}]"#, "send has no member 'rund'"),
-            (#"[{"request":"send","kind":"a","round":-1}]"#, "'round' must be a whole number"),
+            (#"[{"request":"send","kind":"a","round":-1}]"#, "'round' must be a non-negative integer"),
             (#"[{"request":"send","kind":"a","seal":true}]"#, "need a 'block'"),
-            (#"[{"request":"timer","name":"a","after":9007199254740992}]"#, "less than 2^53"),
+            (#"[{"request":"timer","name":"a","after":9007199254740992}]"#, "below 2^53"),
             (String(repeating: "[", count: 100_000), "less nesting"),
             (#"[{"request":"send","kind":"a"},{"request":"crash","text":"KeyError"}]"#, "it has failed: KeyError"),
             (

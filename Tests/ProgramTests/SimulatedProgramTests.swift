@@ -124,7 +124,7 @@ struct SimulatedProgramTests {
                 """)
         let simulation = try network([LockstepProgram(path: program.path)])
         simulation.run(for: .seconds(1))
-        #expect(Set(faults(simulation)) == ["it never comes to rest"])
+        #expect(Set(faults(simulation)) == ["it keeps triggering events without becoming idle"])
         program.end()
     }
 }

@@ -47,7 +47,7 @@ struct SocketProgramTests {
         // The time limit ends a test that waits in vain.
         var texts = reports.makeAsyncIterator()
         for (words, next) in [
-            ("ValueError: a mistake", Self.hanging), ("hasn't answered within 5 seconds", Self.working),
+            ("ValueError: a mistake", Self.hanging), ("didn't respond within 5 seconds", Self.working),
         ] {
             while await texts.next()?.contains(words) == false {}
             programs.last?.end()

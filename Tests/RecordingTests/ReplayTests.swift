@@ -35,9 +35,10 @@ final class ReplayTests: Sendable {
     }
 
     @Test(arguments: [
-        (Adder.Change.otherMessage, "the record has 'send' with other content"), (.moreEffects, "the record has none"),
-        (.fewerEffects, "effect 1 of the record, 'event', is missing"), (.otherDeadline, "the next deadline"),
-        (.otherRead, "of the table capabilities"), (.fewerReads, "leaves out 1 of"), (.otherWrite, "it writes a batch"),
+        (Adder.Change.otherMessage, "the recording has 'send' with other content"),
+        (.moreEffects, "the recording has none"),
+        (.fewerEffects, "effect 1 of the recording, 'event', is missing"), (.otherDeadline, "the next deadline"),
+        (.otherRead, "of the table capabilities"), (.fewerReads, "skips 1 of"), (.otherWrite, "it writes a batch"),
     ])
     func theFirstDifferenceIsNamed(change: Adder.Change, words: String) async throws {
         try await desk.record()
@@ -133,13 +134,13 @@ final class ReplayTests: Sendable {
             by: desk.recorder(maxBytes: 12_000) { why in reasons.withLock { $0.append(why) } })
         let (outcome, told) = (try desk.replay(), reasons.withLock { $0 })
         #expect(sums.count == Adder.count && outcome.sums.count < sums.count && sums.starts(with: outcome.sums))
-        #expect(told == ["the file has reached its limit"] && outcome.ending == .abandoned(told[0]))
+        #expect(told == ["the file has reached its size limit"] && outcome.ending == .abandoned(told[0]))
         #expect(try desk.bytes.count <= 12_000 && outcome.unfinished.isEmpty)
     }
 
     @Test func aCommandWithoutAnEncodingEndsTheRecordByName() async throws {
         #expect(try await desk.record { try await $0.send("hello", to: Adder.self) }.count == Adder.count)
-        #expect(try desk.replay().ending == .abandoned("a command of the type String to adder/1 can't be recorded"))
+        #expect(try desk.replay().ending == .abandoned("a command of type String to adder/1 can't be recorded"))
     }
 
     @Test func aMissingCapabilityIsNamed() async throws {

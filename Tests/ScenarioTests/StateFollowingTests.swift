@@ -128,7 +128,7 @@ struct StateFollowingTests {
             #expect(try store.stateHead()?.block.hash == head.hash && store.verifyState() != nil)
         }
         let anew = nodes[1].events.filter {
-            if case .stateStopped(let why)? = $0.ofChain { why.contains("anew") } else { false }
+            if case .stateStopped(let why)? = $0.ofChain { why.contains("restarting") } else { false }
         }
         #expect(anew.isEmpty && nodes[1].core.snapshot(now: simulation.now).peers.count == 1)
     }

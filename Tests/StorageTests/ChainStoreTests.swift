@@ -142,7 +142,7 @@ struct ChainStoreTests {
         // One line, which says what to do, and never to remove what may be the only copy.
         let text = "\(ChainIdentityError.otherSchema(supported: 2, found: 99))"
         #expect(
-            text.contains("run the version that has written it") && !text.contains("\n") && !text.contains("remove"))
+            text.contains("run the version that wrote it") && !text.contains("\n") && !text.contains("remove"))
     }
 
     @Test func aLaterFormatNamesTheProgramThatReadsIt() throws {
@@ -157,7 +157,7 @@ struct ChainStoreTests {
         batch.put(.metadata, Array("program".utf8), Array("0.7.1".utf8))
         store.write(batch, durable: false)
         let text = try #require(try ChainFormat(of: store).refusal(unknown: "moons"))
-        #expect(text.contains("format 3") && text.contains("run version 0.7.1") && !text.contains("remove"))
+        #expect(text.contains("format 3") && text.contains("run Starling 0.7.1") && !text.contains("remove"))
     }
 
     /// A damaged record is an error, never an absent one.

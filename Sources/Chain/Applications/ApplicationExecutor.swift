@@ -71,7 +71,7 @@ public struct ApplicationExecutor: ContractExecutor {
         guard let run = run(of: transaction.transaction) else {
             return try blocks.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
         }
-        if let isLate, isLate() { throw .refused("the block's time is over") }
+        if let isLate, isLate() { throw .refused("the time limit for building the block has passed") }
         return try run.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
     }
 
@@ -81,7 +81,7 @@ public struct ApplicationExecutor: ContractExecutor {
         try contracts.check(transaction, on: &state, in: context, config: config)
         guard let run = transaction.transaction.to.flatMap({ runs[$0] }) else { return }
         guard isForApplication(transaction.transaction) else {
-            throw .refused("\(run.application.name): an application takes no ether, blobs or authorizations")
+            throw .refused("\(run.application.name): an application accepts no ether, blobs or authorizations")
         }
         try run.admit(transaction, on: &state, in: context, config: config)
     }

@@ -11,9 +11,10 @@ public enum ApplicationSetupError: Error, Hashable, Sendable, CustomStringConver
 
     public var description: String {
         switch self {
-        case .invalidName(let name): "'\(name)' can't be the name of an application: use 1 to 16 of a-z, 0-9 and -"
-        case .missing(let name): "the genesis names the application \(name), which this program lacks"
-        case .unsupportedFork(let fork): "a chain with applications can't have the fork \(fork)"
+        case .invalidName(let name):
+            "'\(name)' is not a valid application name: use 1 to 16 characters from a-z, 0-9 and -"
+        case .missing(let name): "the genesis requires the application \(name), which this binary doesn't include"
+        case .unsupportedFork(let fork): "a chain with applications doesn't support the \(fork) fork"
         }
     }
 }

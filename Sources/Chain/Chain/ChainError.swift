@@ -38,21 +38,21 @@ extension ChainError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .invalidSignature: "the signature is invalid"
-        case .notEnabled(let type): "transactions of type \(type) are not enabled before a later fork"
-        case .wrongChainID(let expected, let found): "it was signed for chain \(found), and this is chain \(expected)"
+        case .notEnabled(let type): "transactions of type \(type) are not enabled until a later fork"
+        case .wrongChainID(let expected, let found): "it was signed for chain \(found), but this is chain \(expected)"
         case .nonceTooLarge: "the nonce is too large"
         case .intrinsicGasTooLow(let required): "the gas limit is too low: at least \(required) is needed"
         case .floorDataGasTooLow(let required): "the gas limit is too low for the data: at least \(required) is needed"
-        case .gasLimitAboveCap: "the gas limit is above the cap of one transaction"
-        case .initCodeTooLarge(let limit): "the code that creates a contract has more than \(limit) bytes"
-        case .tipAboveMaxFee: "the tip is higher than the whole fee"
+        case .gasLimitAboveCap: "the gas limit is above the per-transaction cap"
+        case .initCodeTooLarge(let limit): "the initcode is larger than \(limit) bytes"
+        case .tipAboveMaxFee: "the max priority fee is higher than the max fee"
         case .gasCostOverflow: "gas limit times price exceeds 256 bits"
         case .invalidBlobHashes: "the blob hashes are invalid"
-        case .noAuthorizations: "the list of authorizations is empty"
-        case .invalidSidecar: "the blobs don't belong to the transaction"
+        case .noAuthorizations: "the authorization list is empty"
+        case .invalidSidecar: "the blob sidecar doesn't match the transaction"
         case .gasLimitOutOfBounds: "the block's gas limit is too far from its parent's"
         case .gasUsedAboveLimit: "the block uses more gas than its limit"
-        case .wrongBaseFee: "the base fee is not the one computed from the parent"
+        case .wrongBaseFee: "the base fee doesn't match the value computed from the parent"
         }
     }
 }

@@ -80,19 +80,19 @@ extension ExecutionError: CustomStringConvertible {
             "\(address) is a contract: \(Self.noEVM)"
         case .contractCreation: "the transaction has no recipient: \(Self.noEVM)"
         case .unsupportedType(let type): "transactions of type \(type.rawValue) are not supported: \(Self.noEVM)"
-        case .unsupportedFork(let fork): "this program can't execute blocks of the fork \(fork)"
-        case .systemContract(let address): "the contract \(address), which every block needs, is missing or fails"
+        case .unsupportedFork(let fork): "this version of Starling can't execute blocks of the \(fork) fork"
+        case .systemContract(let address): "the system contract \(address) is missing or failed"
         case .refused(let why): "the executor refuses the transaction: \(why)"
         case .executorFailed(let why): "\(why)"
         case .inTransaction(let index, let error): "transaction \(index): \(error)"
-        case .stateNotKept(let block): "the state after block \(block) isn't kept any more"
+        case .stateNotKept(let block): "the state at block \(block) has been pruned"
         case .state(let error): "the state is not available: \(error)"
         case .malformedState(let address): "the state of account \(address) is damaged"
         case .storage(let error): "\(error)"
         case .identity(let error): "\(error)"
-        case .notExecuting: "this node keeps the chain without executing it, so it has no state"
+        case .notExecuting: "this node stores blocks without executing them, so it has no state"
         }
     }
 
-    private static let noEVM = "this node has no EVM, so transactions to contracts or creating contracts are refused"
+    private static let noEVM = "this node has no EVM, so it refuses contract calls and contract creations"
 }

@@ -39,9 +39,9 @@ extension TrieError: CustomStringConvertible {
         case .countMismatch(let keys, let values): "\(keys) keys but \(values) values"
         case .invalidBounds: "invalid bounds of a trie range"
         case .rootMismatch(let expected, let found): "trie root is \(found), expected \(expected)"
-        case .emptyRange: "the bounds of the range proof hold no part of the trie"
-        case .incompleteRange: "the trie has more entries than the range proof says"
-        case .valueMismatch: "the proof is of another value"
+        case .emptyRange: "the bounds of the range proof cover no part of the trie"
+        case .incompleteRange: "the range proof omits entries of the trie"
+        case .valueMismatch: "the proof is for a different value"
         }
     }
 }

@@ -211,5 +211,5 @@ public struct ChainImporter: Sendable {
 }
 
 extension HeaderRule {
-    static let accessListHash = HeaderRule("the header has the hash of what the block reads and changes")
+    static let accessListHash = HeaderRule("the block access list must match its hash in the header")
 }

@@ -299,5 +299,5 @@ struct ImportRun {
 }
 
 extension HeaderRule {
-    static let totalDifficulty = HeaderRule("the difficulties of all blocks together are below 2^256")
+    static let totalDifficulty = HeaderRule("the total difficulty must be below 2^256")
 }

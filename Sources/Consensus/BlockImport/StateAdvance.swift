@@ -49,12 +49,12 @@ extension StateLoss: CustomStringConvertible {
     /// A clause for the user.
     public var description: String {
         switch self {
-        case .absent: "there is none"
+        case .absent: "no state is stored"
         case .beforeAccessLists: "the next block has no access list"
-        case .otherBranch: "the chain has left its block, and the state where the branches part isn't kept"
-        case .dropped: "what is needed of the next block was dropped (--history)"
+        case .otherBranch: "a reorg removed its block, and the state of the common ancestor has been pruned"
+        case .dropped: "the next block's data has been pruned (--history)"
         case .invalidList(let error): "the access list of the next block is invalid: \(error)"
-        case .otherRoot: "the access list of the next block leads to another state root than its header says"
+        case .otherRoot: "applying the next block's access list doesn't produce the state root in its header"
         }
     }
 }

@@ -70,7 +70,8 @@ struct WholeBlockRules {
 }
 
 extension HeaderRule {
-    static let blockSize = HeaderRule("a block has at most 8 MiB from Osaka on")
+    static let blockSize = HeaderRule("a block must not exceed 8 MiB from Osaka on")
     static let ommers = HeaderRule(
-        "at most two ommers, each a valid child of one of the six blocks before the parent, and in no other block")
+        "a block may have at most two ommers, each a valid child of one of the six blocks before the parent, and not included before"
+    )
 }

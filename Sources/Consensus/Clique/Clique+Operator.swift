@@ -13,16 +13,21 @@ extension Clique {
     public static let methods = [
         ConsensusMethod(
             "clique_propose", ["address", "add"],
-            "Votes for adding (true) or removing (false) a signer in each block that this node signs.",
+            "Votes to add (true) or remove (false) a signer in every block that this node seals.",
             changesNode: true),
-        ConsensusMethod("clique_discard", ["address"], "Stops voting about an address.", changesNode: true),
-        ConsensusMethod("clique_proposals", "The changes of the signers that this node votes for."),
-        ConsensusMethod("clique_getSigners", ["block?"], "The signers after a block."),
-        ConsensusMethod("clique_getSignersAtHash", ["hash"], "The signers after a block."),
-        ConsensusMethod("clique_getSnapshot", ["block?"], "The signers, recent blocks and votes after a block."),
-        ConsensusMethod("clique_getSnapshotAtHash", ["hash"], "The signers, recent blocks and votes after a block."),
+        ConsensusMethod("clique_discard", ["address"], "Discards this node's vote on an address.", changesNode: true),
+        ConsensusMethod("clique_proposals", "Returns the signer changes that this node is voting for."),
+        ConsensusMethod("clique_getSigners", ["block?"], "Returns the authorized signers at a block."),
+        ConsensusMethod("clique_getSignersAtHash", ["hash"], "Returns the authorized signers at a block."),
         ConsensusMethod(
-            "clique_status", "How many of the last 64 blocks each signer has made, and the percentage made in turn."),
+            "clique_getSnapshot", ["block?"],
+            "Returns the Clique snapshot at a block: signers, recent signers and votes."),
+        ConsensusMethod(
+            "clique_getSnapshotAtHash", ["hash"],
+            "Returns the Clique snapshot at a block: signers, recent signers and votes."),
+        ConsensusMethod(
+            "clique_status",
+            "Returns how many of the last 64 blocks each signer sealed, and the percentage sealed in turn."),
     ]
 
     public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {

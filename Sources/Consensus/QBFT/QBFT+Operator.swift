@@ -11,16 +11,16 @@ extension QBFT {
 
     public var namedMetrics: [NamedMetric] {
         [
-            .gauge("qbft_height", "The number of the block that is being decided.", Double(chain.head.number + 1)),
-            .gauge("qbft_round", "The round of this node.", Double(agreement?.round ?? 0)),
+            .gauge("qbft_height", "Number of the block being decided.", Double(chain.head.number + 1)),
+            .gauge("qbft_round", "Current round of this node.", Double(agreement?.round ?? 0)),
             .gauge(
-                "qbft_highest_round", "The highest round that a validator is known to have reached.",
+                "qbft_highest_round", "Highest round that any validator is known to have reached.",
                 Double(agreement?.rounds.compactMap(\.round).max() ?? 0)),
-            .gauge("qbft_validators", "The number of validators.", Double(tally.validators.count)),
-            .counter("qbft_round_changes_total", "Rounds after the first one, over all blocks.", history.roundChanges),
-            .counter("qbft_offences_total", "Breaches of the protocol by validators.", history.offenceCount),
+            .gauge("qbft_validators", "Number of validators.", Double(tally.validators.count)),
+            .counter("qbft_round_changes_total", "Round changes, summed over all blocks.", history.roundChanges),
+            .counter("qbft_offences_total", "Protocol violations by validators.", history.offenceCount),
             .counter(
-                "qbft_dropped_messages_total", "Messages that were dropped because a limit was reached.",
+                "qbft_dropped_messages_total", "Messages dropped because a limit was reached.",
                 queue.droppedCount + bounds.refusedCount),
         ]
     }
@@ -39,18 +39,18 @@ extension QBFT {
     public static let methods = [
         ConsensusMethod(
             "qbft_status",
-            "Which block is being decided, in which round each validator is, and who has broken the protocol."),
+            "Returns the current height, each validator's round, and any protocol violations by validators."),
         ConsensusMethod(
-            "qbft_getValidatorsByBlockNumber", ["block?"], "The validators that have decided on a block."),
-        ConsensusMethod("qbft_getValidatorsByBlockHash", ["hash"], "The validators that have decided on a block."),
-        ConsensusMethod("qbft_getPendingVotes", "The changes of the validators that this node votes for."),
+            "qbft_getValidatorsByBlockNumber", ["block?"], "Returns the validator set of a block."),
+        ConsensusMethod("qbft_getValidatorsByBlockHash", ["hash"], "Returns the validator set of a block."),
+        ConsensusMethod("qbft_getPendingVotes", "Returns the validator changes that this node is voting for."),
         ConsensusMethod(
             "qbft_proposeValidatorVote", ["address", "add"],
-            "Votes for adding (true) or removing (false) a validator in each block that this node proposes.",
+            "Votes to add (true) or remove (false) a validator in every block that this node proposes.",
             changesNode: true),
         ConsensusMethod(
-            "qbft_discardValidatorVote", ["address"], "Stops voting about an address.", changesNode: true),
-        ConsensusMethod("qbft_getRequestTimeoutSeconds", "How long the first round of a block may take, in seconds."),
+            "qbft_discardValidatorVote", ["address"], "Discards this node's vote on an address.", changesNode: true),
+        ConsensusMethod("qbft_getRequestTimeoutSeconds", "Returns the timeout of a block's first round, in seconds."),
     ]
 
     public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {

@@ -39,9 +39,11 @@ public struct QBFTConfig: Hashable, Sendable {
         guard let section = config.section(title) else { return nil }
         let texts = section.others.map { (key: $0.key.lowercased(), value: $0.value) }
         func has(_ key: String) -> Bool { (section[key] ?? 0) != 0 || texts.contains { $0.key == key } }
-        if has("validatorcontractaddress") { return "its validators are in a contract, and there is no EVM here" }
-        if has("startblock") { return "its first blocks are those of another consensus" }
-        if has("miningbeneficiary") || has("blockreward") { return "its blocks have a reward or another beneficiary" }
+        if has("validatorcontractaddress") {
+            return "it uses contract-based validator selection, which isn't supported"
+        }
+        if has("startblock") { return "it migrates from another consensus (startBlock)" }
+        if has("miningbeneficiary") || has("blockreward") { return "it has a block reward or a mining beneficiary" }
         if has("xblockperiodmilliseconds") || has("blockperiodmilliseconds") {
             return "its block period isn't a whole number of seconds"
         }

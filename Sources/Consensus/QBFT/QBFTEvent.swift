@@ -52,7 +52,7 @@ public struct QBFTRound: Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         let positions = validators.map { "\($0.validator) " + ($0.round.map { "\($0)" } ?? "silent") }
         return
-            "round \(round) of block \(height), proposer \(proposer ?? Address()); \(quorum) of \(validators.count) validators "
-            + "are needed, their rounds: \(positions.joined(separator: ", "))"
+            "round \(round) of block \(height), proposer \(proposer ?? Address()); \(quorum) of "
+            + "\(validators.count) validators are needed; rounds by validator: \(positions.joined(separator: ", "))"
     }
 }

@@ -111,7 +111,7 @@ public struct QBFTRules: ConsensusRules {
 }
 
 extension HeaderRule {
-    static let qbftFields = HeaderRule("extra data, nonce, difficulty and ommers have the form of QBFT")
-    static let qbftValidators = HeaderRule("the block lists its validators, and one of them is its author")
-    static let qbftSeals = HeaderRule("a quorum of the validators has sealed the block")
+    static let qbftFields = HeaderRule("the extra data, nonce, difficulty and ommers must be valid for QBFT")
+    static let qbftValidators = HeaderRule("the block must list its validators, and its proposer must be one of them")
+    static let qbftSeals = HeaderRule("a quorum of validators must have sealed the block")
 }

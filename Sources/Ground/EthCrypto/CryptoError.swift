@@ -11,9 +11,9 @@ public enum CryptoError: Error, Equatable, Sendable {
 extension CryptoError: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .invalidPrivateKey: "it is not a private key of secp256k1 (64 hexadecimal digits)"
-        case .invalidPublicKey: "it is not a public key of secp256k1"
-        case .invalidSignature: "it is not a signature that any key could have made"
+        case .invalidPrivateKey: "it is not a valid secp256k1 private key (64 hexadecimal digits)"
+        case .invalidPublicKey: "it is not a valid secp256k1 public key"
+        case .invalidSignature: "it is not a valid secp256k1 signature"
         }
     }
 }

@@ -48,7 +48,7 @@ package struct JSONScanner: Sendable {
         guard isFirst || take(UInt8(ascii: ",")) else { throw expected("',' or '}'") }
         skipSpace()
         let start = offset
-        guard next == UInt8(ascii: "\"") else { throw expected("a name in quotation marks") }
+        guard next == UInt8(ascii: "\"") else { throw expected("a key in double quotes") }
         let name = try string()
         skipSpace()
         guard take(UInt8(ascii: ":")) else { throw expected("':'") }
@@ -84,7 +84,7 @@ package struct JSONScanner: Sendable {
 
     /// Reads a string and decodes its escapes. Throws for invalid UTF-8, control characters and unpaired surrogates.
     package mutating func string() throws(JSONSyntaxError) -> String {
-        guard take(UInt8(ascii: "\"")) else { throw expected("a text in quotation marks") }
+        guard take(UInt8(ascii: "\"")) else { throw expected("a string in double quotes") }
         var units: [UInt8] = []
         var runStart = offset
         while let byte = next {
@@ -92,7 +92,7 @@ package struct JSONScanner: Sendable {
             case UInt8(ascii: "\""):
                 let run = text[runStart..<offset]
                 guard let string = String(validating: units.isEmpty ? run : units + run, as: UTF8.self) else {
-                    throw expected("text in UTF-8 up to here")
+                    throw expected("valid UTF-8")
                 }
                 offset += 1
                 return string
@@ -101,11 +101,11 @@ package struct JSONScanner: Sendable {
                 offset += 1
                 units.append(contentsOf: try escaped())
                 runStart = offset
-            case 0..<0x20: throw expected("'\"' at the end of the text")
+            case 0..<0x20: throw expected("a closing '\"'")
             default: offset += 1
             }
         }
-        throw expected("'\"' at the end of the text")
+        throw expected("a closing '\"'")
     }
 
     private mutating func escaped() throws(JSONSyntaxError) -> [UInt8] {
@@ -127,10 +127,12 @@ package struct JSONScanner: Sendable {
     private mutating func escapedCharacter() throws(JSONSyntaxError) -> [UInt8] {
         var units = [try codeUnit()]
         if UTF16.isLeadSurrogate(units[0]) {
-            guard take(UInt8(ascii: "\\")) else { throw expected("the second half of the character") }
+            guard take(UInt8(ascii: "\\")) else { throw expected("the low half of a surrogate pair") }
             units.append(try codeUnit())
         }
-        guard let string = String(validating: units, as: UTF16.self) else { throw expected("a character") }
+        guard let string = String(validating: units, as: UTF16.self) else {
+            throw expected("a valid Unicode character")
+        }
         return Array(string.utf8)
     }
 
@@ -138,7 +140,7 @@ package struct JSONScanner: Sendable {
         let digits = text[offset...].dropFirst().prefix(4)
         guard next == UInt8(ascii: "u"), digits.count == 4, digits.first != UInt8(ascii: "+"),
             let unit = UInt16(String(decoding: digits, as: UTF8.self), radix: 16)
-        else { throw expected("an escape of JSON") }
+        else { throw expected("a valid escape sequence") }
         offset += 5
         return unit
     }

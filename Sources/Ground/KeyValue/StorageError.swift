@@ -29,7 +29,8 @@ extension StorageError: CustomStringConvertible {
     /// One sentence for the user, with what to do.
     public var description: String {
         switch self {
-        case .locked(let path): "datadir is in use by another process (\(path)): stop that, or choose another datadir"
+        case .locked(let path):
+            "datadir is in use by another process (\(path)): stop that process, or choose another datadir"
         case .diskFull(let reason): "the disk is full; free some space (\(reason))"
         case .closed: "the database is closed"
         case .damaged(let reason): "\(Self.damage) (\(reason))"
@@ -40,12 +41,12 @@ extension StorageError: CustomStringConvertible {
         case .malformedRecord(let column, let key, let reason):
             "\(Self.damage) (record \(Hex.encode(key)) of \(column.name) is malformed: \(reason))"
         case .unknownColumn(let name):
-            "datadir was written by another version of the program, which has the table \(name): run that version, or a "
-                + "later one"
+            "datadir was written by another version of Starling, "
+                + "and has the unknown table \(name): run that version or a later one"
         }
     }
 
     private static let damage =
-        "the database is damaged; restore the folder chain of the datadir from a copy; or, if other nodes have the whole chain, "
-        + "move it away and sync again"
+        "the database is damaged; restore DATADIR/chain from a backup or, "
+        + "if other nodes have the full chain, move it away and sync again"
 }

@@ -26,16 +26,16 @@ extension RLPError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .truncated: "the data ends in the middle of an item"
-        case .nonCanonicalLength: "a length is written longer than needed"
-        case .nonCanonicalInteger: "a number has leading zeros"
-        case .integerOverflow: "a number is too large"
-        case .expectedString: "a string was expected, there is a list"
-        case .expectedList: "a list was expected, there is a string"
-        case .wrongLength(let expected, let found): "a string has \(found) bytes, it must have \(expected)"
-        case .trailingBytes: "something follows the last element"
-        case .tooDeep: "lists are nested too deep"
+        case .nonCanonicalLength: "non-canonical length prefix"
+        case .nonCanonicalInteger: "an integer has leading zeros"
+        case .integerOverflow: "an integer is too large"
+        case .expectedString: "expected a string, found a list"
+        case .expectedList: "expected a list, found a string"
+        case .wrongLength(let expected, let found): "expected a string of \(expected) bytes, found \(found)"
+        case .trailingBytes: "trailing bytes after the last element"
+        case .tooDeep: "lists are nested too deeply"
         case .tooMany(let limit): "there are more than \(limit) elements or bytes"
-        case .invalidValue: "a value is not one of those allowed"
+        case .invalidValue: "a value is not allowed"
         }
     }
 }

@@ -32,7 +32,7 @@ package enum BlockFile: Sendable {
             self = .rlp(RLPBlockFile(path, reader, after: start))
         } else {
             throw BlockFileError(
-                "\(path) is no file of blocks: it must have RLP, as 'geth export' writes it, or be an era1 archive")
+                "\(path) is not a block file: expected RLP, as written by 'geth export', or an era1 archive")
         }
     }
 

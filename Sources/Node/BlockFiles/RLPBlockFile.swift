@@ -31,15 +31,17 @@ package struct RLPBlockFile: Sendable {
         try fill(Self.maxHeaderBytes)
         guard !buffer.isEmpty else { return nil }
         guard let length = Self.listLength(buffer) else {
-            throw BlockFileError("\(path) has no block at byte \(position), after valid ones")
+            throw BlockFileError(
+                "\(path) has valid blocks up to byte \(position), followed by data that is not a block")
         }
         guard length <= Self.maxBlockBytes else {
-            throw BlockFileError("\(path) has no valid block at byte \(position): it would have \(length) bytes")
+            throw BlockFileError(
+                "\(path) has no valid block at byte \(position): its length prefix claims \(length) bytes")
         }
         try fill(length)
         guard buffer.count >= length else {
             throw BlockFileError(
-                "\(path) ends in the middle of the block at byte \(position): a part of the file is missing")
+                "\(path) ends in the middle of the block at byte \(position): the file is truncated")
         }
         do throws(RLPError) {
             let block = try Block(rlp: buffer.prefix(length))

@@ -75,7 +75,7 @@ extension EthNode {
             node.emit(.stateFetched(number: block.number))
             node.withSnap { $0.announce(&$1) }
             stateArrived(after: block)
-        case .stateRestarted(let why): node.emit(.stateStopped("the state from peers is fetched anew: \(why)"))
+        case .stateRestarted(let why): node.emit(.stateStopped("restarting the state download: \(why)"))
         }
     }
 

@@ -33,7 +33,8 @@ package struct FaultOrder: Codable, Hashable, Sendable {
             ("one-way", isOneWay == true, [.partition, .isolate, .link]),
         ]
         for (option, isGiven, kinds) in given where isGiven && !kinds.contains(kind) {
-            throw Misstatement("'\(option)' is for \(kinds.map(\.rawValue).joined(separator: ", ")), not for \(kind)")
+            throw Misstatement(
+                "'\(option)' applies to \(kinds.map(\.rawValue).joined(separator: ", ")), not to \(kind)")
         }
         let effect = try effect()
         let disruption = Disruption(
@@ -72,7 +73,7 @@ package struct FaultOrder: Codable, Hashable, Sendable {
             range.contains(sign * size)
         else {
             throw Misstatement(
-                "\(option) '\(text)': write a time up to \(Int(range.upperBound))s, such as 200ms or 20s")
+                "\(option) '\(text)': expected a duration up to \(Int(range.upperBound))s, such as 200ms or 20s")
         }
         return sign * size
     }
@@ -95,6 +96,6 @@ package struct FaultOrder: Codable, Hashable, Sendable {
                 if LinkFault.bandwidths.contains(rate) { return rate }
             }
         }
-        throw Misstatement("bandwidth '\(text)': write a rate of at least 100B/s, such as 1mbit or 500KB/s")
+        throw Misstatement("bandwidth '\(text)': expected a rate of at least 100B/s, such as 1mbit or 500KB/s")
     }
 }

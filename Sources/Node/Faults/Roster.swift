@@ -23,7 +23,7 @@ package struct Roster: Codable, Hashable, Sendable {
             name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) })
         else {
             throw Misstatement(
-                "'\(name)' can't name a client: use a new name of up to 20 letters and digits, such as besu")
+                "'\(name)' is not a valid client name: use an unused name of up to 20 letters and digits, such as besu")
         }
         groups["all"]?.insert(names.count)
         names.append(name)
@@ -51,21 +51,21 @@ package struct Roster: Codable, Hashable, Sendable {
         switch effect {
         case .partition:
             guard Set(groups.joined()).count == groups.joined().count else {
-                throw Misstatement("a node can be on one side of a partition only")
+                throw Misstatement("a node can be on only one side of a partition")
             }
             guard first.count < names.count else { throw Misstatement("a partition needs nodes on its other side") }
             return groups
         case .link(let fault):
             guard fault != .sound else { throw Misstatement("a link needs a delay, jitter, loss or bandwidth") }
             guard groups.count <= 2 else {
-                throw Misstatement("a link has two ends; join the nodes of one with commas")
+                throw Misstatement("a link has two ends; separate the nodes of one end with commas")
             }
             return groups
         case .isolation: return [Set(groups.joined())]
         case .life, .skew, .drift, .fullDisk:
             let own = Set(groups.joined().filter { $0 < ownCount })
             guard own.count == Set(groups.joined()).count || texts == ["all"] else {
-                throw Misstatement("of another client, only the links can fail")
+                throw Misstatement("only network faults can be applied to an external client")
             }
             return [own]
         }

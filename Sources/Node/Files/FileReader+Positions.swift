@@ -47,7 +47,7 @@ extension FileReader {
                 guard failure == 0 else {
                     throw InputError(
                         kind, path,
-                        "can't be copied to \(folder): \(InputError.words(failure)); set TMPDIR to a folder with more room"
+                        "can't be copied to \(folder): \(InputError.words(failure)); set TMPDIR to a directory with more free space"
                     )
                 }
                 piece = try read(upTo: Self.pieceBytes)

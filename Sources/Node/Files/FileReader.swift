@@ -33,7 +33,7 @@ package struct FileReader: Sendable {
             waiting += more
         }
         guard !waiting.starts(with: [0x50, 0x4b, 3, 4]) else {
-            throw InputError(kind, path, "is a zip archive; unpack it first")
+            throw InputError(kind, path, "is a zip archive; extract it first")
         }
         guard let packing = Packing.all.first(where: { [waiting] in waiting.starts(with: $0.magic) }) else {
             unpacker = nil
@@ -44,8 +44,9 @@ package struct FileReader: Sendable {
             throw InputError(
                 kind, path,
                 errno == ENOENT
-                    ? "is packed, and \(packing.program) isn't installed: install the package \(packing.package), or unpack it first"
-                    : "can't be unpacked: \(InputError.words(errno))")
+                    ? "is compressed, and \(packing.program) isn't installed: "
+                        + "install the package \(packing.package), or decompress the file first"
+                    : "can't be decompressed: \(InputError.words(errno))")
         }
     }
 
@@ -91,7 +92,7 @@ package struct FileReader: Sendable {
                 upTo: count, &waiting, more: { OpenFile.read(file.number, upTo: Self.pieceBytes) })
         else { throw InputError(kind, path, number: errno) }
         guard !bytes.isEmpty || unpacker.hasSucceeded() else {
-            throw InputError(kind, path, "is packed, and is damaged or ends too early")
+            throw InputError(kind, path, "is compressed, and is damaged or truncated")
         }
         isAtEnd = bytes.isEmpty
         return bytes

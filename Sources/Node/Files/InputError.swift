@@ -26,11 +26,11 @@ package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
 
     static func tooLarge(_ kind: InputKind, _ path: String) -> InputError {
         let (size, unit) = kind.maxBytes < 1 << 20 ? (kind.maxBytes >> 10, "KiB") : (kind.maxBytes >> 20, "MiB")
-        return InputError(kind, path, "is too large: it may have \(size) \(unit); check the path")
+        return InputError(kind, path, "is too large: the limit is \(size) \(unit); check the path")
     }
 
     static func notText(_ kind: InputKind, _ path: String) -> InputError {
-        InputError(kind, path, "is not a text file; check the path, or save it as text in UTF-8")
+        InputError(kind, path, "is not a text file; check the path, or save it as UTF-8 text")
     }
 
     package var description: String { "\(file) \(problem)" }
@@ -38,11 +38,11 @@ package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The system's error in words.
     package static func words(_ number: Int32) -> String {
         switch number {
-        case ENOENT: "no such file or folder"
+        case ENOENT: "no such file or directory"
         case EACCES, EPERM: "permission denied"
-        case ENOTDIR: "a part of the path is a file, not a folder"
+        case ENOTDIR: "a component of the path is not a directory"
         case EEXIST: "a file of this name exists"
-        case EISDIR: "it is a folder; name a file"
+        case EISDIR: "it is a directory, not a file"
         default: String(cString: strerror(number))
         }
     }

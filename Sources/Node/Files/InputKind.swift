@@ -14,13 +14,13 @@ package struct InputKind: Hashable, Sendable {
 
     /// A private key, or the secret of the Engine API: 64 digits.
     package static let key = InputKind("the key file", maxBytes: 64 << 10)
-    package static let secret = InputKind("the secret", maxBytes: 64 << 10)
+    package static let secret = InputKind("the JWT secret file", maxBytes: 64 << 10)
     /// A genesis.json. Mainnet's, with 8,893 accounts, has 0.7 MB.
     package static let genesis = InputKind("the genesis file", maxBytes: 256 << 20, isJSON: true)
     /// An expected.json beside it.
     package static let expectation = InputKind("the file", maxBytes: 1 << 20, isJSON: true)
     /// Enode URLs, records and node lists. The largest list in DNS has 50,000 records of at most 404 characters.
-    package static let nodes = InputKind("the list of nodes", maxBytes: 64 << 20)
+    package static let nodes = InputKind("the node list", maxBytes: 64 << 20)
     package static let zone = InputKind("the zone file", maxBytes: 128 << 20)
     package static let scenario = InputKind("the scenario", maxBytes: 1 << 20)
     package static let settings = InputKind("the configuration file", maxBytes: 1 << 20)
@@ -32,5 +32,5 @@ package struct InputKind: Hashable, Sendable {
     /// Blocks are read one by one, so only each of them has a limit.
     package static let blocks = InputKind("the block file", maxBytes: .max)
     /// The record of a node, which is read entry by entry.
-    package static let record = InputKind("the record", maxBytes: .max)
+    package static let record = InputKind("the recording", maxBytes: .max)
 }

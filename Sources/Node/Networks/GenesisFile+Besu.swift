@@ -48,7 +48,7 @@ extension GenesisFile {
     static func checkFixedBaseFee(_ config: ChainConfig, _ field: GenesisField) throws(GenesisFileError) {
         guard config.fixedBaseFee, !config.zeroBaseFee, config.cancunTime != nil else { return }
         throw try field.member("fixedBaseFee").invalid(
-            "false or absent, the chain having the fork Cancun; use config.zeroBaseFee, or leave both out")
+            "false or absent when Cancun is enabled; use config.zeroBaseFee, or omit both")
     }
 
     /// Sets the forks that are missing to where the one after them begins.
@@ -77,15 +77,15 @@ extension GenesisFile {
         guard section.isPresent else { return }
         try checkQBFTSettings(section, hasOsaka: genesis.config.osakaTime != nil)
         guard genesis.mixHash == .bftMixHash else {
-            throw try document.member("mixHash").invalid("\(Hash32.bftMixHash), config.qbft being set")
+            throw try document.member("mixHash").invalid("\(Hash32.bftMixHash) when config.qbft is set")
         }
         guard let extra = genesis.header(stateRoot: .zero).bft else {
             throw try document.member("extraData").invalid(
-                "RLP of 32 bytes, the list of validators, and an empty list, 0 and an empty list, config.qbft being set"
+                "the RLP of [32 vanity bytes, the validator list, an empty list, 0, an empty list] when config.qbft is set"
             )
         }
         guard Set(extra.validators).count == extra.validators.count else {
-            throw try document.member("extraData").invalid("a list with each validator once")
+            throw try document.member("extraData").invalid("a list without duplicate validators")
         }
     }
 
@@ -107,13 +107,13 @@ extension GenesisFile {
         let limit = try section.member("pertxgaslimit")
         // 0 lifts the limit of Osaka.
         guard !limit.isPresent || limit.isOff && !hasOsaka else {
-            throw limit.invalid("absent; this node knows no limit for the gas of a transaction but that of the fork")
+            throw limit.invalid("absent; Starling supports only the per-transaction gas limit of the active fork")
         }
         for (name, expected) in [
-            ("policy", "0 or absent; this node lets the validators take turns"),
-            ("ceil2Nby3Block", "0 or absent; this node always wants two thirds of the validators"),
-            ("testQBFTBlock", "0 or absent; this node doesn't know the consensus before it"),
-            ("beneficiaryMode", "absent; this node gives the fees to the validator who makes the block"),
+            ("policy", "0 or absent; Starling supports only round-robin proposer selection"),
+            ("ceil2Nby3Block", "0 or absent; Starling always requires a quorum of two thirds of the validators"),
+            ("testQBFTBlock", "0 or absent; Starling doesn't support migrating from another consensus"),
+            ("beneficiaryMode", "absent; Starling always pays fees to the block's proposer"),
         ] {
             let value = try section.member(name)
             if value.isPresent, !value.isOff { throw value.invalid(expected) }

@@ -37,13 +37,13 @@ extension GenesisFile {
         let signers = genesis.extraData.count - 32 - 65
         guard signers >= Address.byteCount, signers.isMultiple(of: Address.byteCount) else {
             throw extraData.invalid(
-                "32 bytes, then 20 bytes for each of one or more signers, then 65 bytes, config.clique being set")
+                "32 vanity bytes, 20 bytes for each signer (at least one), then 65 bytes when config.clique is set")
         }
         var seen: Set<[UInt8]> = []
         for index in 0..<signers / Address.byteCount {
             let signer = Array(genesis.extraData.dropFirst(32 + index * Address.byteCount).prefix(Address.byteCount))
             guard seen.insert(signer).inserted else {
-                throw extraData.invalid("a list with each signer once, 0x\(Hex.encode(signer)) is there twice")
+                throw extraData.invalid("a list without duplicate signers, but 0x\(Hex.encode(signer)) occurs twice")
             }
         }
     }

@@ -16,16 +16,16 @@ extension GenesisFile {
         "txnsizelimit", "comment", "ethstats",
     ]
 
-    private static let quorum = "absent; this node doesn't know GoQuorum's own rules, and can't join its chains"
+    private static let quorum = "absent; Starling doesn't support GoQuorum's extensions, and can't join its chains"
 
     /// Members whose rules aren't supported, and what they must be.
     private static let unsupported: [String: String] = [
-        "eccurve": "secp256k1 or absent; this node knows no other curve",
-        "evmstacksize": "1024 or absent; this node knows no other stack",
-        "transitions": "absent or without a change; this node can't change its settings at a block",
-        "futureeipstime": "absent; this node doesn't know the rules that Besu tries out",
-        "experimentaleipstime": "absent; this node doesn't know the rules that Besu tries out",
-        "enableubtatgenesis": "false or absent; this node doesn't know this form of the state",
+        "eccurve": "secp256k1 or absent; Starling supports no other curve",
+        "evmstacksize": "1024 or absent; Starling supports no other stack size",
+        "transitions": "absent or empty; Starling doesn't support configuration transitions",
+        "futureeipstime": "absent; Starling doesn't support Besu's experimental EIPs",
+        "experimentaleipstime": "absent; Starling doesn't support Besu's experimental EIPs",
+        "enableubtatgenesis": "false or absent; Starling doesn't support the binary state trie",
         "isquorum": quorum, "ismps": "false or " + quorum, "qip714block": quorum,
         "maxcodesize": "0 or " + quorum, "maxcodesizeconfig": quorum, "maxcodesizechangeblock": quorum,
         "privacyenhancementsblock": quorum, "privacyprecompileblock": quorum, "enablegaspriceblock": quorum,
@@ -54,8 +54,8 @@ extension GenesisFile {
                 notes.append(
                     "\(value.position): config.\(name) "
                         + (isFork(key)
-                            ? "looks like a fork, which this node doesn't know and ignores."
-                            : "isn't known to this node, and has no effect."))
+                            ? "looks like a fork that this node doesn't support, and is ignored."
+                            : "is an unknown setting, and has no effect."))
             }
         }
     }

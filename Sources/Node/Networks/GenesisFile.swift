@@ -65,7 +65,7 @@ public enum GenesisFile {
         let field = try document.member("gasLimit")
         if try field.uint256().isZero { return 0 }
         return try field.uint64(
-            in: 5_000...UInt64(Int64.max), "a number from 5000 to 2^63 - 1; no block can follow others")
+            in: 5_000...UInt64(Int64.max), "a number from 5000 to 2^63 - 1, or no block can follow the genesis")
     }
 
     private static func parseHeaderFields(
@@ -81,7 +81,7 @@ public enum GenesisFile {
         genesis.nonce = try field("nonce", number) ?? 0
         genesis.timestamp =
             try field("timestamp") { (field) throws(GenesisFileError) in
-                try field.uint64(in: 0...UInt64(Int64.max), "a number of at most 63 bits: seconds since 1970")
+                try field.uint64(in: 0...UInt64(Int64.max), "a Unix time in seconds, of at most 63 bits")
             } ?? 0
         genesis.extraData = try field("extraData") { (field) throws(GenesisFileError) in try field.bytes() } ?? []
         genesis.mixHash = try field("mixHash", hash) ?? .zero
@@ -104,7 +104,7 @@ public enum GenesisFile {
         var fields: [Address: GenesisField] = [:]
         for (name, field) in try alloc.members() {
             guard let address = Address(hex: digits(name)) else {
-                throw field.invalid("under an address of 40 hexadecimal digits")
+                throw field.invalid("keyed by an address of 40 hexadecimal digits")
             }
             // An address may be written with or without 0x, in lower or upper case.
             if let first = fields.updateValue(field, forKey: address) { throw field.duplicate(of: first) }
@@ -125,7 +125,7 @@ public enum GenesisFile {
         var fields: [Hash32: GenesisField] = [:]
         for (name, value) in try storage.members() {
             guard let slot = paddedHash(name) else {
-                throw value.invalid("under a slot of at most 64 hexadecimal digits")
+                throw value.invalid("keyed by a slot of at most 64 hexadecimal digits")
             }
             if let first = fields.updateValue(value, forKey: slot) { throw value.duplicate(of: first) }
             guard let content = try value.string().flatMap(paddedHash) else {

@@ -32,9 +32,9 @@ public enum GenesisFileError: Error, Hashable, Sendable, CustomStringConvertible
     private var sentence: String {
         switch self {
         case .unreadable(let file): "\(file): there is no such file, or it can't be read."
-        case .notJSON(let at, let expected): "\(at): this is not JSON, \(expected) is expected here."
+        case .notJSON(let at, let expected): "\(at): invalid JSON, expected \(expected)."
         case .duplicate(let at, let key, let firstLine):
-            "\(at): \(key) is given twice, first in line \(firstLine); leave one of them out."
+            "\(at): \(key) is given twice, first in line \(firstLine); remove one of them."
         case .missing(let at, let key): "\(at): \(key) is missing."
         case .invalid(let at, let key, let expected): "\(at): \(key) must be \(expected)."
         case .forkOrder(let at, let fork, let mustFollow):

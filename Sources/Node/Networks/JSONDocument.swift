@@ -42,7 +42,7 @@ struct JSONDocument {
 
     private mutating func value(depth: Int) throws(JSONFault) -> JSONNode {
         guard depth < Self.maxDepth else {
-            throw .syntax(scanner.expected("at most \(Self.maxDepth) arrays and objects in each other"))
+            throw .syntax(scanner.expected("at most \(Self.maxDepth) levels of nesting"))
         }
         scanner.skipSpace()
         let start = scanner.offset

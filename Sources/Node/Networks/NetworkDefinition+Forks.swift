@@ -15,14 +15,15 @@ extension NetworkDefinition {
                 return "its genesis file has no blobSchedule.\(key.dropLast(4))"
             }
             let before = genesis.config[keyPath: fork.path].map { "has \(key) \($0)" } ?? "has no \(key)"
-            changes.append("\(key) is \(time) by an option; the genesis file \(before)")
+            changes.append("\(key) is overridden to \(time); the genesis file \(before)")
             moved.config[keyPath: fork.path] = time
         }
         if let (fork, earlier) = GenesisFile.misplacedFork(moved.config) {
-            return "\(earlier.key) must be set then, and not be later than \(fork.key)"
+            return "\(earlier.key) must also be set, and not be later than \(fork.key)"
         }
         guard moved.header(stateRoot: .zero) == genesis.header(stateRoot: .zero) else {
-            return "a fork that isn't active in the genesis block must be after it, whose time is \(genesis.timestamp)"
+            return
+                "a fork that isn't active at genesis must be scheduled after the genesis timestamp, \(genesis.timestamp)"
         }
         genesis = moved
         notes += changes

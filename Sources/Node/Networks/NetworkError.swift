@@ -18,12 +18,13 @@ public enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unknown(let name, let searched):
             "\(name): there is no such file, and no network of this name"
                 + (searched.isEmpty ? "" : " in " + searched.joined(separator: " or "))
-                + "; the program knows \(NetworkFolder.embeddedNames.joined(separator: ", "))."
+                + "; the built-in networks are \(NetworkFolder.embeddedNames.joined(separator: ", "))."
         case .genesis(let error): error.description
         case .bootnode(let file, let line):
-            "\(file): line \(line) is neither an enode URL, nor a record (enr:) with an address, nor a node list (enrtree:)."
+            "\(file): line \(line) is not an enode URL, a node record (enr:) with an address, or a node list (enrtree:)."
         case .mismatch(let network, let expected, let found):
-            "\(network): genesis.json gives block \(found), but expected.json has block \(expected), or other fork ids."
+            "\(network): genesis.json doesn't match expected.json: "
+                + "the genesis hash (\(found), expected \(expected)) or the fork ids differ."
         case .expectation(let file, let key): "\(file): \(key) is missing or invalid."
         }
     }

@@ -50,11 +50,11 @@ public struct StateDump: Sendable {
         var hash = try field.member("key").optional { (key) throws(GenesisFileError) in try key.fixedBytes(Hash32.self)
         }
         hash = hash ?? Address(hex: name).map { Keccak256.hash($0) }
-        guard let hash else { throw field.invalid("under an address of 40 hexadecimal digits, or have a key") }
+        guard let hash else { throw field.invalid("keyed by an address of 40 hexadecimal digits, or have a key field") }
         var slots: [(hash: Hash32, value: [UInt8])] = []
         let storage = try field.member("storage")
         for (slot, value) in storage.isPresent ? try storage.members() : [] {
-            guard let slot = Hash32(hex: slot) else { throw value.invalid("under a slot of 64 hexadecimal digits") }
+            guard let slot = Hash32(hex: slot) else { throw value.invalid("keyed by a slot of 64 hexadecimal digits") }
             // Without leading zeros, and without 0x.
             guard let number = try value.string().flatMap({ UInt256("0x" + $0) }) else {
                 throw value.invalid("a string of at most 64 hexadecimal digits")

@@ -23,7 +23,7 @@ extension NodeCore {
             discovery.verifiesAll = configuration.maxPeers > 0
             return discovery
         } catch {
-            throw .record("the node's record can't be created: \(error)")
+            throw .record("the node record can't be created: \(error)")
         }
     }
 

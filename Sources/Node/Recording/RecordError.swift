@@ -18,16 +18,17 @@ package enum RecordError: Error, Equatable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .unrecordable(let part): "a node with \(part) can't be recorded; run it without a record"
-        case .unwritable(let path, let reason): "the record \(path) can't be written (\(reason)); choose another place"
-        case .inUse(let path): "another node is writing the record \(path); give each node a file of its own"
+        case .unrecordable(let part): "a node with \(part) can't be recorded; run it without recording"
+        case .unwritable(let path, let reason):
+            "the recording \(path) can't be written (\(reason)); choose another path"
+        case .inUse(let path): "another node is writing the recording \(path); give each node its own file"
         case .unreadable(let text): text
-        case .noRecord(let path): "\(path) is not a record of a node; name another file"
+        case .noRecord(let path): "\(path) is not a node recording; check the path"
         case .otherFormat(let path):
-            "the record \(path) has another format; replay it with the version that has written it"
+            "the recording \(path) has an unsupported format; replay it with the version that wrote it"
         case .damaged(let path, let offset):
-            "the record \(path) is damaged or cut off at byte \(offset); only the steps before can be replayed"
-        case .lacking(let part): "the recorded node had \(part); replay it with the program that has recorded it"
+            "the recording \(path) is damaged or truncated at byte \(offset); only the steps before that can be replayed"
+        case .lacking(let part): "the recorded node had \(part); replay it with the binary that recorded it"
         case .notOpened(let why): "the recorded node could not be opened: \(why)"
         case .differs(let step, let what, let how): "step \(step) (\(what)) differs: \(how)"
         }

@@ -28,7 +28,7 @@ extension RocksStore {
         if text.contains("No space left on device") { return .diskFull(reason: sentence(text)) }
         // RocksDB goes on by itself after a full disk, but not after this.
         if text.contains("Disk quota exceeded") {
-            return .failed(reason: "the disk quota is used up; free some space, and start again (\(sentence(text)))")
+            return .failed(reason: "the disk quota is exceeded; free some space and restart (\(sentence(text)))")
         }
         for reason in ["Permission denied", "Read-only file system"] where text.contains(reason) {
             return .notWritable(path: path.isEmpty ? file(in: text) ?? "the datadir" : path, reason: reason)

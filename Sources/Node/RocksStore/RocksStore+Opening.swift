@@ -16,10 +16,10 @@ extension RocksStore {
         ends.append(path.endIndex)
         for end in ends where mkdir(String(path[..<end]), 0o755) != 0 && errno != EEXIST {
             if errno == ENOSPC || errno == EDQUOT {
-                throw .diskFull(reason: "the folder \(path[..<end]) can't be created")
+                throw .diskFull(reason: "the directory \(path[..<end]) can't be created")
             }
             let reason = String(cString: strerror(errno))
-            throw .failed(reason: "the folder \(path[..<end]) could not be created: \(reason)")
+            throw .failed(reason: "the directory \(path[..<end]) could not be created: \(reason)")
         }
     }
 

@@ -173,7 +173,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     }
 
     public func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
-        guard !isReadOnly else { throw .notWritable(path: path, reason: "it was opened for reading only") }
+        guard !isReadOnly else { throw .notWritable(path: path, reason: "it was opened read-only") }
         try enter()
         defer { gate.leave() }
         let (before, after) = turn.withLock { _ in
@@ -197,7 +197,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
             room = room.map { max(0, $0 - batch.byteCount) }
             return room
         }
-        guard left != 0 else { throw .diskFull(reason: "the cluster has asked for this fault") }
+        guard left != 0 else { throw .diskFull(reason: "fault injected by the cluster") }
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
         for change in batch.changes {

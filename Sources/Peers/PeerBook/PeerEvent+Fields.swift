@@ -67,7 +67,7 @@ extension PeerEvent {
 
     private var fields: Fields {
         switch self {
-        case .candidateAdded(let id): Fields(kind: .candidateAdded, node: id, reason: "worth a dial")
+        case .candidateAdded(let id): Fields(kind: .candidateAdded, node: id, reason: "added as a dial candidate")
         case .candidateRefused(let id, let why): Fields(kind: .candidateRefused, node: id, reason: "\(why)")
         case .candidateDropped(let id, let why): Fields(kind: .candidateDropped, node: id, reason: "\(why)")
         case .dialing(let id, let endpoint, let why):
@@ -78,26 +78,30 @@ extension PeerEvent {
         case .inboundRefused(let endpoint, let why):
             Fields(kind: .inboundRefused, endpoint: endpoint, reason: "\(why)")
         case .evicted(let endpoint, let id, let why):
-            Fields(kind: .evicted, node: id, endpoint: endpoint, reason: "replaced by a newcomer: \(why)")
+            Fields(kind: .evicted, node: id, endpoint: endpoint, reason: "replaced by a new peer: \(why)")
         case .handshakeEnded(let endpoint, let id, _, let cause):
             Fields(kind: .handshakeEnded, node: id, endpoint: endpoint, reason: "\(cause)")
         case .refused(let id, let why): Fields(kind: .refused, node: id, reason: "\(why)")
         case .connected(let id, let isInbound):
-            Fields(kind: .connected, node: id, reason: isInbound ? "it dialed us" : "we dialed it")
+            Fields(kind: .connected, node: id, reason: isInbound ? "inbound connection" : "outbound connection")
         case .sessionRefused(let id, _, let why): Fields(kind: .sessionRefused, node: id, reason: why)
         case .disconnected(let id, let cause): Fields(kind: .disconnected, node: id, reason: "\(cause)")
         case .offence(let id, let offence, _): Fields(kind: .offence, node: id, reason: offence.words)
-        case .ignored(let id, _): Fields(kind: .ignored, node: id, reason: "its gossip is dropped for now")
+        case .ignored(let id, _):
+            Fields(kind: .ignored, node: id, reason: "its gossip is ignored until its score recovers")
         case .spared(let id, let rule, _):
             Fields(
-                kind: .spared, node: id, reason: "the rule '\(rule.words)' has removed its share of the peers for now")
+                kind: .spared, node: id,
+                reason: "kept connected: the rule '\(rule.words)' has reached its removal quota")
         case .banned(let id, let offence, let until):
-            Fields(kind: .banned, node: id, reason: "\(offence.words), until second \(until.unixSeconds)")
+            Fields(kind: .banned, node: id, reason: "\(offence.words), until Unix time \(until.unixSeconds)")
         case .subnetClosed(let subnet, _):
-            Fields(kind: .subnetClosed, reason: "no new nodes of \(subnet) for the offences of others")
+            Fields(
+                kind: .subnetClosed, reason: "new nodes from \(subnet) are refused because of offences from that subnet"
+            )
         case .pardoned(let id, let score):
-            Fields(kind: .pardoned, node: id, reason: "the operator wants it, its score was \(score)")
-        case .rotated(let id): Fields(kind: .rotated, node: id, reason: "its slot goes to another node")
+            Fields(kind: .pardoned, node: id, reason: "the operator added it; its score was \(score)")
+        case .rotated(let id): Fields(kind: .rotated, node: id, reason: "rotated out to free its slot")
         }
     }
 }

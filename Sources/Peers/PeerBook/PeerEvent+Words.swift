@@ -18,11 +18,11 @@ extension CandidateRefusal: CustomStringConvertible {
         switch self {
         case .isSelf: "it is this node itself"
         case .notDialable: "its address or TCP port can't be dialed"
-        case .wrongFork: "its record names another chain or an incompatible fork"
-        case .notEthereum: "its record names no Ethereum chain"
+        case .wrongFork: "its node record names another chain or an incompatible fork"
+        case .notEthereum: "its node record names no Ethereum chain"
         case .banned: "it is banned"
-        case .insufficientWork: "its id carries too little proof of work"
-        case .hearsayFull: "only a peer has named it, and the share of such candidates is used up"
+        case .insufficientWork: "its node id has too little proof of work"
+        case .hearsayFull: "its address is unverified, and the quota for addresses from peer exchange is full"
         }
     }
 }
@@ -52,9 +52,9 @@ extension DialReason: CustomStringConvertible {
 extension InboundRefusal: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .throttled: "its address connected a moment ago"
-        case .tooManyPending: "too many handshakes are under way"
-        case .tooManyPendingFromAddress: "too many handshakes with its address are under way"
+        case .throttled: "its address is reconnecting too quickly"
+        case .tooManyPending: "too many pending handshakes"
+        case .tooManyPendingFromAddress: "too many pending handshakes from its address"
         case .subnetFull: "its subnet has the maximum number of connections"
         case .addressBanned: "its address is banned"
         }
@@ -67,12 +67,12 @@ extension PeerRefusal: CustomStringConvertible {
         case .isSelf: "it is this node itself"
         case .banned: "it is banned"
         case .excluded: "it was disconnected for its score, which is still too high"
-        case .insufficientWork: "its id carries too little proof of work"
-        case .subnetClosed: "its subnet is closed to new nodes for its score"
+        case .insufficientWork: "its node id has too little proof of work"
+        case .subnetClosed: "its subnet's score is too high to admit new nodes"
         case .tooManyPeers: "all slots are taken"
-        case .inboundSlotsFull: "all slots for inbound peers are taken"
+        case .inboundSlotsFull: "all inbound slots are taken"
         case .tooManyPendingSessions: "too many sessions are being opened"
-        case .alreadyConnected: "another connection to it stays"
+        case .alreadyConnected: "it is already connected"
         case .unexpectedIdentity: "it isn't the node that was dialed"
         case .subnetFull: "its subnet has the maximum number of connections"
         }
@@ -85,12 +85,12 @@ extension Setback: CustomStringConvertible {
         case .unreachable: "it can't be reached"
         case .badHandshake: "the handshake failed"
         case .tooManyPeers: "it has no free slot"
-        case .alreadyConnected: "both nodes had dialed at once"
+        case .alreadyConnected: "both nodes dialed simultaneously"
         case .useless: "it has no capability or chain in common with this node"
-        case .wrongIdentity: "another node is at its address"
+        case .wrongIdentity: "a different node is listening at its address"
         case .closed: "the session ended without an error"
-        case .accused: "it has reported a breach of protocol by this node"
-        case .misbehaved: "this node ended the session for an offence"
+        case .accused: "it reported a protocol violation by this node"
+        case .misbehaved: "this node disconnected it for an offence"
         }
     }
 }

@@ -61,8 +61,9 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
         case .judged(let reachability): reachability.description
         case .forwarded(let forwarding): forwarding.description
         case .notForwarded(let why), .cannotConnect(let why): why
-        case .met(let id, let way): "peer \(id.short) is connected by \(way == .relay ? "a relay" : "hole punching")"
-        case .networkChanged(let change): "\(change.rawValue); connecting again"
+        case .met(let id, let way):
+            "peer \(id.short) is connected through \(way == .relay ? "a relay" : "hole punching")"
+        case .networkChanged(let change): "\(change.rawValue); reconnecting"
         }
     }
 }
@@ -94,6 +95,6 @@ package struct Forwarding: Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         method == .stun
             ? "this node announces \(endpoint), as seen by STUN; others can reach it there if the router forwards that port"
-            : "others can reach this node at \(endpoint): the router forwards the port, by \(method.rawValue)"
+            : "others can reach this node at \(endpoint): the router forwards the port (\(method.rawValue))"
     }
 }

@@ -83,9 +83,9 @@ package struct NodeLinesError: Error, Hashable, Sendable, CustomStringConvertibl
 
     package var description: String {
         switch reason {
-        case .noNode: "line \(line) has neither an enode URL, nor a record (enr:…), nor a node list (enrtree://…)"
+        case .noNode: "line \(line) is not an enode URL, a node record (enr:…) or a node list (enrtree://…)"
         case .enode(let error): "the enode URL in line \(line) isn't valid: \(error)"
-        case .record(let error): "the record in line \(line) isn't valid: \(error)"
+        case .record(let error): "the node record in line \(line) isn't valid: \(error)"
         case .list(let error): "line \(line): \(error)"
         }
     }

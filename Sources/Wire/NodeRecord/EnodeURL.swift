@@ -141,9 +141,9 @@ extension EnodeURL.ParseError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .missingPrefix: "it must begin with enode://"
-        case .invalidPublicKey: "128 hexadecimal digits of a public key must follow enode://"
-        case .invalidHost: "the host after @ is neither an address nor a name; an IPv6 address is written in brackets"
-        case .invalidPort: "a TCP port from 0 to 65535 must follow the host, behind a colon"
+        case .invalidPublicKey: "enode:// must be followed by a public key of 128 hexadecimal digits"
+        case .invalidHost: "the host after @ is not an IP address or host name; put an IPv6 address in brackets"
+        case .invalidPort: "the host must be followed by a colon and a TCP port from 0 to 65535"
         case .invalidDiscoveryPort: "discport must be a UDP port from 0 to 65535"
         }
     }

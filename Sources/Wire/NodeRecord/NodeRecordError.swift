@@ -32,9 +32,9 @@ extension NodeRecordError: CustomStringConvertible {
         case .unsortedKeys: "its keys are not in ascending order, or one occurs twice"
         case .unknownIdentityScheme: "its identity scheme is not v4"
         case .invalidPublicKey: "it has no valid secp256k1 public key"
-        case .invalidSignature: "its signature is not valid: was it changed or cut off?"
+        case .invalidSignature: "its signature is not valid; it may have been modified or truncated"
         case .missingPrefix: "it must begin with enr:"
-        case .invalidBase64: "what follows enr: must be letters, digits, - and _ (base64 for URLs, without padding)"
+        case .invalidBase64: "enr: must be followed by URL-safe base64 without padding (letters, digits, - and _)"
         }
     }
 }

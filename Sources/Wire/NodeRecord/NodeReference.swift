@@ -13,10 +13,10 @@ public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
     public init(_ text: some StringProtocol) throws(NodeReferenceError) {
         if text.lowercased().hasPrefix("enr:") {
             guard let record = try? NodeRecord(text: "enr:" + text.dropFirst(4)) else {
-                throw NodeReferenceError("'\(text)' is no valid node record; perhaps it is incomplete")
+                throw NodeReferenceError("'\(text)' is not a valid node record; it may be truncated")
             }
             guard let contact = NodeContact(record) else {
-                throw NodeReferenceError("the record '\(text)' has no address")
+                throw NodeReferenceError("the node record '\(text)' has no address")
             }
             self = .contact(contact)
             return
@@ -79,7 +79,7 @@ public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
 
     private var addressObstacle: String? {
         guard case .contact(let contact) = self, contact.ip.isUnspecified || contact.ip.isMulticast else { return nil }
-        return "\(self) has the address \(contact.ip), which no node can have"
+        return "\(self) has the unusable address \(contact.ip)"
     }
 
     private var tcpPort: UInt16 {

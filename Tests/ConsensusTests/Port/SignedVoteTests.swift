@@ -92,7 +92,7 @@ struct SignedVoteTests {
     func weights() throws {
         let node = try OwnChainFixture(weights: [.max - 3, 1, 1, 1])
         #expect(node.validators.quorumWeight == .max / 3 * 2 && node.validators.weight(of: Address()) == 0)
-        #expect(External.obstacleOfWeights(in: node.genesis)?.hasSuffix("external doesn't use") == true)
+        #expect(External.obstacleOfWeights(in: node.genesis)?.hasSuffix("consensus doesn't support") == true)
         #expect(External.obstacleOfWeights(in: try OwnChainFixture().genesis) == nil)
         for (letter, weight) in zip("AAX", [.max, 0, 1] as [UInt64]) {
             var genesis = node.genesis

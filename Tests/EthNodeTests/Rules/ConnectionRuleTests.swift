@@ -81,7 +81,7 @@ struct ConnectionRuleTests {
         stage.handle(.accepted(Stage.connection(2), from: address))
         #expect(
             stage.closed.keys.map { $0 } == [Stage.connection(2)]
-                && refusals(stage) == ["its address connected a moment ago"])
+                && refusals(stage) == ["its address is reconnecting too quickly"])
     }
 
     @Test("after its own Disconnect a node takes nothing more from the connection, and tells the end once")

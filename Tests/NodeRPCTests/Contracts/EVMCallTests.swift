@@ -142,7 +142,7 @@ struct EVMCallTests {
                 ("debug_traceCall", #"\#(call),"latest""#), ("eth_simulateV1", #"{"blockStateCalls":[{}]}"#),
             ] {
                 let error = try await client.error(method, parameters)
-                #expect(error.code == -32000 && error.message.contains("own EVM"), "\(method): \(error)")
+                #expect(error.code == -32000 && error.message.contains("built-in EVM"), "\(method): \(error)")
             }
         }
     }

@@ -126,7 +126,7 @@ struct TraceTests {
                     "the tracer 'flatCallTracer' isn't supported"
                 ),
                 ("debug_traceCall", #"\#(loop),{"timeout":"5"}"#, #"time: invalid duration "5""#),
-                ("debug_traceCall", #"\#(loop),{"overrides":{}}"#, "overrides: other forks"),
+                ("debug_traceCall", #"\#(loop),{"overrides":{}}"#, "overrides: overriding"),
                 ("debug_traceCall", loop, "the trace has more than 50000 bytes"),
                 ("debug_traceBlockByNumber", #""0x0""#, "genesis is not traceable"),
                 ("debug_traceBlockByNumber", #""0x9""#, "block #9 not found"),

@@ -50,10 +50,10 @@ struct SocketTests {
             let second = RPCServer(node: try TestNode(), port: 0)
             _ = try await second.start()
             let error = await #expect(throws: SocketPathError.self) { try await second.openSocket(at: path) }
-            #expect(error?.description == "another program listens at \(path)")
+            #expect(error?.description == "another process is listening at \(path)")
             let long = NSTemporaryDirectory() + String(repeating: "x", count: 110)
             let refusal = await #expect(throws: SocketPathError.self) { try await second.openSocket(at: long) }
-            #expect(refusal?.description.contains("is too long for a socket: the path may have") == true)
+            #expect(refusal?.description.contains("is too long for a socket: it has") == true)
 
             let stale = path + "2"
             let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)

@@ -139,7 +139,7 @@ struct TrustedHeadersTests {
         machine.trust(Self.chain.blocks[5].hash, now: now)
         let actions = try settle(&machine, store, serving: try self.store(upTo: 1_200))
         guard case .failed(let why)? = actions.last else { return #expect(Bool(false), "\(actions)") }
-        #expect(why.contains("another genesis") && machine.chain.unfinished == nil)
+        #expect(why.contains("different genesis") && machine.chain.unfinished == nil)
     }
 
     @Test("the operator's block stays wanted until a peer has it")

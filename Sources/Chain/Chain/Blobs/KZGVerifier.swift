@@ -16,7 +16,9 @@ package struct KZGVerifier: BlobVerifier {
     }
 
     package func cells(of blob: ArraySlice<UInt8>) throws(BlobVerifierError) -> [UInt8] {
-        guard let polynomial = BlobPolynomial(blob) else { throw BlobVerifierError("the blob has an invalid number") }
+        guard let polynomial = BlobPolynomial(blob) else {
+            throw BlobVerifierError("the blob contains an invalid field element")
+        }
         return blob + polynomial.erasureCode
     }
 }

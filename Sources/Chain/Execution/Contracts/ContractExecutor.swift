@@ -31,11 +31,11 @@ extension ContractExecutor {
         try transaction.checkBlobFee(in: context, config: config)
         // Receipts would need the state's root, and empty accounts would stay.
         guard config.fork(number: context.number, time: context.timestamp) >= .byzantium else {
-            throw .refused("contracts aren't executed before the fork Byzantium")
+            throw .refused("contract execution isn't supported before the Byzantium fork")
         }
         let result = try execute(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
         guard result.gasUsed <= transaction.transaction.gasLimit else {
-            throw .executorFailed("the executor says that a transaction has used more gas than its limit")
+            throw .executorFailed("the executor reports that a transaction used more gas than its limit")
         }
         try state.apply(result)
         let hasReturned = if case .returned = result.ending { true } else { false }

@@ -23,7 +23,7 @@ public struct EVMExecutor: ContractExecutor {
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         gasUsed: UInt64, config: ChainConfig
     ) throws(ExecutionError) -> Receipt {
-        if let isLate, isLate() { throw .refused("the block's time is over") }
+        if let isLate, isLate() { throw .refused("the time limit for building the block has passed") }
         return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: Options())
     }
 

@@ -14,11 +14,11 @@ extension ChainIdentityError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .otherNetwork(let expected, let found):
-            "datadir belongs to another network: it holds \(found), this node is configured for \(expected); "
-                + "choose another datadir, or that network"
+            "datadir belongs to another network: it holds \(found), but this node is "
+                + "configured for \(expected); choose another datadir, or select that network"
         case .otherSchema(let supported, let found):
-            "datadir was written by another version of the program, in the format \(found), and this one writes format "
-                + "\(supported): run the version that has written it, or a later one"
+            "datadir was written by another version of Starling in format \(found), "
+                + "but this version writes format \(supported): run the version that wrote it, or a later one"
         case .storage(let error): "\(error)"
         }
     }

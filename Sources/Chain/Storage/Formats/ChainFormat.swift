@@ -39,14 +39,14 @@ package struct ChainFormat: Hashable, Sendable {
     package func refusal(unknown table: String? = nil) -> String? {
         let what =
             number > Schema.version
-            ? "has format \(number), and this version of the program reads formats up to \(Schema.version)"
-            : table.map { "has the table \($0), which this program doesn't know" }
+            ? "has format \(number), but this version of Starling reads formats up to \(Schema.version)"
+            : table.map { "has the table \($0), which this binary doesn't support" }
         guard let what else { return nil }
         // A program with a consensus of its own may have tables too.
         let reader = program == Schema.program ? nil : program
         return "the chain in the datadir \(what); run "
-            + (reader.map { "version \($0) of the program, or a later one" }
-                ?? "the program that has written it, or a later version")
+            + (reader.map { "Starling \($0) or later" }
+                ?? "the binary that wrote it, or a later version")
     }
 }
 

@@ -90,7 +90,7 @@ extension FirstFormat {
         }
         if let failure { throw failure }
         guard !isStopped else { return false }
-        guard builder.finish() == root else { throw Self.damaged("the state of block \(block.number) isn't whole") }
+        guard builder.finish() == root else { throw Self.damaged("the state of block \(block.number) is incomplete") }
         batch.put(builder.takeNodes())
         batch.finishState(after: block, root: root)
         try inStorage { () throws(StorageError) in try chain.store.write(batch, durable: false) }
@@ -107,7 +107,7 @@ extension FirstFormat {
             try HashedTrie(root: account.storageRoot, source: nodes).forEach { slot, value in
                 do throws(StateError) {
                     guard let slot = Hash32(slot) else {
-                        throw Self.damaged("a slot of account \(hash) has a wrong key")
+                        throw Self.damaged("a storage slot of account \(hash) has an invalid key")
                     }
                     try inTrie { () throws(TrieError) in try builder.add(slot: Array(value), at: slot, of: hash) }
                     batch.put(slot: Array(value), at: slot, of: hash)
@@ -158,7 +158,7 @@ extension FirstFormat {
                 try tries.apply(changes)
                 let diff = tries.commit()
                 guard diff.root == header.stateRoot else {
-                    throw Self.damaged("the state of block \(number) isn't whole")
+                    throw Self.damaged("the state of block \(number) is incomplete")
                 }
                 try chain.put(diff, after: block, parent: header.parentHash, isHead: true, into: &batch)
             } else {

@@ -99,12 +99,12 @@ extension ChainStore {
         var scan = StateScan()
         let found = try scan.run(in: store, progress) { nodes, corrected throws(StorageError) in
             if let (_, hash) = corrected {
-                throw .damaged(reason: "account \(hash) has another storage than its root says")
+                throw .damaged(reason: "the storage of account \(hash) doesn't match its storage root")
             }
             for node in nodes {
                 guard try store.get(Schema.nodeKey(node.owner, node.path), in: .trieNodes) == node.encoding else {
                     let trie = node.owner.isZero ? "the account trie" : "the storage trie of account \(node.owner)"
-                    throw .damaged(reason: "a node of \(trie) doesn't fit the records below it")
+                    throw .damaged(reason: "a node of \(trie) doesn't match the entries below it")
                 }
             }
         }
@@ -114,7 +114,7 @@ extension ChainStore {
         let record = try inStorage { () throws(StorageError) in try store.get(key, in: .states) }
         guard record?.suffix(32).elementsEqual(root.bytes) == true else {
             throw .storage(
-                .damaged(reason: "the accounts have the root \(root), which isn't that of block \(head.block.number)"))
+                .damaged(reason: "the accounts hash to \(root), not to the state root of block \(head.block.number)"))
         }
         for (column, expected) in [(Column.slots, counts.slots), (Column.trieNodes, counts.nodes)] {
             var found = 0

@@ -39,5 +39,5 @@ public struct ExternalRules: ConsensusRules {
 extension HeaderRule {
     /// `ExternalRules`
     public static let listedAuthor = HeaderRule(
-        "the block is sealed by its author alone, one of the accounts of the genesis")
+        "the block must be sealed only by its proposer, who must be listed in the genesis")
 }

@@ -99,14 +99,15 @@ public struct FollowRules: ConsensusRules {
 
 extension HeaderRule {
     /// EIP-3675.
-    public static let proofOfStakeFields = HeaderRule("a header without difficulty has no nonce and no ommers")
+    public static let proofOfStakeFields = HeaderRule("a proof-of-stake header must have a zero nonce and no ommers")
     /// Yellow Paper, section 4.4.4.
-    package static let extraDataSize = HeaderRule("the extra data has at most 32 bytes")
+    package static let extraDataSize = HeaderRule("the extra data must not exceed 32 bytes")
     /// EIP-3675.
     package static let merge = HeaderRule(
-        "there is a difficulty until the chain has reached the terminal total difficulty")
+        "the difficulty must be non-zero until the terminal total difficulty is reached")
     /// EIP-2, EIP-100.
-    package static let ethashDifficulty = HeaderRule("the difficulty follows from the parent's, the time, and the bomb")
+    package static let ethashDifficulty = HeaderRule("the difficulty must match the Ethash difficulty formula")
     /// EIP-779.
-    package static let daoForkMark = HeaderRule("the first ten blocks after the DAO fork say which side they are on")
+    package static let daoForkMark = HeaderRule(
+        "the extra data of the first ten blocks of the DAO fork must match this chain's side of the fork")
 }

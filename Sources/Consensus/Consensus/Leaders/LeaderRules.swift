@@ -57,5 +57,5 @@ public struct LeaderRules<Election: LeaderElection>: ConsensusRules {
 extension HeaderRule {
     /// `LeaderRules`
     public static let elected = HeaderRule(
-        "an elected validator has sealed the block, and it weighs what the author's rank says")
+        "the block must be sealed by an elected validator, and its weight must match the proposer's rank")
 }

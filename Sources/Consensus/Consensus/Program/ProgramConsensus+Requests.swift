@@ -35,7 +35,7 @@ extension ProgramConsensus {
         isWorking = true
         node.run(name) {
             do { return ProgramJobResult(outcome: try work()) } catch {
-                return ProgramJobResult(outcome: .fault(ProgramFault("the node's store has failed: \(error)")))
+                return ProgramJobResult(outcome: .fault(ProgramFault("the node's database failed: \(error)")))
             }
         }
     }
@@ -130,7 +130,7 @@ extension ProgramConsensus {
 
     private var ownKey: PrivateKey {
         get throws(ProgramFault) {
-            guard let key else { throw ProgramFault("this node has no validator's key (--mine, --miner.key)") }
+            guard let key else { throw ProgramFault("this node has no validator key (--mine, --miner.key)") }
             return key
         }
     }
@@ -170,7 +170,7 @@ extension ProgramConsensus {
     ) throws(ProgramFault) {
         stamp = max(stamp + 1, UInt64(max(0, node.unixTime.nanoseconds / 1000)))
         let bytes = try ProgramMessage.encoded(sending, block, stamp: stamp, by: ownKey, rules)
-        guard try take(bytes, now: node.now) else { throw ProgramFault("this validator sends too much") }
+        guard try take(bytes, now: node.now) else { throw ProgramFault("this validator exceeds its message limit") }
         node.publish(bytes, on: Self.topic)
     }
 }

@@ -70,7 +70,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     /// Waits for the next event.
     private var reader: ReplyTo<Result<ConsensusValue, ConsensusCallError>>?
     /// Why the last life has ended.
-    private var fault = ProgramFault("no program is attached")
+    private var fault = ProgramFault("no plugin is attached")
 
     package init?(genesis: Genesis, key: PrivateKey?) {
         guard let validators = GenesisValidators(genesis, title: Self.title), Self.obstacle(in: genesis) == nil else {
@@ -82,7 +82,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
 
     package static func obstacle(in genesis: Genesis) -> String? {
         GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
-            ? "the sum of its weights is 2^53 or more, which not every language can count" : nil
+            ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
     }
 
     package var producer: Address? { key?.publicKey.address }
@@ -101,12 +101,12 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
 
     package mutating func stopping(_ node: inout CapabilityContext<Self>) {
         link = nil
-        end(ProgramFault("the node stops"), &node)
+        end(ProgramFault("the node is stopping"), &node)
     }
 
     package mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
         if let life, case .asked = life.state, life.told + ProgramLimits.patience <= node.now {
-            end(ProgramFault("it hasn't answered within \(ProgramLimits.patience.components.seconds) seconds"), &node)
+            end(ProgramFault("it didn't respond within \(ProgramLimits.patience.components.seconds) seconds"), &node)
         }
         advance(&node)
     }
@@ -161,10 +161,10 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
             return advance(&node)
         case (.event, _): return node.reply(.failure(.failed(fault.description)), to: call.receiver)
         case (.attach, _):
-            end(ProgramFault("another program has attached"), &node)
+            end(ProgramFault("another plugin has attached"), &node)
             life = ProgramLife()
         case (.answer, .string(let text)): take(answer: Array(text.utf8), &node)
-        case (.detach, _): end(ProgramFault("it has ended"), &node)
+        case (.detach, _): end(ProgramFault("it has exited"), &node)
         case (.answer, _), (nil, _):
             return node.reply(.failure(.failed("the consensus has no method \(call.method)")), to: call.receiver)
         }
@@ -196,7 +196,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
                     return
                 }
                 turns += 1
-                turns > Self.maxTurns ? end(ProgramFault("it never comes to rest"), &node) : ask(event, &node)
+                turns > Self.maxTurns
+                    ? end(ProgramFault("it keeps triggering events without becoming idle"), &node) : ask(event, &node)
             }
         }
     }
@@ -220,7 +221,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
 
     private mutating func take(answer: [UInt8], _ node: inout CapabilityContext<Self>) {
         guard case .asked = life?.state else {
-            return end(ProgramFault("it has sent a line that answers no event"), &node)
+            return end(ProgramFault("it sent a response without a pending event"), &node)
         }
         do {
             let requests = try ProgramRequest.all(in: answer)

@@ -22,7 +22,7 @@ struct ProgramJSON {
             guard reader.scanner.next == nil else { throw reader.scanner.expected("the end of the line") }
             return value
         } catch {
-            throw ProgramFault("the JSON is wrong at byte \(error.offset): expected \(error.expected)")
+            throw ProgramFault("invalid JSON at byte \(error.offset): expected \(error.expected)")
         }
     }
 
@@ -51,7 +51,7 @@ struct ProgramJSON {
         case UInt8(ascii: "n"): return try word("null", .null)
         default:
             guard let number = Double(try scanner.number()), abs(number) <= Double(Self.maxInteger) else {
-                throw scanner.expected("a number of less than 2^53 in size")
+                throw scanner.expected("a number with a magnitude below 2^53")
             }
             return .number(number)
         }

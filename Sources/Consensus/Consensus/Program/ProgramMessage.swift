@@ -43,7 +43,7 @@ struct ProgramMessage: Sendable {
             if let body {
                 guard body.count <= maxBodyBytes, let header = main.statement.header,
                     let body = try? BlockBody(rlp: body), BodyRules.brokenRule(of: body, header: header) == nil
-                else { throw ProgramFault("a body is too large, or isn't that of its header") }
+                else { throw ProgramFault("a block body is too large, or doesn't match its header") }
                 block = Block(header: header, body: body)
             }
             let quotes = try quotes.map { (quote) throws(ProgramFault) in

@@ -70,7 +70,7 @@ enum ProgramRequest: Sendable {
     static func all(in answer: [UInt8]) throws(ProgramFault) -> [ProgramRequest] {
         guard case .list(let values) = try ProgramJSON.read(answer, depth: ProgramJSON.maxDepth + 2),
             values.count <= maxRequests
-        else { throw ProgramFault("an answer must be a list of at most \(maxRequests) requests") }
+        else { throw ProgramFault("a response must be a list of at most \(maxRequests) requests") }
         return try values.map { (value) throws(ProgramFault) in
             var fields = try RequestFields(value)
             let request = try ProgramRequest(&fields)
@@ -109,7 +109,7 @@ enum ProgramRequest: Sendable {
         case "mute": self = .mute(try fields.list("events", .name, limit: 16))
         case "report": self = .report(String(try fields.required("text", .text).prefix(256)))
         case "crash": throw ProgramFault("it has failed: \(try fields.required("text", .text).suffix(4096))")
-        default: throw ProgramFault("there is no request '\(fields.request)'")
+        default: throw ProgramFault("unknown request '\(fields.request)'")
         }
     }
 

@@ -100,6 +100,7 @@ package struct ProgramRules: ConsensusRules {
 }
 
 extension HeaderRule {
-    static let sealedByQuorum = HeaderRule("the author is a validator, and a quorum has sealed the block in one round")
-    static let validatorAsAuthor = HeaderRule("the author is a validator")
+    static let sealedByQuorum = HeaderRule(
+        "the proposer must be a validator, and a quorum must have sealed the block in one round")
+    static let validatorAsAuthor = HeaderRule("the proposer must be a validator")
 }

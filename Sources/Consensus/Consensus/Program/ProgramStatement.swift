@@ -62,7 +62,7 @@ struct ProgramStatement: Sendable {
         if let seal = statement.seal {
             guard let digest = statement.header?.bftDigest(round: statement.round), seal.signer(of: digest) == author
             else {
-                throw ProgramFault("a seal isn't that of the message's author")
+                throw ProgramFault("a seal isn't signed by the message's sender")
             }
         }
         var quote = RLPWriter()

@@ -81,7 +81,7 @@ extension RequestFields.Form where Value == String {
 
 extension RequestFields.Form where Value == UInt64 {
     static var integer: Self {
-        Self(words: "a whole number, not negative") {
+        Self(words: "a non-negative integer") {
             if case .number(let number) = $0 { UInt64(exactly: number) } else { nil }
         }
     }
@@ -92,7 +92,7 @@ extension RequestFields.Form where Value == Bool {
 }
 
 extension RequestFields.Form where Value == Hash32 {
-    static var hash: Self { Self(text: "the hash of a block") { Hash32(hex: $0) } }
+    static var hash: Self { Self(text: "a block hash") { Hash32(hex: $0) } }
 }
 
 extension RequestFields.Form where Value == Signature {

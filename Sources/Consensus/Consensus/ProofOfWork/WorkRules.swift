@@ -105,7 +105,8 @@ public struct WorkRules: ConsensusRules {
 
 extension HeaderRule {
     /// `WorkRules`
-    public static let work = HeaderRule("the hash of header and nonce is small enough for the difficulty")
+    public static let work = HeaderRule("the proof of work must meet the difficulty target")
     /// `WorkRules`
-    public static let workDifficulty = HeaderRule("the difficulty follows from the parent's and the time since then")
+    public static let workDifficulty = HeaderRule(
+        "the difficulty must match the value computed from the parent and the block time")
 }

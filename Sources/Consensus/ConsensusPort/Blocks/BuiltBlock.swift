@@ -64,12 +64,12 @@ extension BuildError: CustomStringConvertible {
     /// One sentence for the user.
     public var description: String {
         switch self {
-        case .otherParent: "the head has changed meanwhile"
-        case .nothingToSeal: "there are no transactions, and empty blocks aren't made now"
-        case .unsupportedFork(let fork): "this program can't make blocks of the fork \(fork)"
-        case .baseFee: "no base fee follows from the parent"
+        case .otherParent: "the head changed while the block was being built"
+        case .nothingToSeal: "there are no transactions, and an empty block isn't due"
+        case .unsupportedFork(let fork): "this version of Starling can't build blocks of the \(fork) fork"
+        case .baseFee: "the base fee can't be computed from the parent"
         case .unknownParent: "the parent is unknown"
-        case .queueFull: "too many requests of the consensus wait"
+        case .queueFull: "too many requests from the consensus engine are queued"
         case .execution(let error): "\(error)"
         }
     }

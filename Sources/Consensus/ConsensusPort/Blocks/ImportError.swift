@@ -87,8 +87,8 @@ extension ImportError: CustomStringConvertible {
         case .block(let rule): "broken rule: \(rule.rawValue)"
         case .execution(let error): "\(error)"
         case .storage(let error): "\(error)"
-        case .finalized: "a finalized block would leave the chain"
-        case .queueFull: "too many requests of the consensus wait"
+        case .finalized: "it would revert a finalized block"
+        case .queueFull: "too many requests from the consensus engine are queued"
         }
     }
 }

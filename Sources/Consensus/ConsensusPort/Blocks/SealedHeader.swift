@@ -89,7 +89,7 @@ extension Block {
 
 extension HeaderRule {
     /// `SealedHeader`
-    public static let sealedForm = HeaderRule("the header has the form of a sealed one, and the right weight")
+    public static let sealedForm = HeaderRule("the header must have a well-formed seal and the correct weight")
     /// `SealedHeader`
-    public static let content = HeaderRule("the header has the content of this consensus")
+    public static let content = HeaderRule("the header's consensus data must be valid for this consensus")
 }

@@ -70,6 +70,6 @@ public struct ChainPort: Sendable {
     /// Reports once that the driver has caused something for which it has no method.
     mutating func reportMissing(_ hook: String, after event: String) {
         guard missingHooks.insert(hook).inserted else { return }
-        reportFailure("\(event), but the driver has no method \(hook); check its name and its parameters")
+        reportFailure("\(event), but the consensus engine has no method \(hook); check its name and its parameters")
     }
 }

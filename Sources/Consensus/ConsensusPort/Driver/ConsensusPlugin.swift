@@ -47,9 +47,10 @@ extension ConsensusPlugin {
     /// Why the weights in a genesis don't fit this consensus, as a clause about the chain; nil if they do, or if there are none.
     package static func obstacleOfWeights(in genesis: Genesis) -> String? {
         guard GenesisValidators.hasWeights(genesis, title: title) else { return nil }
-        guard usesWeights else { return "its validators have weights, which the consensus \(title) doesn't use" }
+        guard usesWeights else { return "its validators have weights, which the \(title) consensus doesn't support" }
         return GenesisValidators(genesis, title: title) != nil
-            ? nil : "it needs a period, and each weight must be a validator's and at least 1, with a sum below 2^64"
+            ? nil
+            : "it needs a block period, and each weight must belong to a validator and be at least 1, with a sum below 2^64"
     }
 
     /// Gives each producer the weight at its place, after `configure`.
@@ -57,10 +58,10 @@ extension ConsensusPlugin {
     /// - Returns: why that is impossible; nil if it is done.
     package static func weigh(_ producers: [Address], by weights: [UInt64], in genesis: inout Genesis) -> String? {
         guard weights.count == producers.count else {
-            return "give one weight for each of the \(producers.count) signers"
+            return "give one weight for each of the \(producers.count) validators"
         }
         GenesisValidators.setWeights(Dictionary(zip(producers, weights)) { $1 }, in: &genesis, title: title)
-        return obstacleOfWeights(in: genesis).map { "no such chain is possible: \($0)" }
+        return obstacleOfWeights(in: genesis).map { "invalid chain configuration: \($0)" }
     }
 
     public static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64) {

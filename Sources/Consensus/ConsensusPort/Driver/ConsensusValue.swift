@@ -71,6 +71,6 @@ extension ConsensusCall {
             if let number = UInt64(text.dropFirst(2), radix: 16) { return number }
         default: break
         }
-        throw .argument(index, "a block: 0x and its number in hexadecimal digits, or latest, or earliest")
+        throw .argument(index, "a block: a hexadecimal number with 0x, latest or earliest")
     }
 }

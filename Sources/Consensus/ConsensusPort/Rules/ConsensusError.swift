@@ -21,7 +21,7 @@ extension ConsensusError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .brokenRule(let rule): "broken rule: \(rule)"
-        case .futureBlock(let until): "the timestamp is in the future, second \(until.unixSeconds)"
+        case .futureBlock(let until): "the timestamp is in the future (Unix time \(until.unixSeconds))"
         case .unknownAncestor(let hash): "the ancestor \(hash) is unknown"
         case .untrusted(let hash): "\(hash) is not on the trusted chain"
         case .storage(let error): "\(error)"

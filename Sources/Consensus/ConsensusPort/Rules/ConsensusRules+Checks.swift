@@ -43,5 +43,5 @@ extension HeaderRules {
 
 extension HeaderRule {
     /// Checked by the node for every consensus that a genesis names.
-    public static let timestampRange = HeaderRule("the timestamp is at most 2^48")
+    public static let timestampRange = HeaderRule("the timestamp must not exceed 2^48")
 }

@@ -13,9 +13,9 @@ public enum FatalVote {
         if adds {
             // The zero address, and those of precompiled contracts.
             let isReserved = subject.withUnsafeBytes { $0.dropLast(2).allSatisfy { $0 == 0 } }
-            return isReserved ? "nobody has the key of \(subject), so it can't make blocks" : nil
+            return isReserved ? "\(subject) is a reserved address: nobody has the key, so it can't produce blocks" : nil
         }
         return producers == [subject]
-            ? "\(subject) is the only one who makes blocks, so the chain would end: add another one first" : nil
+            ? "\(subject) is the only validator, so removing it would halt the chain: add another one first" : nil
     }
 }

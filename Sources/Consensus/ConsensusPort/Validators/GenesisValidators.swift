@@ -104,5 +104,5 @@ public struct GenesisValidators: Validators {
 
 extension HeaderRule {
     /// `GenesisValidators`
-    public static let genesisValidators = HeaderRule("the extra data lists the validators of the genesis")
+    public static let genesisValidators = HeaderRule("the extra data must list the genesis validators")
 }

@@ -52,7 +52,7 @@ package struct EraFile: Sendable {
                     header.parentHash == $0.header.hash && $0.total.adding(header.difficulty) == total
                 }
                 guard follows ?? true else {
-                    throw reader.error("block \(header.number) doesn't follow the one before it")
+                    throw reader.error("block \(header.number) doesn't follow the previous block")
                 }
                 guard accumulator.count < HeaderAccumulator.capacity else {
                     throw reader.error("it has more than \(HeaderAccumulator.capacity) blocks")
@@ -65,7 +65,7 @@ package struct EraFile: Sendable {
             }
         }
         guard let first, let root, root == accumulator.root else {
-            throw reader.error("its accumulator doesn't belong to its blocks")
+            throw reader.error("its accumulator doesn't match its blocks")
         }
         (self.first, self.root) = (first, root)
         count = accumulator.count
@@ -93,10 +93,10 @@ package struct EraFile: Sendable {
             throw reader.error("block \(header.number) is malformed: \(error)")
         }
         if let broken = BodyRules.brokenRule(of: body, header: header) {
-            throw reader.error("block \(header.number) is damaged: not so that \(broken.rawValue)")
+            throw reader.error("block \(header.number) is damaged: broken rule: \(broken.rawValue)")
         }
         guard root == header.receiptsRoot else {
-            throw reader.error("block \(header.number) is damaged: its receipts have another root")
+            throw reader.error("block \(header.number) is damaged: its receipts don't match the receipts root")
         }
         position = reader.position
         left -= 1
@@ -129,7 +129,7 @@ private struct EraReader {
     private func head() throws(BlockFileError) -> EraEntryHead {
         guard let head = EraEntryHead(try file.read(EraEntry.headBytes, at: position)),
             head.count <= file.size - position - EraEntry.headBytes
-        else { throw error("it ends or is damaged at byte \(position)") }
+        else { throw error("it is truncated or damaged at byte \(position)") }
         return head
     }
 
@@ -156,7 +156,7 @@ private struct EraReader {
         let count = try expect(type)
         guard count <= limit else { throw error("the entry at byte \(position) is too large") }
         let bytes = try file.read(count, at: position + EraEntry.headBytes)
-        guard bytes.count == count else { throw error("it has become shorter while it was read") }
+        guard bytes.count == count else { throw error("it was truncated while it was being read") }
         position += EraEntry.headBytes + count
         return bytes
     }
@@ -169,8 +169,8 @@ private struct EraReader {
             return try SnappyFrames.decompress(bytes[...], limit: limit)
         } catch {
             switch error {
-            case .malformed: throw self.error("the entry at byte \(start) isn't compressed by snappy, or is cut")
-            case .wrongChecksum: throw self.error("the entry at byte \(start) is damaged: its checksum is another")
+            case .malformed: throw self.error("the entry at byte \(start) isn't snappy-compressed, or is truncated")
+            case .wrongChecksum: throw self.error("the entry at byte \(start) is damaged: checksum mismatch")
             case .tooLarge: throw self.error("the entry at byte \(start) is too large")
             }
         }

@@ -17,7 +17,7 @@ enum ChainOpening {
         let (genesis, head) = try openBlocks(configuration, store)
         // Where there is a trusted chain, missing bodies are downloaded.
         if configuration.executor != nil, configuration.trust == nil, try !canExecute(store, to: head) {
-            throw .genesis("the chain in the datadir was kept without executing it; use another --datadir")
+            throw .genesis("the chain in the datadir was stored without being executed; use another --datadir")
         }
         let config = configuration.genesis.config
         let conflict: String?

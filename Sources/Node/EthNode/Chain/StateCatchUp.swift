@@ -112,6 +112,6 @@ struct StateCatchUp: Sendable {
         }
         defer { told = reason }
         guard let reason, reason != told else { return nil }
-        return "the state stays at block \(block?.number ?? 0), behind the head of the chain: \(reason)"
+        return "the state is stuck at block \(block?.number ?? 0), behind the chain head: \(reason)"
     }
 }

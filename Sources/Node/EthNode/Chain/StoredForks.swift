@@ -59,8 +59,8 @@ package struct StoredForks {
                 let was = old.map { "with \(fork.key) \($0)" } ?? "without it"
                 let wanted = new.map { "has \(fork.key) \($0)" } ?? "has no \(fork.key)"
                 return
-                    "the genesis \(wanted), but the chain in the datadir was built \(was), and its head is block "
-                    + "\(head.number) already: give the fork a \(unit) after the head, or use another --datadir"
+                    "the genesis \(wanted), but the chain in the datadir was built \(was), and is already at "
+                    + "block \(head.number): schedule the fork for a \(unit) after the head, or use another --datadir"
             }
         }
         return nil

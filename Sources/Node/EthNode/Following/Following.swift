@@ -176,7 +176,7 @@ struct Following: Sendable {
             history.start = start
             dropHistory(downloads, chain, &node)
         // The next block tries again.
-        case .failure(let error): node.emit(.failed("old blocks can't be dropped: \(error)"))
+        case .failure(let error): node.emit(.failed("old blocks can't be pruned: \(error)"))
         }
     }
 

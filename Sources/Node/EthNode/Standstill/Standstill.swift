@@ -129,7 +129,8 @@ public struct Standstill: Sendable {
 
     private func text(of cause: Cause, _ facts: Facts, now: Instant) -> String? {
         switch cause {
-        case .storeFailure: facts.storeFailure.map { "nothing can be stored, so the chain stands still: \($0)" }
+        case .storeFailure:
+            facts.storeFailure.map { "the chain has stalled because the database can't be written: \($0)" }
         case .unknownFork: unknownFork(facts)
         case .noPeers: noPeers(facts)
         case .unknownBlock: unknownBlock(facts)
@@ -148,9 +149,9 @@ public struct Standstill: Sendable {
         let isTime = fork.activation > UnknownFork.timeThreshold
         let moment = isTime ? UnixDate(fork.activation).description : "block \(fork.activation)"
         return
-            "this program or its genesis file \(fork.isActive ? "has been out of date since" : "will be out of date from") "
-            + "\(moment): nodes in \(fork.ranges) address ranges know a fork of this chain then that isn't in its "
-            + "configuration; update it"
+            "this binary or its genesis file \(fork.isActive ? "has been out of date since" : "will be out of date from") "
+            + "\(moment): nodes in \(fork.ranges) address ranges announce a fork at that point "
+            + "that isn't in this node's configuration; update Starling or the genesis file"
     }
 
     private func noPeers(_ facts: Facts) -> String? {
@@ -164,33 +165,34 @@ public struct Standstill: Sendable {
                 + (reasons.isEmpty ? "" : ". Of \(tried)")
         }
         guard facts.givenNodes > 0 || facts.usesDNS else {
-            return "no peers: no nodes are given; name some by --bootnodes, --staticnodes or --dns"
+            return "no peers: no nodes are configured; add some with --bootnodes, --staticnodes or --dns"
         }
         let nodes =
             switch facts.givenNodes {
-            case 0: "none of the nodes named in DNS is"
-            case 1: "the given node isn't"
-            default: "none of the \(facts.givenNodes) given nodes is"
+            case 0: "none of the nodes from DNS discovery is"
+            case 1: "the configured node isn't"
+            default: "none of the \(facts.givenNodes) configured nodes is"
             }
         return "no peers: \(nodes) connected; "
             + (reasons.isEmpty
-                ? "nobody has answered lately: are they running, is UDP let through, and is this clock right?"
-                    + (facts.onlyDiscovery.map { " And do they speak \($0)? If not, use --discovery both." } ?? "")
+                ? "no node has responded recently. Check that they are running, "
+                    + "that firewalls allow UDP, and that this machine's clock is correct."
+                    + (facts.onlyDiscovery.map { " If they don't support \($0), use --discovery both." } ?? "")
                 : "of \(tried)" + (facts.obstacleRemedy.map { "; \($0)" } ?? ""))
     }
 
     private func unknownBlock(_ facts: Facts) -> String? {
         guard let hash = facts.unknownBlock, facts.peerCount > 0 else { return nil }
         return
-            "no peer knows block \(hash), and this node was told to follow it, or a block that builds on it (--checkpoint, or the "
-            + "consensus client): is the hash right, and is it a block of this chain?"
+            "no peer knows block \(hash), which is the sync target or one of its ancestors (from "
+            + "--checkpoint or the consensus client); check that the hash is correct and belongs to this chain"
     }
 
     private func noSigner(_ facts: Facts) -> String? {
         guard let sealer = facts.sealer, let signers = facts.signers, !signers.includesSealer else { return nil }
         return
-            "\(sealer.checksummed) is none of the \(signers.count) signers of this chain, so this node seals nothing: give "
-            + "the key of a signer by --miner.key, or leave out --mine"
+            "\(sealer.checksummed) is not one of the \(signers.count) validators of this chain, "
+            + "so this node seals nothing: pass a validator's key with --miner.key, or remove --mine"
     }
 
     private func futureHead(_ facts: Facts) -> String? {
@@ -198,8 +200,8 @@ public struct Standstill: Sendable {
             return nil
         }
         return
-            "block \(facts.headNumber) is \(facts.headTimestamp - facts.unixTime) s in the future, and no block follows until "
-            + "then: this clock or the timestamp of the genesis is wrong"
+            "block \(facts.headNumber) is \(facts.headTimestamp - facts.unixTime) s in the future, "
+            + "so no block can follow until then: check this machine's clock and the genesis timestamp"
     }
 
     private func noBlocks(_ facts: Facts, now: Instant) -> String? {
@@ -210,14 +212,15 @@ public struct Standstill: Sendable {
         let longest = max(60, Int64(clamping: period.multipliedReportingOverflow(by: 10).partialValue))
         let waited = now - headSince
         guard waited >= .seconds(longest) else { return nil }
-        var seals = "nobody has sealed a block yet"
+        var seals = "no block has been produced yet"
         if facts.headNumber > 0 {
-            seals = "only \(Self.list(signers.next, own: facts.sealer)) can seal the next one, and none has come"
+            seals = "waiting for a block from \(Self.list(signers.next, own: facts.sealer))"
         }
         return
-            "no block for \(waited.components.seconds) s after block \(facts.headNumber): \(seals); of the chain's "
-            + "\(signers.count) signers \(signers.needed) must be running and connected; this node has \(facts.peerCount) "
-            + (facts.peerCount == 1 ? "peer" : "peers") + (facts.sealer == nil ? "" : " and seals itself")
+            "chain stalled at block \(facts.headNumber), no block for \(waited.components.seconds) s: "
+            + "\(seals); \(signers.needed) of \(signers.count) validators must "
+            + "be running and connected, and this node has \(facts.peerCount) "
+            + (facts.peerCount == 1 ? "peer" : "peers") + (facts.sealer == nil ? "" : " and runs with --mine")
     }
 
     private static func list(_ signers: [Address], own: Address?) -> String {
@@ -231,7 +234,7 @@ public struct Standstill: Sendable {
         let isOutside = facts.addresses.others.contains { own.isLoopback ? !$0.isLoopback : own.isLAN && !$0.isLAN }
         guard isOutside else { return nil }
         return
-            "this node announces the address \(own), which some of the nodes that it talks to can't reach: announce "
-            + "another one by --nat extip:ADDRESS"
+            "this node announces the address \(own), which some of the nodes that it "
+            + "contacts can't reach: announce a reachable one with --nat extip:ADDRESS"
     }
 }

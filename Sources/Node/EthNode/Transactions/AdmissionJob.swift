@@ -78,7 +78,7 @@ struct AdmissionJob: Sendable {
     /// Checks the sidecar of a blob transaction, and returns the transaction with its blobs in the right order.
     private func verified(_ pooled: PooledTransaction) throws(PoolError) -> PooledTransaction {
         guard pooled.transaction.type == .blob else { return pooled }
-        guard let sidecar = pooled.sidecar else { throw .blobsUnverified("it came without them") }
+        guard let sidecar = pooled.sidecar else { throw .blobsUnverified("the transaction has no blob sidecar") }
         try rules.check(sidecar)
         do throws(ChainError) {
             try sidecar.check(hashes: pooled.transaction.blobHashes)
@@ -102,7 +102,7 @@ struct AdmissionJob: Sendable {
     }
 
     private func verdict(on sidecar: BlobSidecar) throws(PoolError) -> BlobVerdict {
-        guard let verifier else { throw .blobsUnverified("this node has no verifier") }
+        guard let verifier else { throw .blobsUnverified("this node has no blob verifier") }
         do throws(BlobVerifierError) {
             return try verifier.verdict(on: sidecar)
         } catch {

@@ -46,7 +46,7 @@ struct ApplicationExchange {
     mutating func greet() throws(ApplicationError) {
         var socket = try open(.hello, number: 0, timestamp: 0, sender: .zero, [])
         let (reply, content) = try receive(from: &socket)
-        guard reply == .done else { throw failure("says: \(String(decoding: content, as: UTF8.self))") }
+        guard reply == .done else { throw failure("reports: \(String(decoding: content, as: UTF8.self))") }
     }
 
     /// - Returns: the content of the program's last frame.
@@ -73,7 +73,7 @@ struct ApplicationExchange {
                 let hashes = starts.compactMap { Hash32(topics[$0...].prefix(Hash32.byteCount)) }
                 try state.log(topics: hashes, data: Array(data))
             case .charge:
-                guard content.count == 8 else { throw failure("sends a frame of the wrong length") }
+                guard content.count == 8 else { throw failure("sent a frame of the wrong length") }
                 try state.charge(content.reduce(0) { $0 << 8 | UInt64($1) })
             }
         }
@@ -104,10 +104,10 @@ struct ApplicationExchange {
     ) throws(ApplicationError) -> (Reply, ArraySlice<UInt8>) {
         do throws(ProgramError) {
             // The socket looks at the deadline only while it waits, and a program may never stop sending.
-            guard ContinuousClock.now < deadline else { throw .late("the program at \(path) takes too long") }
+            guard ContinuousClock.now < deadline else { throw .late("the plugin at \(path) didn't respond in time") }
             let (kind, content) = try socket.receive(before: deadline)
             guard let reply = Reply(rawValue: kind) else {
-                throw .broken("the program at \(path) sends an unknown frame of type \(kind)")
+                throw .broken("the plugin at \(path) sent an unknown frame of type \(kind)")
             }
             return (reply, content)
         } catch {
@@ -120,11 +120,11 @@ struct ApplicationExchange {
         _ content: ArraySlice<UInt8>, countBytes: Int, unit: Int
     ) throws(ApplicationError) -> (ArraySlice<UInt8>, ArraySlice<UInt8>) {
         let size = unit * content.prefix(countBytes).reduce(0) { $0 << 8 | Int($1) }
-        guard countBytes + size <= content.count else { throw failure("sends a frame of the wrong length") }
+        guard countBytes + size <= content.count else { throw failure("sent a frame of the wrong length") }
         return (content.dropFirst(countBytes).prefix(size), content.dropFirst(countBytes + size))
     }
 
-    private func failure(_ clause: String) -> ApplicationError { .unavailable("the program at \(path) \(clause)") }
+    private func failure(_ clause: String) -> ApplicationError { .unavailable("the plugin at \(path) \(clause)") }
 
     private mutating func note(_ error: ProgramError) -> ApplicationError {
         if case .late = error { isLate = true }

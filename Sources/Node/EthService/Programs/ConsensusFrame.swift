@@ -71,7 +71,7 @@ enum ConsensusOrder {
             guard content.count == 40, let parent = Hash32(content.prefix(32)) else { break }
             let timestamp = content.suffix(8).reduce(0) { $0 << 8 | UInt64($1) }
             guard let draft = consensus.draft(on: parent, timestamp: timestamp) else {
-                throw .broken("this node has no key to make blocks with (--mine)")
+                throw .broken("this node has no validator key (--mine)")
             }
             return .build(draft)
         case judge: return .judge(try block(content))
@@ -80,14 +80,14 @@ enum ConsensusOrder {
         case declareSafe: if let hash = Hash32(content) { return .declare(.safe, hash) }
         case declareFinal: if let hash = Hash32(content) { return .declare(.finalized, hash) }
         case report: return .reportFailure(String(decoding: content.prefix(256), as: UTF8.self))
-        default: throw .broken("there is no frame of type \(kind)")
+        default: throw .broken("unknown frame type \(kind)")
         }
         throw .broken("a frame of type \(kind) has the wrong length")
     }
 
     private static func block(_ content: ArraySlice<UInt8>) throws(ProgramError) -> Block {
         do throws(RLPError) { return try Block(rlp: content) } catch {
-            throw .broken("a block can't be read: \(error)")
+            throw .broken("a block can't be decoded: \(error)")
         }
     }
 }

@@ -49,14 +49,14 @@ public struct ConsensusProgram: Sendable {
         while !Task.isCancelled {
             var text: String
             do {
-                try await serve { report("the program at \(path) decides on blocks") }
-                text = "the program at \(path) has ended"
+                try await serve { report("the consensus plugin at \(path) is connected") }
+                text = "the plugin at \(path) has exited"
             } catch let error as ProgramError {
-                text = "the program at \(path) was sent away: \(error)"
+                text = "the plugin at \(path) was disconnected: \(error)"
             } catch {
-                text = "no program answers at \(path)"
+                text = "no plugin is listening at \(path)"
             }
-            text += "; this node makes no blocks without it"
+            text += "; this node produces no blocks without it"
             if text != last, !Task.isCancelled { report(text) }
             last = text
             try? await Task.sleep(for: Self.pause)

@@ -38,7 +38,7 @@ struct ExecutorExchange {
             do throws(ExecutionError) {
                 guard let found = try self.answer(kind, content, &state) else {
                     throw .executorFailed(
-                        "the executor sends an unknown frame of type \(kind), or one of the wrong length")
+                        "the executor sent a frame of type \(kind) that is unknown or has the wrong length")
                 }
                 answer = found
             } catch {
@@ -58,7 +58,7 @@ struct ExecutorExchange {
             do throws(RLPError) {
                 return try TransactionResult(executed: content)
             } catch {
-                throw .broken("the executor gives a result that can't be read: \(error)")
+                throw .broken("the executor's result can't be decoded: \(error)")
             }
         case ExecutorFrame.refused:
             let why = String(decoding: content.prefix(256), as: UTF8.self)
@@ -66,7 +66,7 @@ struct ExecutorExchange {
             throw .broken(why)
         case ExecutorFrame.failed:
             throw .broken("the executor has failed: \(String(decoding: content.prefix(256), as: UTF8.self))")
-        default: throw .broken("the executor sends an unknown frame of type \(kind)")
+        default: throw .broken("the executor sent an unknown frame of type \(kind)")
         }
     }
 

@@ -39,12 +39,14 @@ final class NewBlockExecutor: ContractExecutor {
             defer { state.hasBegun = true }
             return !state.hasBegun
         }
-        guard isFirst || ContinuousClock.now - start < time else { throw .refused("the block's time is over") }
+        guard isFirst || ContinuousClock.now - start < time else {
+            throw .refused("the time limit for building the block has passed")
+        }
         let task = ExecutionTimes.Task(
             transaction: transaction.transaction.hash,
             kind: try Self.kind(of: transaction.transaction, &state, context, config))
         guard let patience = program.times.withLock({ $0.time(for: task, now: .running) }) else {
-            throw .refused("it, or others of its kind, have taken too long before")
+            throw .refused("it or a similar transaction timed out earlier")
         }
         let request = ExecutorFrame.request(transaction, in: context, gasUsed: gasUsed, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.execute, request, context: context)
@@ -66,7 +68,7 @@ final class NewBlockExecutor: ContractExecutor {
                 }
             }
             let failure = ExecutionError.executorFailed(
-                "\(error)" + (isBlamed ? "; transaction \(task.transaction) has to wait" : ""))
+                "\(error)" + (isBlamed ? "; transaction \(task.transaction) is postponed" : ""))
             if !isAnswering { self.state.withLock { $0.end = failure } }
             throw failure
         }
@@ -76,7 +78,7 @@ final class NewBlockExecutor: ContractExecutor {
     private func checkProgram(in context: BlockContext, _ config: ChainConfig) throws(ExecutionError) {
         if let end = state.withLock({ $0.end }) { throw end }
         guard program.isSilent, !program.isAnswering(in: context, config) else { return }
-        let failure = ExecutionError.executorFailed("the program at \(program.path) doesn't answer")
+        let failure = ExecutionError.executorFailed("the plugin at \(program.path) isn't responding")
         state.withLock { $0.end = failure }
         throw failure
     }

@@ -15,7 +15,7 @@ struct ProgramLines: Sendable {
     mutating func next() throws(ProgramError) -> [UInt8]? {
         let end = buffer[searched...].firstIndex(of: Self.end)
         searched = end ?? buffer.count
-        guard searched <= maxBytes else { throw .broken("it sends a line of more than \(maxBytes) bytes") }
+        guard searched <= maxBytes else { throw .broken("it sent a line of more than \(maxBytes) bytes") }
         guard let end else { return nil }
         defer {
             buffer.removeFirst(end + 1)

@@ -65,9 +65,11 @@ struct ProgramSocket: Sendable {
             }
             guard result != 0 else { return }
             guard errno == EAGAIN || errno == EINTR else {
-                throw .lost("no program answers at \(path): \(Self.reason)")
+                throw .lost("no plugin is listening at \(path): \(Self.reason)")
             }
-            guard ContinuousClock.now < deadline else { throw .late("the program at \(path) takes no connections") }
+            guard ContinuousClock.now < deadline else {
+                throw .late("the plugin at \(path) doesn't accept connections")
+            }
             usleep(10_000)
         }
     }
@@ -107,7 +109,7 @@ struct ProgramSocket: Sendable {
             do throws(SidecarError) {
                 if let frame = try frames.next(), let kind = frame.first { return (kind, frame.dropFirst()) }
             } catch {
-                throw .broken("the program at \(path) sends \(error)")
+                throw .broken("the plugin at \(path) sent \(error)")
             }
             frames.append(try receivePiece(before: deadline))
         }
@@ -138,14 +140,16 @@ struct ProgramSocket: Sendable {
     private func wait(for events: some BinaryInteger, before deadline: ContinuousClock.Instant, hasEnded: Bool)
         throws(ProgramError)
     {
-        guard !hasEnded else { throw .lost("the program at \(path) has ended") }
-        guard errno == EAGAIN || errno == EINTR else { throw .lost("the program at \(path) is gone: \(Self.reason)") }
+        guard !hasEnded else { throw .lost("the plugin at \(path) has exited") }
+        guard errno == EAGAIN || errno == EINTR else {
+            throw .lost("the connection to the plugin at \(path) was lost: \(Self.reason)")
+        }
         var waiting = pollfd(fd: descriptor.number, events: Int16(events), revents: 0)
         let isOver = ProgramCall.isOver
         repeat {
             let left = ContinuousClock.now.duration(to: deadline) / .milliseconds(1)
-            guard left > 0 else { throw .late("the program at \(path) takes too long") }
-            guard isOver?() != true else { throw .broken("nobody waits for the program at \(path) any more") }
+            guard left > 0 else { throw .late("the plugin at \(path) didn't respond in time") }
+            guard isOver?() != true else { throw .broken("the request to the plugin at \(path) was cancelled") }
             let pause = isOver == nil ? left : min(left, 100)
             if poll(&waiting, 1, Int32(pause.rounded(.up))) != 0 { return }
         } while true

@@ -52,7 +52,7 @@ public final class SocketApplication: Application {
         _ request: ApplicationExchange.Request, _ payload: [UInt8], from sender: Address,
         _ state: inout ApplicationState, patience: Duration, pause: Pause? = nil
     ) throws(ApplicationError) -> [UInt8] {
-        guard pause?.isOn != true else { throw .unavailable("the program at \(path) has taken too long just now") }
+        guard pause?.isOn != true else { throw .unavailable("the plugin at \(path) timed out a moment ago") }
         var exchange = ApplicationExchange(name: name, path: path, patience: patience)
         defer { if exchange.isLate { pause?.begin() } }
         return try exchange.run(request, payload, from: sender, on: &state)
@@ -90,7 +90,7 @@ private final class NewBlockApplication: Application {
 
     func execute(_ payload: [UInt8], from sender: Address, on state: inout ApplicationState) throws(ApplicationError) {
         guard let before = spent.withLock({ $0 }), before < time else {
-            throw ApplicationError(.postponed, "its program has no more time in this block")
+            throw ApplicationError(.postponed, "its plugin has used up its time for this block")
         }
         let start = ContinuousClock.now
         var hasAnswered = true

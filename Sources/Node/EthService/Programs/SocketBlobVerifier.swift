@@ -54,7 +54,7 @@ public final class SocketBlobVerifier: BlobVerifier {
         return Array(cells)
     }
 
-    private var unexpected: BlobVerifierError { BlobVerifierError("the program at \(path) gives an unknown answer") }
+    private var unexpected: BlobVerifierError { BlobVerifierError("the plugin at \(path) sent an unknown response") }
 
     /// Sends a frame and returns the content of the answer.
     private func ask(
@@ -70,7 +70,7 @@ public final class SocketBlobVerifier: BlobVerifier {
         do throws(ProgramError) {
             let (answered, content) = try result.get()
             guard answered == expected else {
-                throw .broken("the program at \(path) says: \(String(decoding: content, as: UTF8.self))")
+                throw .broken("the plugin at \(path) reports: \(String(decoding: content, as: UTF8.self))")
             }
             return content
         } catch {

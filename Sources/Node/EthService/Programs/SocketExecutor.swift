@@ -202,6 +202,6 @@ public final class SocketExecutor: ContractExecutor {
             state.slow.removeAll { $0.until.map { $0 < .now } ?? false }
             return state.slow.contains { $0.transaction == transaction && $0.until != nil }
         }
-        if isSlow { throw .refused("it has taken too long before") }
+        if isSlow { throw .refused("it timed out earlier") }
     }
 }

@@ -21,6 +21,7 @@ public struct HostNotFound: Error, Sendable, Hashable, CustomStringConvertible {
 
     public var description: String {
         isTimeout
-            ? "no answer yet to the lookup of the host name '\(host)'" : "no address found for the host name '\(host)'"
+            ? "the DNS lookup of the host name '\(host)' is still pending"
+            : "no address found for the host name '\(host)'"
     }
 }

@@ -35,7 +35,7 @@ extension NodeCore {
 
     mutating func peersSaved(_ ticket: UInt64) {
         guard let error = archive.finished(ticket) else { return }
-        emit(.peersForgotten("the records of the peers can't be written: \(error)"))
+        emit(.peersForgotten("the peer database can't be written: \(error)"))
     }
 
     /// Adds the nodes that a peer has named as hearsay. Addresses that the peer can't know are left out.

@@ -48,7 +48,7 @@ struct PeerArchive: Sendable {
                 return true
             }
         } catch {
-            losses.append("the records of the peers can't be read: \(error)")
+            losses.append("the peer database can't be read: \(error)")
         }
         for record in records { written[record.key] = record.value }
         return records
@@ -57,10 +57,10 @@ struct PeerArchive: Sendable {
     /// Adds warnings about damaged records.
     mutating func noteLosses(_ damaged: [(key: [UInt8], error: PeerRecordError)]) {
         losses += damaged.prefix(Self.maxLosses).map {
-            "record \(Hex.encode($0.key)) of the peers is ignored: \($0.error)"
+            "entry \(Hex.encode($0.key)) of the peer database is ignored: \($0.error)"
         }
         let rest = damaged.count - Self.maxLosses
-        if rest > 0 { losses.append("\(rest) more records of the peers are ignored") }
+        if rest > 0 { losses.append("\(rest) more entries of the peer database are ignored") }
     }
 
     /// Removes and returns the warnings for the operator, one line each.

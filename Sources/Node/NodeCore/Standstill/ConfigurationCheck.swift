@@ -52,12 +52,12 @@ struct ConfigurationCheck {
             causes.append(
                 Obstacle(
                     .local, "discovery is off (--nodiscover), so the bootnodes are not used",
-                    remedy: "give peers with --staticnodes, or enable discovery"))
+                    remedy: "add peers with --staticnodes, or enable discovery"))
         }
         if !hasStatics, otherBootnodes.isEmpty, !(configuration.bootnodes + configuration.staticPeers).isEmpty {
             causes.append(
                 Obstacle(
-                    .local, "the only given node has this node's own id",
+                    .local, "the only configured node has this node's own id",
                     remedy: "give another node's enode URL; if the key was copied, give each node a key of its own"))
         }
         let uses: [NodeNames.Use] = configuration.discoveryEnabled ? [.staticPeer, .bootnode] : [.staticPeer]

@@ -25,16 +25,16 @@ extension PeerEvent {
         switch label {
         case "wrongGenesis":
             Obstacle(
-                .mismatch, "it has another genesis block", remedy: Obstacle.sameChain,
-                summary: "of another genesis block")
+                .mismatch, "it has a different genesis block", remedy: Obstacle.sameChain,
+                summary: "on a chain with a different genesis block")
         case "wrongNetwork":
             Obstacle(
                 .mismatch, reason, remedy: "start both nodes with the same --network, or --genesis and --networkid",
-                summary: "of another network id")
+                summary: "on a different network id")
         case "wrongFork":
             Obstacle(
                 .mismatch, reason, remedy: "give both nodes the same fork schedule, and update the older one",
-                summary: "of an incompatible fork of the chain")
+                summary: "on an incompatible fork of the chain")
         default: Obstacle(.mismatch, reason, remedy: Obstacle.sameProtocol, summary: "in breach of the protocol")
         }
     }
@@ -121,7 +121,7 @@ extension PeerRefusal {
         case .unexpectedIdentity:
             Obstacle(
                 .mismatch, "\(self)", remedy: "correct the key in the enode URL",
-                summary: "running with another key than the given one")
+                summary: "using a different key than configured")
         }
     }
 }

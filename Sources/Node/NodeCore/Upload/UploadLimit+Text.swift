@@ -27,7 +27,7 @@ public enum ByteAmountError: Error, Hashable, Sendable, CustomStringConvertible 
     public var description: String {
         switch self {
         case .malformed(let text, let example):
-            "\(text): write a number and a unit (B, KB, MB, GB, TB, or KiB, MiB, GiB, TiB), as \(example)"
+            "\(text): expected a number and a unit (B, KB, MB, GB, TB, or KiB, MiB, GiB, TiB), such as \(example)"
         case .outOfRange(let text, let least, let most): "\(text): it must be from \(least) to \(most) bytes"
         }
     }

@@ -70,7 +70,7 @@ enum Dialer {
     /// Why a dial failed, as a short description.
     static func reason(_ error: any Error) -> String {
         switch error {
-        case ChannelError.connectTimeout: "no answer within \(connectTimeout.nanoseconds / 1_000_000_000) seconds"
+        case ChannelError.connectTimeout: "no response within \(connectTimeout.nanoseconds / 1_000_000_000) seconds"
         default: SocketFailure.words(error)
         }
     }

@@ -26,11 +26,11 @@ public enum ProbeError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .noAddress: "the URL has no host to connect to"
         case .hostNotFound(let error): "\(error)"
-        case .invalidPort(let port): "port \(port) can't be connected to"
+        case .invalidPort(let port): "port \(port) is not a valid port to connect to"
         case .unreachable(let endpoint, let reason): "\(endpoint) can't be reached: \(reason)"
-        case .closed(let endpoint, let cause): "\(endpoint) ended the connection before its Hello: \(cause)"
-        case .noAnswer(let endpoint): "\(endpoint) doesn't answer"
-        case .notFound(let key): "the node \(key.nodeID.hex) isn't found: no node that answers knows it"
+        case .closed(let endpoint, let cause): "\(endpoint) closed the connection before sending its Hello: \(cause)"
+        case .noAnswer(let endpoint): "\(endpoint) doesn't respond"
+        case .notFound(let key): "the node \(key.nodeID.hex) wasn't found: no responding node knows it"
         case .socket(let error): "\(error)"
         }
     }

@@ -102,7 +102,7 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
         guard attached == nil else { return nil }
         attached = program
         attachments += 1
-        logger.debug("a program has attached", metadata: ["capability": "\(name)"])
+        logger.debug("a plugin has attached", metadata: ["capability": "\(name)"])
         driver?.events.emit(.sidecar(name, isAttached: true))
         return attachments
     }
@@ -113,7 +113,7 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
     func detach(_ program: SidecarHandler) {
         guard attached === program else { return }
         attached = nil
-        logger.debug("the program is gone", metadata: ["capability": "\(name)"])
+        logger.debug("the plugin has disconnected", metadata: ["capability": "\(name)"])
         driver?.events.emit(.sidecar(name, isAttached: false))
     }
 

@@ -55,7 +55,7 @@ enum RouterError: Error, Hashable {
 
     var words: String {
         switch self {
-        case .silent: "no answer"
+        case .silent: "no response"
         case .noRoute: "this machine has no route"
         case .noGateway: "the router's address is unknown"
         case .unreachableHost: "the host has no address, or this machine has no route to it"

@@ -22,11 +22,12 @@ public enum NodeServiceError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .bind(let error): "\(error)"
         case .node(let error): "\(error)"
-        case .alreadyStarted: "the node was started before"
+        case .alreadyStarted: "the node has already been started"
         case .notRunning: "the node isn't running"
-        case .capabilityExists(let name): "the node has the capability \(name) already"
+        case .capabilityExists(let name): "the node already has the capability \(name)"
         case .noSuchCapability(let name): "the node has no capability \(name)"
-        case .tooManyNames(let limit): "\(limit) nodes are known by host name already: remove one, or give the address"
+        case .tooManyNames(let limit):
+            "the limit of \(limit) peers with host names is reached: remove one, or use an IP address"
         }
     }
 }

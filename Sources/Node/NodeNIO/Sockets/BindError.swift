@@ -49,17 +49,17 @@ public enum BindError: Error, Sendable, Hashable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .portInUse(let transport, let host, let port):
-            "\(transport.rawValue) port \(port) on \(host) is in use: another node runs already, or another program has "
-                + "the port. Stop that, or choose another port for this node."
+            "\(transport.rawValue) port \(port) on \(host) is in use by another node "
+                + "or process. Stop that process, or choose another port for this node."
         case .notPermitted(let transport, let host, let port):
-            "\(transport.rawValue) port \(port) on \(host) may not be used by this user: choose a port of 1024 or above."
+            "permission denied for \(transport.rawValue) port \(port) on \(host): choose a port of 1024 or above."
         case .addressNotAvailable(let transport, let host, let port):
-            "\(host) is no address of this machine, so nothing can listen on \(transport.rawValue) port \(port) there: "
-                + "choose 0.0.0.0, or the address of one of its interfaces."
+            "can't listen on \(transport.rawValue) port \(port): \(host) is not an address "
+                + "of this machine. Choose 0.0.0.0, or the address of one of its interfaces."
         case .failed(let transport, let host, let port, let reason):
             "can't listen on \(transport.rawValue) port \(port) of \(host): \(reason)"
         case .pathInUse(let path):
-            "another process listens on the Unix socket \(path). Stop that, or choose another path."
+            "another process is listening on the Unix socket \(path). Stop that process, or choose another path."
         case .pathFailed(let path, let reason): "can't listen on the Unix socket \(path): \(reason)"
         }
     }

@@ -122,7 +122,7 @@ final class DatagramSocket: @unchecked Sendable {
 
     private func lost(_ error: any Error) {
         guard !isClosing else { return }
-        logger.debug("the UDP socket was closed; it is bound again", metadata: ["error": "\(error)"])
+        logger.debug("the UDP socket was closed; rebinding it", metadata: ["error": "\(error)"])
         home.scheduleTask(in: Self.rebindDelay) { self.rebind() }
     }
 

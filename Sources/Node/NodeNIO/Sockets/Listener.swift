@@ -87,7 +87,7 @@ final class Listener: @unchecked Sendable {
 
     private func lost() {
         guard !isClosing else { return }
-        logger.debug("the TCP listener was closed; it is bound again", metadata: ["port": "\(port)"])
+        logger.debug("the TCP listener was closed; rebinding it", metadata: ["port": "\(port)"])
         home.scheduleTask(in: Self.rebindDelay) { self.rebind() }
     }
 

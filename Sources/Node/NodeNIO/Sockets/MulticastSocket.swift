@@ -50,11 +50,12 @@ final class MulticastSocket: @unchecked Sendable {
     static func bind(host: String, on home: any EventLoop, logger: Logger) async throws(BindError) -> MulticastSocket {
         let (channels, failure) = await open(places(of: host), on: home, logger: logger)
         if channels.isEmpty, failure == nil, IPAddress(host)?.isUnspecified ?? true {
-            logger.warning("no network to look for nodes on (--lan); the node begins when there is one")
+            logger.warning("no network interface for local discovery (--lan); it will start when one is up")
         } else if channels.isEmpty {
             throw failure
                 ?? .failed(
-                    .udp, host: host, port: LocalSearch.port, reason: "no interface with that address has multicast")
+                    .udp, host: host, port: LocalSearch.port,
+                    reason: "no interface with that address supports multicast")
         }
         return MulticastSocket(channels, host: host, on: home, logger: logger)
     }
@@ -155,7 +156,7 @@ final class MulticastSocket: @unchecked Sendable {
     private func lost(_ place: Place) {
         guard receive != nil else { return }
         channels[place] = nil
-        logger.debug("multicast has ended; the port is bound again", metadata: ["group": "\(place.group)"])
+        logger.debug("the multicast socket was closed; rebinding it", metadata: ["group": "\(place.group)"])
     }
 
     private func scheduleBinding() {

@@ -101,7 +101,7 @@ struct RPCContext: Sendable {
         _ body: @escaping @Sendable (ChainReader, CallLimits) throws(RPCError) -> Value
     ) async throws(RPCError) -> Value {
         guard hasOwnEVM else {
-            throw .failed("this needs the node's own EVM, but another executor was chosen (--executor)")
+            throw .failed("this method needs the built-in EVM, but the node runs with another executor (--executor)")
         }
         let (chain, options) = (chain, options)
         return try await withState { () async throws(RPCError) in

@@ -22,14 +22,14 @@ public struct RPCError: Error, Hashable, Sendable {
     static func invalidRequest(_ why: String) -> RPCError { RPCError(code: -32600, message: why) }
 
     static func unknownMethod(_ name: String) -> RPCError {
-        let why = RPCMethod.isForDevelopment(name) ? ": only development chains have it (starling dev)" : ""
+        let why = RPCMethod.isForDevelopment(name) ? ": it is only available on development chains (starling dev)" : ""
         return RPCError(code: -32601, message: "the method \(name) does not exist/is not available" + why)
     }
 
     /// The node has the method, but it isn't enabled.
     static func disabledMethod(_ name: String) -> RPCError {
         var error = unknownMethod(name)
-        error.message += ": start the node with --http.api and \(name.prefix { $0 != "_" }) in its list"
+        error.message += ": to enable it, add \(name.prefix { $0 != "_" }) to --http.api"
         return error
     }
 
@@ -54,7 +54,7 @@ public struct RPCError: Error, Hashable, Sendable {
 
     /// Too many calls wait (EIP-1474, "limit exceeded").
     static let busy = RPCError(
-        code: -32005, message: "limit exceeded: too many calls wait for the node to be free, try again later")
+        code: -32005, message: "limit exceeded: too many calls are queued, try again later")
 
     /// The server ends, or the client has hung up.
     static let stopping = internalError("the server is stopping")

@@ -26,7 +26,7 @@ struct TraceRequest: Sendable {
     init(_ json: JSON, isCall: Bool = false) throws(ArgumentError) {
         let object = try ObjectReader(json, "an object with options of the trace")
         guard json["overrides"] ?? .null == .null else {
-            throw ArgumentError("overrides: other forks than those of the chain aren't supported")
+            throw ArgumentError("overrides: overriding the chain's forks isn't supported")
         }
         time = try object.optional("timeout") { (value) throws(ArgumentError) in
             let text = try value.text()
@@ -69,9 +69,9 @@ struct TraceRequest: Sendable {
             return .prestate(options)
         case "4byteTracer": return .selectors
         default:
-            let shown = name.count <= 32 ? "'\(name)'" : "with a program in it"
+            let shown = name.count <= 32 ? "'\(name)'" : "given as JavaScript"
             throw ArgumentError(
-                "the tracer \(shown) isn't supported: use callTracer, prestateTracer or 4byteTracer, or none for each instruction"
+                "the tracer \(shown) isn't supported: use callTracer, prestateTracer or 4byteTracer, or omit it for an opcode trace"
             )
         }
     }

@@ -122,7 +122,7 @@ struct CallSite {
             return nil
         }
         guard tracer == nil else {
-            throw .failed(.failed("a transaction of an application doesn't run on the EVM, and can't be traced"))
+            throw .failed(.failed("an application transaction doesn't run on the EVM, and can't be traced"))
         }
         return try execute(transaction, nil) { (site, _) throws(ExecutionError) in
             let (context, config) = (site.context, site.config)

@@ -115,7 +115,7 @@ struct Replay {
 
     private static func tooLarge(_ maxBytes: Int) -> RPCError {
         .failed(
-            "the trace has more than \(maxBytes) bytes: trace one transaction, choose a limit, leave out stack, memory and storage, "
-                + "or use callTracer")
+            "the trace has more than \(maxBytes) bytes: trace one transaction, "
+                + "set a limit, disable stack, memory and storage, or use callTracer")
     }
 }

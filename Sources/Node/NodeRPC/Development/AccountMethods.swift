@@ -9,13 +9,14 @@ extension RPCMethod {
     static let ethAccounts: [RPCMethod] = [
         RPCMethod(
             "eth_accounts", [],
-            "The accounts whose keys everybody knows, on a chain that has given them something; else none: the node holds no keys."
+            "Returns the well-known development accounts if the chain funds them, "
+                + "and otherwise an empty list. The node holds no other keys."
         ) { (context, _) async throws(RPCError) in
             .array(context.node.profile.accounts?.addresses.map { .data($0) } ?? [])
         },
         RPCMethod(
             "eth_sendTransaction", ["transaction"],
-            "Signs a transaction of one of `eth_accounts`, and adds it to the pool; returns its hash. What is missing is filled in."
+            "Signs a transaction with one of `eth_accounts`, submits it and returns its hash. Missing fields are filled in."
         ) { (context, arguments) async throws(RPCError) in
             let (transaction, signer) = try await Outgoing(try arguments.call(0), context).signed()
             guard let chain = context.node.development, case .nobody(let sender) = signer else {
@@ -24,7 +25,8 @@ extension RPCMethod {
             return .data(try await chain.submit(PooledTransaction(transaction), from: sender))
         },
         RPCMethod(
-            "eth_signTransaction", ["transaction"], "As eth_sendTransaction, but only returns the transaction."
+            "eth_signTransaction", ["transaction"],
+            "Signs a transaction like `eth_sendTransaction`, and returns it without submitting it."
         ) { (context, arguments) async throws(RPCError) in
             let transaction = try await Outgoing(try arguments.call(0), context).signed().transaction
             return [
@@ -34,7 +36,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_sign", ["address", "data"],
-            "Signs a message as one of `eth_accounts`, with Ethereum's prefix (EIP-191)."
+            "Signs a message with one of `eth_accounts`, using the EIP-191 prefix."
         ) { (context, arguments) async throws(RPCError) in
             try context.signature(of: try arguments.bytes(1), by: try arguments.address(0))
         },
@@ -44,7 +46,7 @@ extension RPCMethod {
     private static func typedData(_ name: String) -> RPCMethod {
         RPCMethod(
             name, ["address", "data"],
-            "Signs data with types (EIP-712), an object or its text, as one of `eth_accounts`."
+            "Signs EIP-712 typed data, given as an object or a JSON string, with one of `eth_accounts`."
         ) { (context, arguments) async throws(RPCError) in
             // Most nodes have no keys, so they don't hash what anybody sends.
             let key = try context.key(of: try arguments.address(0))
@@ -60,7 +62,7 @@ extension RPCMethod {
     static let personal: [RPCMethod] = [
         RPCMethod(
             "personal_sign", ["data", "address", "password?"],
-            "As eth_sign, with the parameters in the order of wallets."
+            "Same as `eth_sign`, with the parameter order that wallets use."
         ) { (context, arguments) async throws(RPCError) in
             try context.signature(of: try arguments.bytes(0), by: try arguments.address(1))
         }

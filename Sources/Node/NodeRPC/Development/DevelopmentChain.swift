@@ -194,7 +194,7 @@ package actor DevelopmentChain {
         switch try await request(.build(draft)) {
         case .built(let block, _): built = block
         case .notBuilt(.nothingToSeal, _): return nil
-        case .notBuilt(let error, _): throw .failed("no block was made: \(error)")
+        case .notBuilt(let error, _): throw .failed("no block was mined: \(error)")
         default: throw .stopping
         }
         guard case .committed(let block, let error) = try await request(.commit(built.block)) else { throw .stopping }
@@ -261,7 +261,7 @@ package actor DevelopmentChain {
         await enter()
         defer { leave() }
         guard snapshots.count < Self.maxSnapshots else {
-            throw .failed("\(Self.maxSnapshots) snapshots are kept: revert to one of them first")
+            throw .failed("the limit of \(Self.maxSnapshots) snapshots is reached: revert to one of them first")
         }
         let pool = try await pooled()
         let reader: any KeyValueReader

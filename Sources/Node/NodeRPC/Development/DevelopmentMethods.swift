@@ -28,13 +28,13 @@ extension RPCMethod {
     }
 
     private static let time =
-        named("evm_increaseTime", parameters: ["seconds"], "Moves the time of the next blocks.") {
+        named("evm_increaseTime", parameters: ["seconds"], "Advances the timestamp of subsequent blocks.") {
             (chain, arguments) async throws(RPCError) in
             .number(String(await chain.advance(by: try arguments.count(0))))
         }
         + named(
             "evm_setNextBlockTimestamp", "anvil_setNextBlockTimestamp", parameters: ["timestamp"],
-            "Chooses the timestamp of the next block; those after it follow from there."
+            "Sets the timestamp of the next block. Later blocks continue from it."
         ) { (chain, arguments) async throws(RPCError) in
             try await chain.choose(try arguments.count(0))
             return .null
@@ -42,7 +42,8 @@ extension RPCMethod {
 
     private static let blocks =
         named(
-            "evm_mine", parameters: ["options?"], "Makes a block: at a timestamp, or several (`{blocks, timestamp}`)."
+            "evm_mine", parameters: ["options?"],
+            "Mines a block, optionally at a timestamp, or several blocks (`{blocks, timestamp}`)."
         ) {
             (chain, arguments) async throws(RPCError) in
             let (count, timestamp) = try arguments.blocksToMine(0)
@@ -51,14 +52,14 @@ extension RPCMethod {
         }
         + named(
             "hardhat_mine", "anvil_mine", parameters: ["count?", "interval?"],
-            "Makes blocks, with so many seconds from each to the next."
+            "Mines `count` blocks, `interval` seconds apart."
         ) { (chain, arguments) async throws(RPCError) in
             try await chain.mine(try arguments.optionalCount(0) ?? 1, interval: try arguments.optionalCount(1))
             return true
         }
         + named(
             "evm_setAutomine", "anvil_setAutomine", parameters: ["flag"],
-            "Whether each transaction gets a block at once."
+            "Enables or disables automine, which mines a block for each transaction."
         ) { (chain, arguments) async throws(RPCError) in
             let flag = try arguments.flag(0)
             await chain.setMining { $0.isInstant = flag }
@@ -66,37 +67,37 @@ extension RPCMethod {
         }
         + named(
             "evm_setIntervalMining", parameters: ["milliseconds"],
-            "Makes a block each time that so many milliseconds have passed; 0 for none."
+            "Mines a block at this interval in milliseconds; 0 disables interval mining."
         ) { (chain, arguments) async throws(RPCError) in
             try await chain.setInterval(try arguments.count(0), in: 1)
         }
         + named(
             "anvil_setIntervalMining", parameters: ["seconds"],
-            "Makes a block each time that so many seconds have passed; 0 for none."
+            "Mines a block at this interval in seconds; 0 disables interval mining."
         ) { (chain, arguments) async throws(RPCError) in
             try await chain.setInterval(try arguments.count(0), in: 1000)
         }
         + named(
             "hardhat_dropTransaction", "anvil_dropTransaction", parameters: ["hash"],
-            "Removes a transaction that is in no block yet."
+            "Removes a pending transaction from the pool."
         ) { (chain, arguments) async throws(RPCError) in .bool(try await chain.drop(try arguments.hash(0))) }
 
     private static let snapshots =
         named(
             "evm_snapshot", "anvil_snapshot", parameters: [],
-            "Keeps the chain as it is now. Returns an id for `evm_revert`."
+            "Takes a snapshot of the chain, and returns an id for `evm_revert`."
         ) {
             (chain, _) async throws(RPCError) in
             .quantity(try await chain.snapshot())
         }
         + named(
             "evm_revert", "anvil_revert", parameters: ["id"],
-            "Makes the chain again what it was at a snapshot. The snapshot is gone then, with all later ones."
+            "Reverts the chain to a snapshot, and deletes that snapshot and all later ones."
         ) { (chain, arguments) async throws(RPCError) in .bool(try await chain.revert(to: try arguments.count(0))) }
-        + named("hardhat_reset", "anvil_reset", parameters: ["options?"], "Begins anew with the genesis block.") {
+        + named("hardhat_reset", "anvil_reset", parameters: ["options?"], "Resets the chain to the genesis block.") {
             (chain, arguments) async throws(RPCError) in
             for name in ["forking", "jsonRpcUrl"] where arguments[0]?[name] ?? .null != .null {
-                throw .failed("\(name): this chain can't go on from the state of another one")
+                throw .failed("\(name): forking another chain's state isn't supported")
             }
             try await chain.restart()
             return true
@@ -136,7 +137,7 @@ extension RPCMethod {
     private static let impersonation =
         named(
             "hardhat_impersonateAccount", "anvil_impersonateAccount", parameters: ["address"],
-            "Has eth_sendTransaction send in the name of an account, a contract too, without its key."
+            "Lets `eth_sendTransaction` send from an account or contract without its key."
         ) { (chain, arguments) async throws(RPCError) in
             await chain.impersonate(try arguments.address(0), true)
             return true
@@ -148,7 +149,9 @@ extension RPCMethod {
             await chain.impersonate(try arguments.address(0), false)
             return true
         }
-        + named("anvil_autoImpersonateAccount", parameters: ["flag"], "The same for all accounts.") {
+        + named(
+            "anvil_autoImpersonateAccount", parameters: ["flag"], "Enables or disables impersonation for all accounts."
+        ) {
             (chain, arguments) async throws(RPCError) in
             await chain.impersonateAll(try arguments.flag(0))
             return true
@@ -158,7 +161,7 @@ extension RPCMethod {
 extension DevelopmentChain {
     /// - Parameter unit: in milliseconds.
     fileprivate func setInterval(_ count: UInt64, in unit: Int64) throws(RPCError) -> JSON {
-        guard count <= 86_400_000 else { throw .failed("the time between blocks is a day at most") }
+        guard count <= 86_400_000 else { throw .failed("the block interval must not exceed one day") }
         setMining { $0.interval = count == 0 ? nil : .milliseconds(Int64(count) * unit) }
         return true
     }

@@ -43,7 +43,7 @@ struct TypedData {
 
     /// `hashStruct`.
     private mutating func hash(of value: JSON, as type: String) throws(ArgumentError) -> Hash32 {
-        guard let members = types[type] else { throw ArgumentError("there is no type \(type)") }
+        guard let members = types[type] else { throw ArgumentError("unknown type \(type)") }
         let typeHash = typeHashes[type] ?? Keccak256.hash(description(of: type).utf8)
         typeHashes[type] = typeHash
         var bytes = typeHash.bytes
@@ -105,7 +105,7 @@ struct TypedData {
         let digits = type.dropFirst(isSigned ? 3 : 4)
         let bits = digits.isEmpty ? 256 : Int(digits) ?? 0
         guard isSigned || type.hasPrefix("uint"), bits > 0, bits <= 256, bits.isMultiple(of: 8) else {
-            throw ArgumentError("there is no type \(type)")
+            throw ArgumentError("unknown type \(type)")
         }
         var text: Substring
         switch value {

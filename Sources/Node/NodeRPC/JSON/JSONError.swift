@@ -9,8 +9,8 @@ package enum JSONError: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .invalid(let offset): "it is no JSON from byte \(offset) on"
-        case .tooDeep: "its arrays and objects are nested too deep"
+        case .invalid(let offset): "invalid JSON at byte \(offset)"
+        case .tooDeep: "its arrays and objects are nested too deeply"
         case .tooManyValues: "it has too many values"
         }
     }

@@ -9,15 +9,15 @@ import Reach
 
 extension RPCMethod {
     static let admin: [RPCMethod] = [
-        RPCMethod("admin_nodeInfo", [], "The node's identity, addresses and chain.") {
+        RPCMethod("admin_nodeInfo", [], "Returns the node's identity, addresses and chain.") {
             (context, _) async throws(RPCError) in
             let (node, chain) = try await context.snapshot()
             return .nodeInfo(node, context.node.profile, chain.status.head)
         },
         RPCMethod(
             "admin_peers", [],
-            "The connected peers, each with its offences and merits. `latency` has the percentiles 50, 95 and 99 of the last "
-                + "responses to requests for blocks, in seconds."
+            "Returns the connected peers with their offences and merits. `latency` has the 50th, "
+                + "95th and 99th percentile of recent block request latency, in seconds."
         ) { (context, _) async throws(RPCError) in
             let (node, chain) = try await context.snapshot()
             return .array(
@@ -30,24 +30,24 @@ extension RPCMethod {
         },
         RPCMethod(
             "admin_addPeer", ["url"],
-            "Keeps a connection to a node, given as `enode://` URL or `enr:` record. Host names are looked up while it isn't "
-                + "connected.",
+            "Adds a static peer, given as an `enode://` URL or `enr:` record. "
+                + "A host name is resolved again while the peer is disconnected.",
             changesNode: true
         ) { (context, arguments) async throws(RPCError) in
             try await context.node.addPeer(try NodeReference(peer: try arguments.text(0)))
             return true
         },
         RPCMethod(
-            "admin_removePeer", ["url"], "Ends the connection to a node and no longer keeps one.", changesNode: true
+            "admin_removePeer", ["url"], "Removes a static peer and disconnects it.", changesNode: true
         ) { (context, arguments) async throws(RPCError) in
             try await context.node.removePeer(try NodeReference(peer: try arguments.text(0)).publicKey.nodeID)
             return true
         },
         trust(
             "admin_addTrustedPeer", true,
-            "Lets a node connect even if there are as many peers as allowed, and trusts it."),
-        trust("admin_removeTrustedPeer", false, "Treats a node as any other again; its connection stays."),
-        RPCMethod("admin_datadir", [], "The folder that has the node's database; null if the chain is in memory.") {
+            "Adds a trusted peer, which can connect even when all peer slots are full."),
+        trust("admin_removeTrustedPeer", false, "Removes a node from the trusted peers without disconnecting it."),
+        RPCMethod("admin_datadir", [], "Returns the data directory, or null if the chain is in memory.") {
             (context, _) async throws(RPCError) in
             .optional(context.node.profile.databaseFolder) { folder in
                 .string(URL(fileURLWithPath: folder).deletingLastPathComponent().path)

@@ -8,14 +8,14 @@ enum ApplicationMethods {
     static let all: [RPCMethod] = [
         RPCMethod(
             "starling_applications", [],
-            "The applications of the chain (docs/guides/applications.md): `name` and `address`."
+            "Returns the `name` and `address` of each application on the chain (docs/guides/applications.md)."
         ) { (context, _) async throws(RPCError) in
             let names = context.chain.applications?.names ?? []
             return .array(names.map { ["name": .string($0.name), "address": .data($0.address)] })
         },
         RPCMethod(
             "starling_query", ["application", "request", "block?"],
-            "The answer of an application, by its name, to a request about its state after a block. Both are bytes."
+            "Queries the named application's state at a block. The request and the response are bytes."
         ) { (context, arguments) async throws(RPCError) in
             let (name, request, block) = (try arguments.text(0), try arguments.bytes(1), try arguments.block(2))
             return .data(try await ApplicationMethods.query(name, request, at: block, context))

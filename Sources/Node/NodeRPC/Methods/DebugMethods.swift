@@ -9,7 +9,7 @@ extension RPCMethod {
     static let debug: [RPCMethod] = [
         RPCMethod(
             "debug_traceTransaction", ["hash", "options?"],
-            "What a transaction did: each instruction, or the result of a `tracer`.",
+            "Traces a transaction, opcode by opcode or with a `tracer`.",
             .write { (context, arguments) async throws(RPCError) in
                 let (hash, request) = (try arguments.hash(0), try arguments.trace(1))
                 let maxBytes = context.options.maxResponseBytes
@@ -27,8 +27,8 @@ extension RPCMethod {
             }),
         RPCMethod(
             "debug_traceCall", ["transaction", "block", "options?"],
-            "As debug_traceTransaction, for a call after a block, or before its transaction `txIndex`; with `stateOverrides` and "
-                + "`blockOverrides`.",
+            "Traces a call on top of a block, or before its transaction `txIndex`. "
+                + "Supports `stateOverrides` and `blockOverrides`.",
             .write { (context, arguments) async throws(RPCError) in
                 let (call, selector, request) = (
                     try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true)
@@ -49,7 +49,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "debug_traceBlock", ["block", "options?"],
-            "As debug_traceTransaction, for all transactions of a block that is given in RLP, and whose parent the node has.",
+            "Traces all transactions of an RLP-encoded block. The node must have its parent.",
             .write { (context, arguments) async throws(RPCError) in
                 let (encoded, request) = (try arguments.bytes(0), try arguments.trace(1))
                 let maxBytes = context.options.maxResponseBytes
@@ -63,7 +63,7 @@ extension RPCMethod {
                 }
             }),
         RPCMethod(
-            "debug_intermediateRoots", ["hash", "options?"], "The root of the state after each transaction of a block."
+            "debug_intermediateRoots", ["hash", "options?"], "Returns the state root after each transaction of a block."
         ) { (context, arguments) async throws(RPCError) in
             let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
             _ = try arguments.trace(1)
@@ -74,8 +74,8 @@ extension RPCMethod {
         },
         RPCMethod(
             "debug_storageRangeAt", ["block", "index", "address", "start", "count"],
-            "Slots of a contract after a block by the hashes of their keys, from `start` on; `index` has no effect. `nextKey` is "
-                + "where the next call begins."
+            "Returns a contract's storage after a block, ordered by key hash from `start`. "
+                + "`index` is ignored. Pass `nextKey` as `start` for the next page."
         ) { (chain, arguments) throws(RPCError) in
             _ = try arguments.count(1)
             let (account, start) = (Keccak256.hash(try arguments.address(2)), try arguments.bytes(3).prefix(32))
@@ -92,7 +92,7 @@ extension RPCMethod {
         _ selector: @escaping @Sendable (RPCArguments) throws(RPCError) -> BlockSelector
     ) -> RPCMethod {
         RPCMethod(
-            name, [parameter, "options?"], "As debug_traceTransaction, for all transactions of a block.",
+            name, [parameter, "options?"], "Traces all transactions of a block.",
             .write { (context, arguments) async throws(RPCError) in
                 let (selector, request) = (try selector(arguments), try arguments.trace(1))
                 let maxBytes = context.options.maxResponseBytes

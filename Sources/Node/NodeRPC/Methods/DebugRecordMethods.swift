@@ -6,17 +6,17 @@ import Storage
 // Blocks, transactions and receipts in the encodings that they have between nodes.
 extension RPCMethod {
     static let debugRecords: [RPCMethod] = [
-        RPCMethod("debug_getRawHeader", ["block"], "The header of a block in RLP; `0x` if there is none.") {
+        RPCMethod("debug_getRawHeader", ["block"], "Returns an RLP-encoded header, or `0x` if the block is unknown.") {
             (chain, arguments) throws(RPCError) in
             .data(try chain.knownHeader(try arguments.block(0))?.rlp ?? [])
         },
-        RPCMethod("debug_getRawBlock", ["block"], "A block in RLP; `0x` if there is none.") {
+        RPCMethod("debug_getRawBlock", ["block"], "Returns an RLP-encoded block, or `0x` if it is unknown.") {
             (chain, arguments) throws(RPCError) in
             .data(try chain.block(try arguments.block(0))?.rlp ?? [])
         },
         RPCMethod(
             "debug_getRawReceipts", ["block"],
-            "The receipts of a block as in their trie; null if there is no such block.",
+            "Returns a block's receipts in their consensus encoding, or null if the block is unknown.",
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
             guard let block = try chain.block(try arguments.block(0)) else { return nil }
@@ -25,14 +25,14 @@ extension RPCMethod {
         encoded("debug_getRawTransaction"),
         RPCMethod(
             "debug_getRawBlockAccessList", ["block"],
-            "What a block reads and changes in the state, in RLP (EIP-7928); `0x` if there is no such block."
+            "Returns an RLP-encoded block access list (EIP-7928), or `0x` if the block is unknown."
         ) { (chain, arguments) throws(RPCError) in
             guard let header = try chain.knownHeader(try arguments.block(0)) else { return "0x" }
             return .data(try chain.accessList(of: header))
         },
         RPCMethod(
             "debug_getBadBlocks", [],
-            "The newest blocks that were refused because they break the rules, 10 at most; the newest is last.",
+            "Returns the last 10 blocks that were rejected as invalid, oldest first.",
             .write { (context, _) async throws(RPCError) in
                 let blocks = await context.node.badBlocks()
                 return try await context.read(.scan) { (chain) throws(RPCError) in
@@ -41,7 +41,7 @@ extension RPCMethod {
             }),
         RPCMethod(
             "debug_setHead", ["number"],
-            "Sets the chain back to a block, whose state must be there. Peers that have the blocks after it may send them again.",
+            "Rewinds the chain to a block whose state is available. Peers may send the later blocks again.",
             changesNode: true
         ) { (context, arguments) async throws(RPCError) in
             let number = try arguments.quantity(0)

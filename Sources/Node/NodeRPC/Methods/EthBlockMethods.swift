@@ -7,35 +7,36 @@ extension RPCMethod {
         },
         block("eth_getBlockByHash", "hash", "hash") { (arguments) throws(RPCError) in try arguments.blockHash(0) },
         RPCMethod(
-            "eth_getHeaderByNumber", ["block"], "The header of the block with a number or tag; null if there is none."
+            "eth_getHeaderByNumber", ["block"], "Returns a header by block number or tag, or null if it is unknown."
         ) {
             (chain, arguments) throws(RPCError) in
             .optional(try chain.knownHeader(try arguments.blockNumber(0))) { .header($0) }
         },
-        RPCMethod("eth_getHeaderByHash", ["hash"], "The header of the block with a hash; null if there is none.") {
+        RPCMethod("eth_getHeaderByHash", ["hash"], "Returns a header by block hash, or null if it is unknown.") {
             (chain, arguments) throws(RPCError) in
             .optional(try chain.knownHeader(try arguments.blockHash(0))) { .header($0) }
         },
         RPCMethod(
-            "eth_getBlockTransactionCountByNumber", ["block"], "The number of transactions in a block."
+            "eth_getBlockTransactionCountByNumber", ["block"], "Returns the number of transactions in a block."
         ) { (chain, arguments) throws(RPCError) in
             .optional(try chain.block(try arguments.blockNumber(0))) { .quantity($0.transactions.count) }
         },
         RPCMethod(
-            "eth_getBlockTransactionCountByHash", ["hash"], "The number of transactions in a block."
+            "eth_getBlockTransactionCountByHash", ["hash"], "Returns the number of transactions in a block."
         ) { (chain, arguments) throws(RPCError) in
             .optional(try chain.block(try arguments.blockHash(0))) { .quantity($0.transactions.count) }
         },
         RPCMethod(
-            "eth_getBlockReceipts", ["block"], "The receipts of a block; null if there is none.", work: .scan
+            "eth_getBlockReceipts", ["block"], "Returns a block's receipts, or null if the block is unknown.",
+            work: .scan
         ) { (chain, arguments) throws(RPCError) in
             guard let block = try chain.block(try arguments.block(0)) else { return nil }
             return .array(JSON.receipts(try chain.receipts(of: block), of: block, config: chain.config))
         },
         RPCMethod(
             "eth_getLogs", ["filter"],
-            "The logs that match a filter: `blockHash`, or `fromBlock` and `toBlock` (100,000 blocks at most); `address`; "
-                + "`topics`.",
+            "Returns the logs that match a filter: `address`, `topics`, "
+                + "and either `blockHash` or `fromBlock` and `toBlock` (at most 100,000 blocks).",
             .write { (context, arguments) async throws(RPCError) in
                 let filter = try arguments.logFilter(0)
                 let scan = try await context.read { (chain) throws(RPCError) in try LogScan(filter, chain) }
@@ -43,30 +44,30 @@ extension RPCMethod {
             }),
         RPCMethod(
             "eth_getBlockAccessList", ["block"],
-            "What a block reads and changes in the state (EIP-7928); null if there is no such block.", work: .scan
+            "Returns a block access list (EIP-7928), or null if the block is unknown.", work: .scan
         ) { (chain, arguments) throws(RPCError) in
             guard let header = try chain.knownHeader(try arguments.block(0)) else { return nil }
             return try .accessList(try chain.accessList(of: header))
         },
         RPCMethod(
-            "eth_getUncleCountByBlockNumber", ["block"], "The number of ommers in a block."
+            "eth_getUncleCountByBlockNumber", ["block"], "Returns the number of uncles in a block."
         ) { (chain, arguments) throws(RPCError) in
             .optional(try chain.block(try arguments.blockNumber(0))) { .quantity($0.body.ommers.count) }
         },
         RPCMethod(
-            "eth_getUncleCountByBlockHash", ["hash"], "The number of ommers in a block."
+            "eth_getUncleCountByBlockHash", ["hash"], "Returns the number of uncles in a block."
         ) { (chain, arguments) throws(RPCError) in
             .optional(try chain.block(try arguments.blockHash(0))) { .quantity($0.body.ommers.count) }
         },
         RPCMethod(
             "eth_getUncleByBlockNumberAndIndex", ["block", "index"],
-            "The ommer at an index of a block, without its body; null if there is none."
+            "Returns an uncle by block and index, without its body, or null if there is none."
         ) { (chain, arguments) throws(RPCError) in
             try chain.ommer(of: try arguments.blockNumber(0), at: try arguments.quantity(1))
         },
         RPCMethod(
             "eth_getUncleByBlockHashAndIndex", ["hash", "index"],
-            "The ommer at an index of a block, without its body; null if there is none."
+            "Returns an uncle by block and index, without its body, or null if there is none."
         ) { (chain, arguments) throws(RPCError) in
             try chain.ommer(of: try arguments.blockHash(0), at: try arguments.quantity(1))
         },
@@ -79,7 +80,8 @@ extension RPCMethod {
     ) -> RPCMethod {
         RPCMethod(
             name, [parameter, "full?"],
-            "The block with a \(kind), with transactions as objects (`full`) or as hashes; null if there is none.",
+            "Returns a block by \(kind), or null if it is unknown. "
+                + "Transactions are objects if `full` is true, and otherwise hashes.",
             .write { (context, arguments) async throws(RPCError) in
                 let (selector, isFull) = (try selector(arguments), try arguments.flag(1))
                 return try await context.read(isFull ? .scan : .lookup) { (chain) throws(RPCError) in

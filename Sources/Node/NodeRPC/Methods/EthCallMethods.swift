@@ -7,7 +7,7 @@ extension RPCMethod {
     static let ethCalls: [RPCMethod] = [
         RPCMethod(
             "eth_call", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
-            "The result of a call after a block, on its state and in its context as the overrides change them."
+            "Executes a call on top of a block, with optional overrides, and returns its output."
         ) { (context, arguments) async throws(RPCError) in
             let call = try CallArguments(arguments)
             if let answer = try await call.query(context) { return .data(answer) }
@@ -21,7 +21,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_estimateGas", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
-            "The gas limit that a transaction needs; exact for transfers, up to 1.5 % too much for contracts."
+            "Estimates the gas limit that a transaction needs. Exact for transfers, and up to 1.5% too high for contracts."
         ) { (context, arguments) async throws(RPCError) in
             let call = try await CallArguments(arguments).inNextBlock(context)
             guard context.hasOwnEVM else {
@@ -35,7 +35,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_createAccessList", ["transaction", "block?", "stateOverrides?"],
-            "The accounts and slots that a call uses, as an access list (EIP-2930), and the gas that it uses with it."
+            "Returns the EIP-2930 access list of a call, and the gas that the call uses with that list."
         ) { (context, arguments) async throws(RPCError) in
             try await CallArguments(arguments).run(context) { (site, request) throws(RPCError) in
                 var search = try AccessListSearch(request, on: site)
@@ -44,12 +44,12 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_fillTransaction", ["transaction"],
-            "The transaction with the nonce, gas limit and fees that a wallet would choose, to be signed; `raw` is its encoding."
+            "Fills in a transaction's nonce, gas limit and fees, and returns it unsigned. `raw` is its encoding."
         ) { (context, arguments) async throws(RPCError) in
             let call = try arguments.call(0)
             guard arguments[0]?["blobs"] ?? .null == .null else {
                 throw .invalidArgument(
-                    0, "blobs: this node makes no proofs; name the blobs by their blobVersionedHashes")
+                    0, "blobs: this node doesn't compute KZG proofs; pass blobVersionedHashes instead")
             }
             let (tips, pooled) = (context.tips, await context.node.nextNonce(of: call.sender))
             return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
@@ -69,8 +69,8 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_simulateV1", ["simulation", "block?"],
-            "Blocks of calls on the state after a block (`blockStateCalls`), each with `blockOverrides` and `stateOverrides`; with "
-                + "`traceTransfers`, `validation` and `returnFullTransactions`.",
+            "Simulates blocks of calls (`blockStateCalls`), each with `blockOverrides` and `stateOverrides`. "
+                + "Supports `traceTransfers`, `validation` and `returnFullTransactions`.",
             .write { (context, arguments) async throws(RPCError) in
                 let request = try arguments.value(0) { (value) throws(ArgumentError) in try SimulationRequest(value) }
                 let (selector, maxBytes) = (try arguments.block(1), context.options.maxResponseBytes)
@@ -112,7 +112,7 @@ private struct CallArguments {
         guard let address = request.to, context.chain.applications?.hasApplication(at: address) == true,
             let name = address.applicationName
         else { return nil }
-        guard accounts == nil, block == nil else { throw .failed("a query of an application takes no overrides") }
+        guard accounts == nil, block == nil else { throw .failed("an application query doesn't support overrides") }
         return try await ApplicationMethods.query(name, request.input, at: selector, context)
     }
 
@@ -134,7 +134,7 @@ private struct CallArguments {
     ) async throws(RPCError) -> Value {
         guard accounts == nil, block == nil, request.authorizations == nil, request.blobHashes == nil else {
             throw .failed(
-                "overrides, authorizations and blobs need the node's own EVM, but another executor was chosen")
+                "overrides, authorizations and blobs need the built-in EVM, but the node runs with another executor")
         }
         let executor = context.node.profile.executor
         return try await context.execute(request.to) { [request, selector] (chain) throws(RPCError) in

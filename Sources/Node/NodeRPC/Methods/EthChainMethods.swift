@@ -6,8 +6,8 @@ extension RPCMethod {
     static let ethChain: [RPCMethod] = [
         RPCMethod(
             "eth_config", [],
-            "The rules in force, those of the next fork and those of the last known one: blobs, fork id, precompiled and system "
-                + "contracts (EIP-7910)."
+            "Returns the configuration of the current, next and last known fork: "
+                + "blob schedule, fork id, precompiles and system contracts (EIP-7910)."
         ) { (chain, _) throws(RPCError) in
             let (genesis, time) = (try chain.header(.number(0)), try chain.head().timestamp)
             let forks = ForkRules(chain.config, genesis)
@@ -20,15 +20,18 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_capabilities", [],
-            "The newest block, and from which block on the node has states, proofs, blocks, receipts and logs. What it keeps only "
-                + "for a number of newest blocks has a `deleteStrategy`."
+            "Returns the head, and the oldest block for which state, proofs, blocks, "
+                + "receipts and logs are available. Data that is pruned to a window has a `deleteStrategy`."
         ) { (context, _) async throws(RPCError) in
             let history = context.node.profile.history
             return try await context.read { (chain) throws(RPCError) in try chain.capabilities(history: history) }
         },
-        RPCMethod("eth_coinbase", [], "The account by which the node makes blocks; an error if it makes none.") {
+        RPCMethod("eth_coinbase", [], "Returns the node's validator address, or an error if it doesn't produce blocks.")
+        {
             (context, _) async throws(RPCError) in
-            guard let producer = context.node.profile.producer else { throw .failed("this node makes no blocks") }
+            guard let producer = context.node.profile.producer else {
+                throw .failed("this node doesn't produce blocks")
+            }
             return .data(producer)
         },
     ]

@@ -4,18 +4,18 @@ import Storage
 
 extension RPCMethod {
     static let ethFees: [RPCMethod] = [
-        RPCMethod("eth_baseFee", [], "The base fee of the next block, in wei; null before London.") {
+        RPCMethod("eth_baseFee", [], "Returns the next block's base fee in wei, or null before London.") {
             (chain, _) throws(RPCError) in
             let head = try chain.head().header
             guard chain.config.isLondon(head.number + 1) else { return nil }
             return .optional(GasRules.nextBaseFee(parent: head, config: chain.config)) { .quantity($0) }
         },
-        RPCMethod("eth_blobBaseFee", [], "The price of blob gas in the newest block, in wei; null before Cancun.") {
+        RPCMethod("eth_blobBaseFee", [], "Returns the latest block's blob base fee in wei, or null before Cancun.") {
             (chain, _) throws(RPCError) in
             .optional(BlobGas.price(of: try chain.head().header, config: chain.config)) { .quantity($0) }
         },
         RPCMethod(
-            "eth_gasPrice", [], "A gas price that is likely to be accepted soon, in wei: base fee plus tip."
+            "eth_gasPrice", [], "Returns a suggested gas price in wei: the base fee plus a priority fee."
         ) { (context, _) async throws(RPCError) in
             let tips = context.tips
             return .quantity(
@@ -25,7 +25,7 @@ extension RPCMethod {
                 })
         },
         RPCMethod(
-            "eth_maxPriorityFeePerGas", [], "A tip that is likely to be accepted soon, in wei."
+            "eth_maxPriorityFeePerGas", [], "Returns a suggested priority fee in wei."
         ) { (context, _) async throws(RPCError) in
             let tips = context.tips
             return .quantity(
@@ -35,8 +35,8 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_feeHistory", ["count", "newest", "percentiles?"],
-            "Base fees, ratios of used gas and tips of up to 1024 blocks, the same of blobs, and the base fees of the block after "
-                + "them."
+            "Returns base fees, gas used ratios and priority fees for up to 1,024 blocks, "
+                + "their blob equivalents, and the next block's base fees."
         ) { (context, arguments) async throws(RPCError) in
             let percentiles = try arguments.percentiles(2)
             let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))

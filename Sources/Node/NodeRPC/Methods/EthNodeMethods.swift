@@ -19,14 +19,14 @@ extension JSON {
 
 extension RPCMethod {
     static let ethNode: [RPCMethod] = [
-        RPCMethod("eth_chainId", [], "The chain id, which transactions are signed for.") {
+        RPCMethod("eth_chainId", [], "Returns the chain id used to sign transactions.") {
             (context, _) async throws(RPCError) in
             .quantity(context.node.profile.config.chainID)
         },
-        RPCMethod("eth_blockNumber", [], "The number of the newest block.") { (chain, _) throws(RPCError) in
+        RPCMethod("eth_blockNumber", [], "Returns the number of the latest block.") { (chain, _) throws(RPCError) in
             .quantity(try chain.head().number)
         },
-        RPCMethod("eth_syncing", [], "The progress of the download of blocks; false if there is none.") {
+        RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
             (context, _) async throws(RPCError) in
             let chain = try await context.snapshot().chain
             guard let sync = chain.status.sync ?? chain.bodies ?? chain.behind else { return false }
@@ -41,10 +41,11 @@ extension RPCMethod {
             if !chain.phases.isEmpty { members.append("stages", .array(chain.phases.map(JSON.phase))) }
             return .object(members)
         },
-        RPCMethod("eth_mining", [], "Whether the node seals blocks.") { (context, _) async throws(RPCError) in
+        RPCMethod("eth_mining", [], "Returns whether the node produces blocks.") {
+            (context, _) async throws(RPCError) in
             .bool(context.node.profile.isSealing)
         },
-        RPCMethod("eth_hashrate", [], "Always zero: blocks are sealed by a signature.") {
+        RPCMethod("eth_hashrate", [], "Always returns zero, because blocks are sealed with signatures.") {
             (_, _) async throws(RPCError) in .quantity(0)
         },
     ]

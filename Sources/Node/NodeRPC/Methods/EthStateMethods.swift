@@ -6,13 +6,13 @@ import Storage
 extension RPCMethod {
     static let ethState: [RPCMethod] = [
         RPCMethod(
-            "eth_getBalance", ["address", "block?"], "An account's balance after a block, in wei."
+            "eth_getBalance", ["address", "block?"], "Returns an account's balance at a block, in wei."
         ) { (chain, arguments) throws(RPCError) in
             .quantity(try chain.account(try arguments.address(0), at: try arguments.block(1)).balance)
         },
         RPCMethod(
             "eth_getTransactionCount", ["address", "block?"],
-            "An account's nonce after a block; with `pending`, after its transactions in the pool."
+            "Returns an account's nonce at a block. With `pending`, it counts the account's transactions in the pool."
         ) { (context, arguments) async throws(RPCError) in
             let (address, selector) = (try arguments.address(0), try arguments.block(1))
             let pooled = selector == .pending ? await context.node.nextNonce(of: address) : nil
@@ -22,7 +22,7 @@ extension RPCMethod {
             return .quantity(max(mined, pooled ?? 0))
         },
         RPCMethod(
-            "eth_getCode", ["address", "block?"], "An account's code after a block; `0x` if it has none."
+            "eth_getCode", ["address", "block?"], "Returns an account's code at a block, or `0x` if it has none."
         ) { (chain, arguments) throws(RPCError) in
             let address = try arguments.address(0)
             return try chain.state(at: try arguments.block(1)) { (state) throws(ExecutionError) in
@@ -30,7 +30,7 @@ extension RPCMethod {
             }
         },
         RPCMethod(
-            "eth_getStorageAt", ["address", "slot", "block?"], "A slot of a contract's storage after a block, 32 bytes."
+            "eth_getStorageAt", ["address", "slot", "block?"], "Returns the 32-byte value of a storage slot at a block."
         ) { (chain, arguments) throws(RPCError) in
             let (address, key) = (try arguments.address(0), try arguments.storageKey(1))
             return try chain.state(at: try arguments.block(2)) { (state) throws(ExecutionError) in
@@ -39,7 +39,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getStorageValues", ["slots", "block?"],
-            "Slots of several contracts after a block: `slots` has an array of them for each address, 1,024 in all."
+            "Returns up to 1,024 storage slots of several contracts at a block. `slots` maps each address to an array of slots."
         ) { (chain, arguments) throws(RPCError) in
             let requests = try arguments.slotsByAddress(0)
             return try chain.state(at: try arguments.block(1)) { (state) throws(ExecutionError) in
@@ -54,7 +54,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getProof", ["address", "slots", "block?"],
-            "An account and slots of its storage after one of the last 128 blocks, with the nodes that prove them (EIP-1186).",
+            "Returns an account and storage slots with their Merkle proofs (EIP-1186), for one of the last 128 blocks.",
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
             let (address, keys) = (try arguments.address(0), try arguments.storageKeys(1))

@@ -6,11 +6,11 @@ extension RPCMethod {
     static let ethTransactions: [RPCMethod] = [
         RPCMethod(
             "eth_sendRawTransaction", ["transaction"],
-            "Adds a signed transaction to the pool, which sends it to the peers; returns its hash.", .together(send)),
+            "Submits a signed transaction to the pool, which broadcasts it, and returns its hash.", .together(send)),
         RPCMethod(
             "eth_sendRawTransactionSync", ["transaction", "timeout?"],
-            "As eth_sendRawTransaction, and returns the receipt once the transaction is in a block (EIP-7966). After `timeout` "
-                + "milliseconds, 20,000 by default, this is error 4 with the hash."
+            "Submits a signed transaction and waits for its receipt (EIP-7966). "
+                + "Fails with error 4 and the hash after `timeout` milliseconds (default 20,000)."
         ) { (context, arguments) async throws(RPCError) in
             let wait = Duration.milliseconds(min(try arguments.optionalCount(1) ?? 20_000, 60_000))
             let end = ContinuousClock.now + wait
@@ -24,7 +24,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getTransactionByHash", ["hash"],
-            "A transaction in the chain or in the pool; null if it is unknown."
+            "Returns a mined or pooled transaction, or null if it is unknown."
         ) { (context, arguments) async throws(RPCError) in
             let hash = try arguments.hash(0)
             // The pool first: a block takes a transaction out of the pool when it is in the chain already.
@@ -36,33 +36,33 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getTransactionByBlockNumberAndIndex", ["block", "index"],
-            "The transaction at an index of a block; null if there is none."
+            "Returns a transaction by block and index, or null if there is none."
         ) { (chain, arguments) throws(RPCError) in
             try chain.transactionObject(try arguments.blockNumber(0), at: try arguments.quantity(1))
         },
         RPCMethod(
             "eth_getTransactionByBlockHashAndIndex", ["hash", "index"],
-            "The transaction at an index of a block; null if there is none."
+            "Returns a transaction by block and index, or null if there is none."
         ) { (chain, arguments) throws(RPCError) in
             let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
             return try chain.transactionObject(selector, at: try arguments.quantity(1))
         },
         RPCMethod(
             "eth_getTransactionReceipt", ["hash"],
-            "The receipt of a transaction; null if it isn't in the chain."
+            "Returns a transaction's receipt, or null if it isn't mined."
         ) { (chain, arguments) throws(RPCError) in
             try chain.receiptObject(try arguments.hash(0))
         },
         encoded("eth_getRawTransactionByHash"),
         RPCMethod(
             "eth_getRawTransactionByBlockNumberAndIndex", ["block", "index"],
-            "The encoded transaction at an index of a block; `0x` if there is none."
+            "Returns an encoded transaction by block and index, or `0x` if there is none."
         ) { (chain, arguments) throws(RPCError) in
             try chain.encodedTransaction(try arguments.blockNumber(0), at: try arguments.quantity(1))
         },
         RPCMethod(
             "eth_getRawTransactionByBlockHashAndIndex", ["hash", "index"],
-            "The encoded transaction at an index of a block; `0x` if there is none."
+            "Returns an encoded transaction by block and index, or `0x` if there is none."
         ) { (chain, arguments) throws(RPCError) in
             let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
             return try chain.encodedTransaction(selector, at: try arguments.quantity(1))
@@ -71,7 +71,7 @@ extension RPCMethod {
 
     /// A method that gives a transaction as it is signed, without blobs.
     static func encoded(_ name: String) -> RPCMethod {
-        RPCMethod(name, ["hash"], "An encoded transaction in the chain or in the pool; `0x` if it is unknown.") {
+        RPCMethod(name, ["hash"], "Returns the encoding of a mined or pooled transaction, or `0x` if it is unknown.") {
             (context, arguments) async throws(RPCError) in
             let hash = try arguments.hash(0)
             if let pooled = await context.node.pooledTransaction(hash) { return .data(pooled.encoded) }

@@ -75,10 +75,11 @@ struct LogScan: Scan {
             count += 1
         }
         guard count <= Self.maxLogs else {
-            throw .failed("more than \(Self.maxLogs) logs match: choose fewer blocks, or more topics")
+            throw .failed("more than \(Self.maxLogs) logs match: narrow the block range, or filter by more topics")
         }
         guard text.count <= Self.maxBytes else {
-            throw .failed("the logs have more than \(Self.maxBytes) bytes: choose fewer blocks, or more topics")
+            throw .failed(
+                "the logs have more than \(Self.maxBytes) bytes: narrow the block range, or filter by more topics")
         }
     }
 }

@@ -17,10 +17,10 @@ extension RPCMethod {
     static let starling: [RPCMethod] = [
         RPCMethod(
             "starling_status", [],
-            "The node at a glance: name, head, numbers of peers and of transactions in the pool, whether it syncs, uptime in seconds. "
-                + "`problems` are the reasons of `GET /health`, a sentence each. "
-                + "`unknownFork` is a fork that other nodes know and this node's configuration doesn't, or null. "
-                + "`reach` says whether others can dial the node (docs/guides/nat.md); null on loopback and behind a proxy."
+            "Returns a node summary: name, head, peer count, pool size, sync state and uptime in seconds. "
+                + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
+                + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
+                + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
         ) { (context, _) async throws(RPCError) in
             let (node, chain) = try await context.snapshot()
             let (status, profile) = (chain.status, context.node.profile)
@@ -39,7 +39,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_transactionStatus", ["hash"],
-            "The status of a transaction. `status` is pending, queued, parked, mined, replaced, dropped or unknown; "
+            "Returns a transaction's `status`: pending, queued, parked, mined, replaced, dropped or unknown. "
                 + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/guides/transactions.md)."
         ) { (context, arguments) async throws(RPCError) in
             let hash: Hash32 = try arguments.hash(0)
@@ -51,22 +51,21 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_capabilities", [],
-            "The messages that each capability has exchanged with peers, their uncompressed size in bytes, and the number of "
-                + "malformed ones."
+            "Returns traffic per capability: message counts, uncompressed bytes and malformed messages."
         ) { (context, _) async throws(RPCError) in
             .array(try await context.snapshot().node.capabilities.map { .capability($0) })
         },
         RPCMethod(
             "starling_bandwidth", [],
-            "The upload limits, the bytes sent of each class with framing, what the limits have delayed or dropped, and what "
-                + "is waiting now."
+            "Returns the upload limits, the bytes sent per traffic class including framing, "
+                + "and the traffic that was delayed, was dropped or is queued."
         ) { (context, _) async throws(RPCError) in
             let node = try await context.snapshot().node
             return .bandwidth(node.upload, node.sockets.traffic)
         },
         RPCMethod(
             "starling_blockArrivals", ["count?"],
-            "When the newest blocks first arrived, in milliseconds since the Unix epoch, and `from` which peer; the newest is last."
+            "Returns when recent blocks first arrived (Unix time in milliseconds) and `from` which peer, oldest first."
         ) { (context, arguments) async throws(RPCError) in
             let count = min(try arguments.optionalCount(0) ?? 64, maxArrivals)
             let received = try await context.snapshot().chain.arrivals.filter { $0.received != nil }
@@ -74,16 +73,16 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_peerEvents", ["count?"],
-            "The newest decisions about peers: dials, refusals, disconnects and scores; the newest is last. `reason` is for "
-                + "people, `label` for programs, as in the metrics."
+            "Returns recent peer events, oldest first: dials, refusals, disconnects and score changes. "
+                + "`reason` is human-readable, and `label` is the identifier used in metrics."
         ) { (context, arguments) async throws(RPCError) in
             let count = min(try arguments.optionalCount(0) ?? 256, maxDecisions)
             return .array(try await context.snapshot().node.journal.newest(Int(count)).map { .decision($0) })
         },
         RPCMethod(
             "starling_peerSources", [],
-            "The nodes from each source since the start: how many were offered, dialable and on the right chain; and how many are "
-                + "candidates now, are connected, and have been useful peers."
+            "Returns node counts per discovery source: offered, dialable and on the right chain "
+                + "since startup; current candidates; connected peers; and peers that have been useful."
         ) { (context, _) async throws(RPCError) in
             .array(
                 try await context.snapshot().node.sources.map { source in
@@ -97,7 +96,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_peerBans", [],
-            "The banned nodes and addresses, with the offence and the end of the ban; the ban that ends first is first."
+            "Returns the banned nodes and IP addresses with the offence and expiry, earliest expiry first."
         ) { (context, _) async throws(RPCError) in .array(try await context.snapshot().node.bans.map { .ban($0) }) },
     ]
 }

@@ -10,7 +10,7 @@ extension RPCMethod {
     static let txpool: [RPCMethod] = [
         RPCMethod(
             "txpool_status", [],
-            "The numbers of pending and of queued transactions, and of `parked` ones if there are any."
+            "Returns the number of pending and queued transactions, and of `parked` ones if there are any."
         ) { (context, _) async throws(RPCError) in
             let chain: ChainSnapshot = try await context.snapshot().chain
             let counts: [(String, Int)] =
@@ -20,11 +20,11 @@ extension RPCMethod {
         },
         RPCMethod(
             "txpool_content", [],
-            "The pending, queued and parked transactions by sender and nonce, at most 4096 of each kind.",
+            "Returns the pending, queued and parked transactions by sender and nonce, at most 4,096 of each kind.",
             .write { (context, _) async throws(RPCError) in
                 try await text(context) { .transaction($0, in: nil, sender: $1, config: context.node.profile.config) }
             }),
-        RPCMethod("txpool_contentFrom", ["address"], "The transactions of one sender in the pool, by nonce.") {
+        RPCMethod("txpool_contentFrom", ["address"], "Returns one sender's pooled transactions by nonce.") {
             (context, arguments) async throws(RPCError) in
             let sender = try arguments.address(0)
             let (pool, config) = (await context.node.pool(of: sender), context.node.profile.config)
@@ -37,7 +37,7 @@ extension RPCMethod {
             return pool.json(part)
         },
         RPCMethod(
-            "txpool_inspect", [], "As txpool_content, with one line of text for each transaction.",
+            "txpool_inspect", [], "Same as `txpool_content`, with a one-line summary of each transaction.",
             .write { (context, _) async throws(RPCError) in
                 try await text(context) { transaction, _ in
                     let recipient = transaction.to?.checksummed ?? "contract creation"

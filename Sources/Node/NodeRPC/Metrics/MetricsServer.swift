@@ -28,7 +28,7 @@ package struct MetricsServer: Sendable {
             maxBodyBytes: 0, now: RPCServer.now,
             plan: { request in
                 hosts.refusal(of: request).map(HTTPPlan.refuse) ?? routes.plan(for: request)
-                    ?? .refuse(HTTPResponse(.notFound, text: "there are /metrics and /health\n"))
+                    ?? .refuse(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
             }, streams: nil)
         do {
             let listener = try await HTTPListener.open(

@@ -9,32 +9,34 @@ extension NodeMetrics {
     func addChain(_ text: inout ExpositionText) {
         let activity = chain.activity
         text.add(
-            .counter, "starling_blocks_imported_total", "New blocks in the store, of all branches.",
+            .counter, "starling_blocks_imported_total", "Blocks imported, including side branches.",
             [.init(activity.importedBlocks)])
         text.add(
             .counter, "starling_blocks_out_of_turn_total",
             "Imported blocks that were sealed out of turn (Clique); each is a missed slot.",
             [.init(activity.outOfTurnBlocks)])
         text.add(
-            .counter, "starling_reorganisations_total", "How often the head has moved to another branch.",
+            .counter, "starling_reorganisations_total", "Chain reorganizations.",
             [.init(activity.reorganisations)])
         text.add(
-            .counter, "starling_reorganised_blocks_total", "Blocks that left the canonical chain by reorganisations.",
+            .counter, "starling_reorganised_blocks_total",
+            "Blocks removed from the canonical chain by reorganizations.",
             [.init(activity.undoneBlocks)])
         text.add(
-            .gauge, "starling_reorganisation_depth_max_blocks", "The most blocks that one reorganisation has undone.",
+            .gauge, "starling_reorganisation_depth_max_blocks", "Depth of the deepest reorganization, in blocks.",
             [.init(activity.deepestReorganisation)])
         addPhases(&text)
         text.add(
             .gauge, "starling_unknown_fork_activation",
-            "Time or block of a fork that other nodes know and this node's configuration doesn't; 0 if there is none.",
+            "Activation time or block of a fork that other nodes announce but this node's configuration lacks; 0 if none.",
             [.init(chain.unknownFork?.activation ?? 0)])
         text.add(
             histograms: "starling_block_delay_seconds",
-            "Time from the timestamp of a pushed block to the end of its import.", [([], activity.delaySinceTimestamp)])
+            "Time from the timestamp of a gossiped block to the end of its import.",
+            [([], activity.delaySinceTimestamp)])
         text.add(
             histograms: "starling_block_import_seconds",
-            "Time from the first announcement or copy of a pushed block to the end of its import.",
+            "Time from the first announcement or receipt of a gossiped block to the end of its import.",
             [([], activity.delaySinceHeard)])
     }
 
@@ -45,7 +47,7 @@ extension NodeMetrics {
             [.init(activity.parkedCount)])
         text.add(
             .gauge, "starling_pool_deferred_transactions",
-            "Transactions of peers that will be fetched again when the pool can take them.",
+            "Remote transactions that will be fetched again when the pool has capacity.",
             [.init(activity.deferredCount)])
         text.add(
             .gauge, "starling_pool_stalled_transactions",
@@ -59,7 +61,7 @@ extension NodeMetrics {
             [.init(activity.droppedCount)])
         text.add(
             .counter, "starling_pool_rebroadcast_transactions_total",
-            "Transactions that were sent again because blocks left them out.", [.init(activity.rebroadcastCount)])
+            "Transactions rebroadcast because blocks left them out.", [.init(activity.rebroadcastCount)])
     }
 
     private func addPhases(_ text: inout ExpositionText) {
@@ -69,10 +71,10 @@ extension NodeMetrics {
             }
             text.add(.gauge, "starling_sync_\(name)", help, samples)
         }
-        add("done_blocks", "Blocks whose headers, bodies, receipts or access lists are here.") { Double($0.done) }
-        add("total_blocks", "Blocks for which they are wanted.") { Double($0.total) }
-        add("blocks_per_second", "Their rate over the last minute.") { $0.rate }
-        add("left_seconds", "The time that the rest takes at this rate; absent while it can't be known.") {
+        add("done_blocks", "Blocks completed by this sync stage.") { Double($0.done) }
+        add("total_blocks", "Blocks that this sync stage must process.") { Double($0.total) }
+        add("blocks_per_second", "Rate of this sync stage over the last minute.") { $0.rate }
+        add("left_seconds", "Estimated time remaining for this sync stage; absent while unknown.") {
             $0.remaining?.inSeconds
         }
     }
@@ -97,7 +99,7 @@ extension NodeMetrics {
         }
         if let seconds = process.startSeconds {
             text.add(
-                .gauge, "process_start_time_seconds", "When the process started, since the Unix epoch.",
+                .gauge, "process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch.",
                 [.init(seconds)])
         }
         if let count = process.threads { text.add(.gauge, "process_threads", "Threads.", [.init(count)]) }

@@ -6,7 +6,7 @@ extension NodeMetrics {
     func addProgram(_ text: inout ExpositionText) {
         let commit = EmbeddedFiles.commit.isEmpty ? "unknown" : EmbeddedFiles.commit
         text.add(
-            .gauge, "starling_build_info", "Always 1; the labels tell the program's version and commit.",
+            .gauge, "starling_build_info", "Always 1; the labels hold the version and commit.",
             [.init(1, [("version", profile.version), ("commit", commit)])])
     }
 
@@ -14,15 +14,15 @@ extension NodeMetrics {
         let calls = clients.calls
         text.add(
             histograms: "starling_rpc_call_seconds",
-            "Time from a call of JSON-RPC or the Engine API to its result, by method.",
+            "Duration of JSON-RPC and Engine API calls, by method.",
             calls.map { ([("method", $0.method)], $0.calls.times) })
         text.add(
-            .counter, "starling_rpc_call_errors_total", "Calls whose result was an error, by method.",
+            .counter, "starling_rpc_call_errors_total", "Calls that returned an error, by method.",
             calls.map { .init($0.calls.errorCount, [("method", $0.method)]) })
         if let age = clients.forkchoiceAge {
             text.add(
                 .gauge, "starling_forkchoice_age_seconds",
-                "Time since a consensus client has chosen the head, or since the node has waited for the first choice.",
+                "Time since the consensus client's last fork choice update, or time spent waiting for the first one.",
                 [.init(age.inSeconds)])
         }
     }

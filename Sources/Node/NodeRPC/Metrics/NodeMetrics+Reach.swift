@@ -6,17 +6,19 @@ extension NodeMetrics {
         guard let reach = node.reach else { return }
         text.add(
             .gauge, "starling_reachable",
-            "1 if strangers can dial the node, 0 if they can't; missing while that isn't known.",
+            "1 if the node is reachable for inbound connections, 0 if not; absent while unknown.",
             reach.families.compactMap { family in
                 family.isReachable.map { .init($0 ? 1 : 0, [("family", family.familyName)]) }
             })
         text.add(
-            .gauge, "starling_reach_peers", "Connected peers that neither node could dial, by the way.",
+            .gauge, "starling_reach_peers", "Peers connected through NAT traversal, by method.",
             Way.allCases.map { way in .init(reach.ways.values.count { $0 == way }, [("way", way.rawValue)]) })
         text.add(
-            .gauge, "starling_reach_reservations", "Peers that would relay to this node.", [.init(reach.reservations)])
+            .gauge, "starling_reach_reservations", "Peers that hold a relay reservation for this node.",
+            [.init(reach.reservations)])
         text.add(
-            .counter, "starling_reach_served_total", "What the node has done so that others are reached.",
+            .counter, "starling_reach_served_total",
+            "Dial-backs and hole-punching introductions performed for other nodes.",
             [
                 .init(reach.served.dialBacks, [("what", "dial_back")]),
                 .init(reach.served.introductions, [("what", "introduction")]),

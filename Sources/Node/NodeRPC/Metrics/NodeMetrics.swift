@@ -43,17 +43,17 @@ struct NodeMetrics: Sendable {
         text.add(
             .gauge, "starling_uptime_seconds", "Time since the node started.",
             [.init((now - node.status.startedAt).inSeconds)])
-        text.add(.gauge, "starling_head_number", "The number of the newest block.", [.init(status.head.number)])
+        text.add(.gauge, "starling_head_number", "Number of the head block.", [.init(status.head.number)])
         text.add(
-            .gauge, "starling_head_timestamp_seconds", "The timestamp of the newest block.",
+            .gauge, "starling_head_timestamp_seconds", "Timestamp of the head block.",
             [.init(status.head.timestamp)])
         if let finalized = chain.finalized {
             text.add(
-                .gauge, "starling_finalized_head_number", "The number of the newest final block.",
+                .gauge, "starling_finalized_head_number", "Number of the latest finalized block.",
                 [.init(finalized.number)])
         }
         text.add(
-            .gauge, "starling_syncing", "1 while the node downloads blocks.", [.init(status.sync == nil ? 0 : 1)])
+            .gauge, "starling_syncing", "1 while the node is syncing.", [.init(status.sync == nil ? 0 : 1)])
         text.add(
             .gauge, "starling_pool_transactions", "Transactions in the pool.",
             [
@@ -66,7 +66,7 @@ struct NodeMetrics: Sendable {
     private func addPeers(_ text: inout ExpositionText) {
         let inbound = node.peers.count { $0.peer.isInbound }
         text.add(
-            .gauge, "starling_peers", "Connected peers, by who dialed.",
+            .gauge, "starling_peers", "Connected peers, by direction.",
             [
                 .init(inbound, [("direction", "inbound")]),
                 .init(node.peers.count - inbound, [("direction", "outbound")]),
@@ -85,9 +85,9 @@ struct NodeMetrics: Sendable {
                 kind, "starling_source_\(name)", help,
                 node.sources.map { .init(value($0), [("source", $0.kind.rawValue)]) })
         }
-        add(.counter, "offered_total", "Unknown nodes that the source has offered.") { $0.offered }
+        add(.counter, "offered_total", "New nodes offered by the discovery source.") { $0.offered }
         add(.counter, "dialable_total", "Offered nodes that can be dialed.") { $0.dialable }
-        add(.counter, "on_chain_total", "Offered nodes on the right chain, by their records.") { $0.onChain }
+        add(.counter, "on_chain_total", "Offered nodes whose node record matches this chain.") { $0.onChain }
         add(.gauge, "useful_nodes", "Nodes that have delivered blocks or transactions as peers.") { $0.useful }
     }
 
@@ -100,23 +100,25 @@ struct NodeMetrics: Sendable {
                 node.capabilities.map { .init(value($0), [("capability", $0.name.description)]) })
         }
         add(.gauge, "peers", "Connected peers that share the capability.") { UInt64($0.peerCount) }
-        add(.counter, "messages_received_total", "Messages from peers.") { $0.metrics.messagesReceived }
-        add(.counter, "received_bytes_total", "Payloads from peers, uncompressed.") { $0.metrics.bytesReceived }
-        add(.counter, "messages_sent_total", "Messages to peers.") { $0.metrics.messagesSent }
-        add(.counter, "sent_bytes_total", "Payloads to peers, uncompressed.") { $0.metrics.bytesSent }
+        add(.counter, "messages_received_total", "Messages received from peers.") { $0.metrics.messagesReceived }
+        add(.counter, "received_bytes_total", "Uncompressed payload bytes received from peers.") {
+            $0.metrics.bytesReceived
+        }
+        add(.counter, "messages_sent_total", "Messages sent to peers.") { $0.metrics.messagesSent }
+        add(.counter, "sent_bytes_total", "Uncompressed payload bytes sent to peers.") { $0.metrics.bytesSent }
         add(.counter, "malformed_total", "Malformed messages.") { $0.metrics.malformed }
     }
 
     private func addUpload(_ text: inout ExpositionText) {
         let upload = node.upload
         text.add(
-            .gauge, "starling_upload_limit_bytes", "Upload limits: bytes with framing in a period.",
+            .gauge, "starling_upload_limit_bytes", "Upload limits in bytes per period, including framing.",
             upload.limits.map { .init($0.bytes, [("seconds", String(UInt64($0.period.inSeconds)))]) })
         text.add(
-            .counter, "starling_upload_bytes_total", "Bytes sent with framing, by class.",
+            .counter, "starling_upload_bytes_total", "Bytes sent including framing, by traffic class.",
             UploadClass.allCases.map { .init(upload.used($0).bytes, [("class", $0.rawValue)]) })
         text.add(
-            .counter, "starling_upload_messages_total", "Messages of capabilities that were sent, by class.",
+            .counter, "starling_upload_messages_total", "Capability messages sent, by traffic class.",
             UploadClass.allCases.map { .init(upload.used($0).messages, [("class", $0.rawValue)]) })
         let held = upload.heldBack
         let kinds: [(String, UInt64)] = [
@@ -130,10 +132,10 @@ struct NodeMetrics: Sendable {
             kinds.map { .init($0.1, [("what", $0.0)]) })
         text.add(
             .gauge, "starling_upload_waiting_bytes",
-            "Size of the messages that wait for the upload limits, with framing.",
+            "Bytes queued by the upload limits, including framing.",
             [.init(upload.waitingBytes)])
         text.add(
-            .gauge, "starling_upload_waiting_requests", "Requests of peers that wait for the upload limits.",
+            .gauge, "starling_upload_waiting_requests", "Peer requests queued by the upload limits.",
             [.init(upload.waitingRequests)])
     }
 

@@ -110,7 +110,7 @@ struct ChainReader: Sendable {
     /// - Throws: if the block has none, or if it was dropped.
     func accessList(of header: Header) throws(RPCError) -> [UInt8] {
         guard header.blockAccessListHash != nil else {
-            throw .notFound("block \(header.number) has no access list: they begin with Amsterdam")
+            throw .notFound("block \(header.number) has no access list, because it is before Amsterdam")
         }
         guard let list = try load({ () throws(StorageError) in try store.encodedAccessList(header.hash) }) else {
             throw .prunedHistory(stored: try storedRange())
@@ -186,9 +186,9 @@ struct ChainReader: Sendable {
     func stateNotKept(_ header: Header) throws(RPCError) -> RPCError {
         guard let head = try load({ () throws(StorageError) in try store.stateHead() }) else {
             return .failed(
-                isExecuted ? "this node has no state yet: it is being loaded" : "\(ExecutionError.notExecuting)")
+                isExecuted ? "this node has no state yet: it is still being loaded" : "\(ExecutionError.notExecuting)")
         }
-        let missing = "historical state \(header.stateRoot.hex) is not available: this node has accounts"
+        let missing = "historical state \(header.stateRoot.hex) is not available: this node has the state"
         guard header.number > head.block.number else {
             let option = header.number < head.rowsFrom ? " (--state-history keeps more)" : ""
             return .failed(
@@ -198,11 +198,11 @@ struct ChainReader: Sendable {
         let next = try load { () throws(StorageError) in try store.header(number: head.block.number + 1) }
         let isFollowing = isExecuted || next?.blockAccessListHash != nil
         let number = head.block.number
-        let kept = head.rowsFrom == number ? "block \(number)" : "the blocks \(head.rowsFrom) to \(number)"
+        let kept = head.rowsFrom == number ? "block \(number)" : "blocks \(head.rowsFrom) to \(number)"
         var error = RPCError.failed(
             "\(missing) of \(kept), and "
                 + (isFollowing
-                    ? "is on its way to block \(header.number)" : "keeps the blocks after them without executing them"))
+                    ? "is catching up to block \(header.number)" : "stores later blocks without executing them"))
         error.isPassing = isFollowing && header.number == head.block.number + 1
         return error
     }

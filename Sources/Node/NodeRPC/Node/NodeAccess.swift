@@ -87,7 +87,7 @@ extension NodeAccess {
     package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
     package func badBlocks() async -> [Block] { [] }
     package func status(of hash: Hash32) async -> TransactionStatus? { nil }
-    package func setHead(_ hash: Hash32) async throws(RPCError) { throw .failed("this chain can't be set back") }
+    package func setHead(_ hash: Hash32) async throws(RPCError) { throw .failed("this chain can't be rewound") }
     package func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
         throw .failed("this node has no peers")
     }

@@ -28,7 +28,7 @@ package enum PeerTable {
     package static func bans(_ answer: [UInt8], now: Double) throws(PeerTableError) -> String {
         let rows = try result(answer).map { ban in
             let isNode = ban["id"] != nil
-            let why = ban["offence"]?.string ?? "\(digits(ban["count"]) ?? "-") banned nodes there"
+            let why = ban["offence"]?.string ?? "\(digits(ban["count"]) ?? "-") banned nodes at this address"
             let left = value(ban["untilMs"]).map { time(max(0, $0 - now) / 1000) } ?? "-"
             return [
                 isNode ? ban["id"]?.string ?? "-" : ban["address"]?.string ?? "-", why, left,
@@ -127,7 +127,7 @@ extension PeerTableError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .refused(let message): message
-        case .noAnswer: "the answer is no list of a JSON-RPC server"
+        case .noAnswer: "the JSON-RPC response is not a list"
         }
     }
 }

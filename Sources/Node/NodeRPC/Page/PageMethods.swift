@@ -6,8 +6,8 @@ extension RPCMethod {
     static let page: [RPCMethod] = [
         RPCMethod(
             "starling_history", ["count?"],
-            "Samples of the last hour, one every ten seconds; the newest is last. `transactions`, `sent` and `received` (bytes) count "
-                + "from the start; `disk` and `free` are bytes."
+            "Returns the last hour of samples, taken every ten seconds, oldest first. `transactions`, "
+                + "`sent` and `received` (bytes) are totals since startup; `disk` and `free` are in bytes."
         ) { (context, arguments) async throws(RPCError) in
             let count = try arguments.optionalCount(0) ?? .max
             return .array(context.history.newest(Int(clamping: count)).map { .sample($0) })

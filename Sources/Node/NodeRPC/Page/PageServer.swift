@@ -71,7 +71,8 @@ package actor PageServer {
         switch request.method {
         case .GET, .HEAD:
             if request.path == "/" {
-                let text = "<p>The page of a cluster needs scripts. Each of its nodes has a page without them.</p>"
+                let text =
+                    "<p>The cluster dashboard needs JavaScript. Each node also has a status page that works without it.</p>"
                 return .refuse(PageFiles.page(servedBy: "cluster", title: "Starling", withoutScripts: text))
             }
             if let file = PageFiles.response(for: request.path) { return .refuse(file) }
@@ -84,7 +85,8 @@ package actor PageServer {
                 CrossOrigin(allowedOrigins: []).refusal(of: request) == nil
             else {
                 return .refuse(
-                    HTTPResponse(.forbidden, text: "only for the page of this server, as application/json\n"))
+                    HTTPResponse(
+                        .forbidden, text: "only this server's dashboard may call this, with application/json\n"))
             }
             return .answer { body in
                 guard let body else { return HTTPResponse(.payloadTooLarge, text: "content too large\n") }

@@ -48,10 +48,10 @@ struct StatusPage: Sendable {
 
     private var verdict: String {
         let reasons = health.reasons
-        guard !reasons.isEmpty else { return #"<p class="well">All is well.</p>"# }
+        guard !reasons.isEmpty else { return #"<p class="well">Healthy.</p>"# }
         let text = reasons.joined(separator: "; ")
-        return "<p class=\"bad\">\(escape(text.prefix(1).uppercased() + text.dropFirst())). "
-            + "The node's log says more about the cause.</p>"
+        return
+            "<p class=\"bad\">\(escape(text.prefix(1).uppercased() + text.dropFirst())). See the node's log for details.</p>"
     }
 
     private var facts: String {
@@ -67,13 +67,13 @@ struct StatusPage: Sendable {
         rows += [
             ("peers", "\(node.status.peerCount)"),
             ("pool", "\(status.pendingCount) pending, \(status.queuedCount) queued"),
-            ("running for", Self.time(now - node.status.startedAt)), ("sealing", profile.isSealing ? "yes" : "no"),
+            ("uptime", Self.time(now - node.status.startedAt)), ("sealing", profile.isSealing ? "yes" : "no"),
         ]
         if methods.contains("admin_nodeInfo") {
             let contact = node.contact
             let discovery = contact.udpPort == 0 ? "no discovery" : "UDP \(contact.udpPort) (discovery)"
             rows.append(("peers' ports", "TCP \(contact.tcpPort), \(discovery)"))
-            if let address = node.sockets.listening { rows.append(("listens at", address.description)) }
+            if let address = node.sockets.listening { rows.append(("listening on", address.description)) }
             rows.append(("enode", contact.enode.description))
             rows.append(("ENR", node.status.record.description))
         }
@@ -96,7 +96,7 @@ struct StatusPage: Sendable {
             return "<tr>" + words.map { "<td>\(escape($0))</td>" }.joined() + "</tr>"
         }
         let more = node.peers.count - rows.count
-        let titles = ["id", "dir", "client", "address", "last told head", "score"].map { "<th>\($0)</th>" }.joined()
+        let titles = ["id", "dir", "client", "address", "announced head", "score"].map { "<th>\($0)</th>" }.joined()
         return "<section><h2>Peers</h2>\n<div class=\"scroll\"><table>\n<tr>\(titles)</tr>\n"
             + "\(rows.joined(separator: "\n"))\n</table></div>" + (more > 0 ? "<p>and \(more) more</p>" : "")
             + "</section>"

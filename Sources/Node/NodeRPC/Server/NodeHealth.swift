@@ -60,12 +60,13 @@ struct NodeHealth: Sendable {
     var reasons: [String] {
         var reasons = storeFailure.map { ["\($0)"] } ?? []
         if peerCount < thresholds.minPeers {
-            reasons.append("\(peerCount) \(peerCount == 1 ? "peer" : "peers"), at least \(thresholds.minPeers) wanted")
+            reasons.append(
+                "\(peerCount) \(peerCount == 1 ? "peer" : "peers"), at least \(thresholds.minPeers) required")
         }
         if headAge > thresholds.maxHeadAge {
             let seconds = thresholds.maxHeadAge.inSeconds
             let limit = Int(exactly: seconds).map { "\($0)" } ?? "\(seconds)"
-            reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s wanted")
+            reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s allowed")
         }
         if transactions.stalledLocals.count > thresholds.maxStalled, let warning = transactions.stallWarning {
             reasons.append(warning)
@@ -93,7 +94,7 @@ extension NodeHealth.Thresholds {
             switch name {
             case "min_peers", "max_stalled":
                 guard let count = Int(value), count >= 0 else {
-                    throw NodeHealth.InvalidQuery(text: "\(name) must be a whole number from 0 on")
+                    throw NodeHealth.InvalidQuery(text: "\(name) must be a non-negative integer")
                 }
                 if name == "min_peers" { minPeers = count } else { maxStalled = count }
             case "max_head_age":

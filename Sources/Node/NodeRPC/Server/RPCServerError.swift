@@ -39,14 +39,14 @@ public enum RPCServerError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .portInUse(let host, let port):
-            "HTTP port \(port) on \(host) is in use: another node runs already, or another program has the port. Stop "
-                + "that, or choose another port for JSON-RPC."
+            "HTTP port \(port) on \(host) is in use by another node or process. "
+                + "Stop that process, or choose another port for JSON-RPC."
         case .notPermitted(let host, let port):
-            "HTTP port \(port) on \(host) may not be used by this user: choose a port of 1024 or above."
+            "permission denied for HTTP port \(port) on \(host): choose a port of 1024 or above."
         case .addressNotAvailable(let host, let port):
-            "\(host) is no address of this machine, so nothing can listen on HTTP port \(port) there: choose 127.0.0.1, "
-                + "or the address of one of its interfaces."
-        case .alreadyStarted: "the RPC server was started before"
+            "can't listen on HTTP port \(port): \(host) is not an address of this machine. "
+                + "Choose 127.0.0.1, or the address of one of its interfaces."
+        case .alreadyStarted: "the RPC server has already been started"
         case .failed(let host, let port, let reason): "can't listen on HTTP port \(port) of \(host): \(reason)"
         }
     }

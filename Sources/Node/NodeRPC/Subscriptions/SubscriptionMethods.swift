@@ -6,8 +6,8 @@ extension RPCMethod {
     static let ethSubscriptions: [RPCMethod] = [
         RPCMethod(
             "eth_subscribe", ["subject", "option?"],
-            "Tells of `newHeads`, `logs` (with a filter), `newPendingTransactions` (whole with `true`), `transactionReceipts` or "
-                + "`syncing`, over WebSocket and IPC; returns the id of the subscription."
+            "Subscribes to `newHeads`, `logs` (with a filter), `newPendingTransactions` (full objects with `true`), "
+                + "`transactionReceipts` or `syncing`, and returns the subscription id. WebSocket and IPC only."
         ) { (context, arguments) async throws(RPCError) in
             guard let call = context.stream else { throw .notificationsUnsupported }
             let id = try await context.subscriptions.reserve(
@@ -15,7 +15,7 @@ extension RPCMethod {
             call.note(id)
             return .string(id)
         },
-        RPCMethod("eth_unsubscribe", ["id"], "Ends a subscription.") { (context, arguments) async throws(RPCError) in
+        RPCMethod("eth_unsubscribe", ["id"], "Cancels a subscription.") { (context, arguments) async throws(RPCError) in
             guard let call = context.stream else { throw .notificationsUnsupported }
             guard context.subscriptions.end(try arguments.text(0), of: call.member) else {
                 throw .failed("subscription not found")
@@ -24,30 +24,30 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_newFilter", ["filter"],
-            "A filter for new logs, to be polled with eth_getFilterChanges; returns its id. It ends 5 minutes after the last poll."
+            "Creates a log filter for `eth_getFilterChanges`, and returns its id. A filter expires 5 minutes after its last poll."
         ) { (context, arguments) async throws(RPCError) in
             try await context.addFilter(.logs(arguments[0] ?? .object([])))
         },
-        RPCMethod("eth_newBlockFilter", [], "The same for the hashes of new blocks.") {
+        RPCMethod("eth_newBlockFilter", [], "Creates a filter for new block hashes.") {
             (context, _) async throws(RPCError) in
             try await context.addFilter(.newHeads)
         },
         RPCMethod(
             "eth_newPendingTransactionFilter", ["full?"],
-            "The same for new transactions in the pool, whole (`full`) or as hashes."
+            "Creates a filter for new pool transactions, as objects (`full`) or hashes."
         ) { (context, arguments) async throws(RPCError) in
             try await context.addFilter(.newPendingTransactions(isFull: try arguments.flag(0)))
         },
         RPCMethod(
             "eth_getFilterChanges", ["id"],
-            "What is new since the last poll. Logs of blocks that have left the chain come again, with `removed`.",
+            "Returns a filter's changes since the last poll. Logs removed by a reorg are returned again with `removed` set.",
             .write { (context, arguments) async throws(RPCError) in
                 try await context.filters.poll(try arguments.text(0)) { (filter) async throws(RPCError) in
                     try await context.changes(filter)
                 }
             }),
         RPCMethod(
-            "eth_getFilterLogs", ["id"], "All logs that match a filter, as eth_getLogs.",
+            "eth_getFilterLogs", ["id"], "Returns all logs that match a filter, like `eth_getLogs`.",
             .write { (context, arguments) async throws(RPCError) in
                 guard let filter = try context.filters.find(try arguments.text(0)).filter else {
                     throw .failed("filter not found")
@@ -55,7 +55,7 @@ extension RPCMethod {
                 let scan = try await context.read { (chain) throws(RPCError) in try LogScan(filter, chain) }
                 return try await context.complete(scan).text
             }),
-        RPCMethod("eth_uninstallFilter", ["id"], "Ends a filter; returns whether there was one.") {
+        RPCMethod("eth_uninstallFilter", ["id"], "Removes a filter, and returns whether it existed.") {
             (context, arguments) async throws(RPCError) in
             .bool(context.filters.remove(try arguments.text(0)))
         },

@@ -17,7 +17,7 @@ extension NodeInput {
         {
             return nil
         }
-        return "a command of the type \(kind) to \(name) can't be recorded"
+        return "a command of type \(kind) to \(name) can't be recorded"
     }
 
     /// Writes an input that has no `obstacle`.

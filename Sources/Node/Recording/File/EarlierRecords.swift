@@ -34,7 +34,7 @@ struct EarlierRecords {
         let url = URL(fileURLWithPath: path)
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: url.deletingLastPathComponent().path)
         else {
-            throw .unwritable(path: path, reason: "its folder can't be listed")
+            throw .unwritable(path: path, reason: "its directory can't be listed")
         }
         let prefix = url.lastPathComponent + "."
         return names.filter { $0.hasPrefix(prefix) }.compactMap { UInt32($0.dropFirst(prefix.count)) }.map { Int($0) }

@@ -81,7 +81,7 @@ struct RecordFile: @unchecked Sendable {
     }
 
     private mutating func grow(to needed: Int) -> String? {
-        guard needed <= maxBytes else { return "the file has reached its limit" }
+        guard needed <= maxBytes else { return "the file has reached its size limit" }
         let size = min(maxBytes, (needed / Self.stepBytes + 1) * Self.stepBytes)
         var failure = EINTR
         while failure == EINTR { failure = posix_fallocate(descriptor, off_t(allocated), off_t(size - allocated)) }

@@ -52,7 +52,7 @@ extension RecordedChain: Field {
             throw .unrecordable("the executor \(type(of: executor))")
         }
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
-            throw .unrecordable("the verifier of blobs \(type(of: verifier))")
+            throw .unrecordable("the blob verifier \(type(of: verifier))")
         }
         guard Self.parse(GenesisFile.json(chain.genesis)) == chain.genesis else {
             throw .unrecordable("a genesis that no genesis file can express")

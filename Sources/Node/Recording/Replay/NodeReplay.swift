@@ -93,13 +93,13 @@ package struct NodeReplay {
             let expected = index < recorded.count ? recorded[index] : nil
             guard mark == expected else {
                 let other = expected.map { "'\($0.kind)'" + ($0.kind == mark.kind ? " with other content" : "") }
-                return "effect \(index + 1) is '\(summary(of: effect))', and the record has \(other ?? "none")"
+                return "effect \(index + 1) is '\(summary(of: effect))', but the recording has \(other ?? "none")"
             }
             digest = digest.adding(UInt64(mark.kind.rawValue)).adding(mark.digest)
             effectCount += 1
         }
         return recorded.dropFirst(effects.count).first.map {
-            "effect \(effects.count + 1) of the record, '\($0.kind)', is missing"
+            "effect \(effects.count + 1) of the recording, '\($0.kind)', is missing"
         }
     }
 
@@ -107,7 +107,7 @@ package struct NodeReplay {
         func text(_ time: Instant) -> String { time == .distantFuture ? "never" : "in \(time - step.time)" }
         let deadline = deadline ?? .distantFuture
         return deadline == step.deadline
-            ? nil : "the next deadline is \(text(deadline)), and in the record \(text(step.deadline))"
+            ? nil : "the next deadline is \(text(deadline)), but in the recording it is \(text(step.deadline))"
     }
 
     /// The step in one line, which may have text of peers.

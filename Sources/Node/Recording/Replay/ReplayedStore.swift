@@ -20,7 +20,7 @@ final class ReplayedStore: KeyValueStore {
         state.withLock { state in
             if let question = state.unanswered { return "it \(question), which the recorded step didn't" }
             return state.answers.count > 0
-                ? "it leaves out \(state.answers.count) of the recorded reads and writes" : nil
+                ? "it skips \(state.answers.count) of the recorded reads and writes" : nil
         }
     }
 

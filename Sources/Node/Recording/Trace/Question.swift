@@ -62,8 +62,8 @@ enum Question: CustomStringConvertible {
         case .loader(let column), .load(let column, _, _), .finishLoading(let column):
             "loads rows into the table \(column.name)"
         case .compact(let column): "compacts the table \(column.name)"
-        case .failure: "asks whether the store can be written"
-        case .isLate: "asks whether the time for a block is over"
+        case .failure: "checks whether the store can be written"
+        case .isLate: "checks the time limit for building a block"
         }
     }
 }

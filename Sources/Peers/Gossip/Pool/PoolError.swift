@@ -124,11 +124,11 @@ extension PoolError: CustomStringConvertible {
         case .delegatedSender: "in-flight transaction limit reached for delegated accounts"
         case .authorityReserved: "authority already reserved: an account whose code is set has other transactions"
         case .underpriced(let minTip):
-            "transaction underpriced: tip needed \(minTip), also of the sender's earlier transactions"
+            "transaction underpriced: tip needed \(minTip), which the sender's earlier transactions must also pay"
         case .futureReplacesPending: "future transaction tries to replace pending"
         case .blockedWhenFull(let baseFee):
-            "transaction underpriced: the pool is full, and it or an earlier one of the sender doesn't pay the base fee"
-                + " of \(baseFee)"
+            "transaction underpriced: the pool is full, and this or an earlier "
+                + "transaction of the sender doesn't pay the base fee of \(baseFee)"
         case .senderShareReached(let slots):
             "account limit exceeded: the pool is full, and the sender has its share of \(slots) transactions"
         case .poolFull: "txpool is full: the node has no capacity to keep this transaction, try again later"
@@ -137,7 +137,7 @@ extension PoolError: CustomStringConvertible {
         case .gasLimitAboveBlock(let limit): "exceeds block gas limit: \(limit)"
         case .oversized(let limit): "oversized data: transaction size limit \(limit)"
         case .blobsUnverified(let why): "the blobs can't be verified: \(why)"
-        case .falseBlobs: "invalid blob sidecar: a blob doesn't have its commitment"
+        case .falseBlobs: "invalid blob sidecar: a blob doesn't match its commitment"
         case .falseProofs: "invalid blob sidecar: a proof is wrong"
         case .invalid(let error): Self.text(error)
         case .notExecutable(.unsupportedType(.blob)):

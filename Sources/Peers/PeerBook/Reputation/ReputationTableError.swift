@@ -29,14 +29,14 @@ extension ReputationTableError: CustomStringConvertible {
     public var description: String {
         let text =
             switch problem {
-            case .unknownKeyword(let word): "'\(word)' is none of offence, merit, setting"
+            case .unknownKeyword(let word): "unknown keyword '\(word)'; expected offence, merit or setting"
             case .unknownName(let name, let known):
-                "'\(name)' is unknown; there are " + known.joined(separator: ", ")
-            case .malformed(let expected): "the line must be: \(expected)"
+                "unknown name '\(name)'; valid names: " + known.joined(separator: ", ")
+            case .malformed(let expected): "expected: \(expected)"
             case .notANumber(let word, let allowed):
-                "'\(word)' is no number from \(allowed.lowerBound) to \(allowed.upperBound)"
+                "'\(word)' is not a number from \(allowed.lowerBound) to \(allowed.upperBound)"
             case .unknownBasis(let word): "'\(word)' is neither fact nor judgement"
-            case .repeated(let name): "\(name) is there already"
+            case .repeated(let name): "\(name) is set twice"
             case .outOfOrder(let low, let high, let mayBeEqual):
                 "\(low.rawValue) must be \(mayBeEqual ? "at most" : "below") \(high.rawValue)"
             }

@@ -12,13 +12,13 @@ package struct Reachability: Hashable, Sendable, CustomStringConvertible {
     package var familyName: String { family == .v4 ? "ipv4" : "ipv6" }
 
     package var description: String {
-        let place = endpoint.map { "at \($0)" } ?? (family == .v4 ? "by IPv4" : "by IPv6")
+        let place = endpoint.map { "at \($0)" } ?? (family == .v4 ? "over IPv4" : "over IPv6")
         return switch isReachable {
         case nil: "it isn't known yet whether others can reach this node \(place)"
         case true?: "others can reach this node \(place)"
         case false?:
-            "others can't reach this node \(place), so it dials more peers itself; let that port through the router and the "
-                + "firewall, or try --nat any"
+            "others can't reach this node \(place), so it dials more outbound peers; "
+                + "forward that port in the router and open it in the firewall, or try --nat any"
         }
     }
 }

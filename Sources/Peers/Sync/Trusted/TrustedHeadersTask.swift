@@ -115,7 +115,7 @@ public struct TrustedHeadersTask: Sendable {
                 break
             }
             guard let header = try? headers.decode(item) else {
-                end = .hopeless("this program doesn't know the form of the header \(hash): a newer version may")
+                end = .hopeless("this version of Starling can't decode the header \(hash); try a newer version")
                 break
             }
             let step = try linker.add(header, hash: hash, encoded: item)
@@ -141,7 +141,7 @@ public struct TrustedHeadersTask: Sendable {
         case .linked: .more
         case .jumped: .jumped
         case .joined: .joined
-        case .otherGenesis: .hopeless("the trusted block is on a chain with another genesis block")
+        case .otherGenesis: .hopeless("the trusted block is on a chain with a different genesis block")
         case .impossible: .hopeless("no valid chain leads to the trusted block")
         }
     }

@@ -54,8 +54,8 @@ extension WireError: CustomStringConvertible {
         switch self {
         case .unknownMessageID(let id): "the message id \(id) is unknown"
         case .malformed(let error): "the message is malformed: \(error)"
-        case .limitExceeded(let limit): "the message has more than the \(limit) elements or bytes allowed"
-        case .ruleBroken: "the message breaks a rule of its capability"
+        case .limitExceeded(let limit): "the message exceeds the limit of \(limit) elements or bytes"
+        case .ruleBroken: "the message violates its protocol"
         }
     }
 }

@@ -30,9 +30,9 @@ extension CloseCause: CustomStringConvertible {
     /// Who ended it and why, for people: for instance `peer said: too many peers`.
     public var description: String {
         switch self {
-        case .remote(let reason?): "peer said: \(reason)"
-        case .remote(nil): "peer said: invalid disconnect reason"
-        case .local(let reason): "we said: \(reason)"
+        case .remote(let reason?): "closed by the peer: \(reason)"
+        case .remote(nil): "closed by the peer: invalid disconnect reason"
+        case .local(let reason): "closed by this node: \(reason)"
         case .network: "network: connection closed"
         case .timeout(let phase): "timeout: \(phase)"
         case .outputOverflow: "network: peer reads too slowly"
@@ -58,7 +58,7 @@ extension CloseCause.Phase: CustomStringConvertible {
         case .handshake: "no key exchange"
         case .hello: "no hello"
         case .idle: "peer was silent"
-        case .write: "peer reads nothing"
+        case .write: "peer stopped reading"
         }
     }
 }

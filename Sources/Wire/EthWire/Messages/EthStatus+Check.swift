@@ -38,12 +38,12 @@ extension StatusRefusal: CustomStringConvertible {
     public var description: String {
         switch self {
         case .wrongNetwork(let id): "its network id is \(id), not this node's"
-        case .wrongVersion(let version): "its Status is of eth/\(version), which wasn't negotiated"
-        case .wrongGenesis: "its genesis block is another"
-        case .wrongFork(.remoteStale): "it doesn't know a fork that this chain has had"
+        case .wrongVersion(let version): "its Status message is for eth/\(version), which wasn't negotiated"
+        case .wrongGenesis: "it has a different genesis block"
+        case .wrongFork(.remoteStale): "its fork id is stale: it lacks a fork that this chain has passed"
         case .wrongFork(.localIncompatibleOrStale), .wrongFork(.compatible):
-            "its forks are another chain's, or this node doesn't know one of them"
-        case .invalidRange: "its range of blocks is impossible"
+            "its fork id is incompatible: it is on another chain, or this node lacks a fork"
+        case .invalidRange: "its block range is invalid"
         }
     }
 }

@@ -25,16 +25,16 @@ extension NodeListError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .invalidURL(let text): "'\(text)' is not a node list: write enrtree://KEY@DOMAIN"
-        case .invalidKey(let text): "'\(text)' is not the key of a node list: that has 53 characters of base32"
+        case .invalidKey(let text): "'\(text)' is not a valid node list key: expected 53 base32 characters"
         case .invalidDomain(let text): "'\(text)' is not a domain name"
         case .missingRoot(let domain): "\(domain) has no node list (no TXT record 'enrtree-root:v1 …')"
-        case .noAnswer(let domain): "no name server has answered the lookup of the node list at \(domain)"
+        case .noAnswer(let domain): "the DNS lookup of the node list at \(domain) got no response"
         case .malformedRoot(let domain): "the root of the node list at \(domain) is malformed"
-        case .wrongSignature(let domain): "the node list at \(domain) isn't signed by the key of its URL"
+        case .wrongSignature(let domain): "the node list at \(domain) isn't signed by the key in its URL"
         case .olderRoot(let domain, let sequence, let known):
-            "the node list at \(domain) has sequence number \(sequence), and \(known) was seen before"
+            "the node list at \(domain) is stale: it has sequence number \(sequence), but \(known) was seen before"
         case .missingEntry(let name): "the entry \(name) of the node list is missing"
-        case .wrongHash(let name): "the entry \(name) of the node list doesn't have the hash that is its name"
+        case .wrongHash(let name): "the entry \(name) of the node list doesn't match its hash"
         case .malformedEntry(let name): "the entry \(name) of the node list is malformed"
         case .tooManyEntries: "the node list has more than \(NodeList.maxCount) entries"
         }

@@ -192,7 +192,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         case is ByteToMessageDecoderError: break
         case is IOError, is ChannelError: context.close(promise: nil)
         default:
-            logger.error("a connection to JSON-RPC ends with an error: \(error)")
+            logger.error("a JSON-RPC connection failed: \(error)")
             context.close(promise: nil)
         }
     }

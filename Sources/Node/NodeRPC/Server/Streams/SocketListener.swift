@@ -30,13 +30,14 @@ struct SocketListener: Sendable {
     ) async throws(SocketPathError) -> SocketListener {
         guard path.utf8.count <= maxPathBytes else {
             throw SocketPathError(
-                description: "\(path) is too long for a socket: the path may have \(maxPathBytes) bytes, and has "
-                    + "\(path.utf8.count)")
+                description:
+                    "\(path) is too long for a socket: it has \(path.utf8.count) bytes, and the limit is \(maxPathBytes)"
+            )
         }
         let group = MultiThreadedEventLoopGroup.singleton
         if let other = try? await ClientBootstrap(group: group).connect(unixDomainSocketPath: path).get() {
             try? await other.close()
-            throw SocketPathError(description: "another program listens at \(path)")
+            throw SocketPathError(description: "another process is listening at \(path)")
         }
         do {
             let channel = try await ServerBootstrap(group: group)

@@ -13,11 +13,11 @@ enum WebSocketUpgrade {
     /// The response to a request that breaks the rules; nil if it is right.
     static func refusal(of request: HTTPRequest) -> HTTPResponse? {
         guard request["Sec-WebSocket-Version"] == "13" else {
-            return HTTPResponse(.upgradeRequired, text: "the version of WebSocket must be 13\n")
+            return HTTPResponse(.upgradeRequired, text: "the WebSocket version must be 13\n")
                 .adding(["Sec-WebSocket-Version": "13"])
         }
         guard request.has("upgrade", in: "Connection"), request["Sec-WebSocket-Key"]?.utf8.count == 24 else {
-            return HTTPResponse(.badRequest, text: "no valid handshake of WebSocket\n")
+            return HTTPResponse(.badRequest, text: "invalid WebSocket handshake\n")
         }
         return nil
     }

@@ -44,7 +44,7 @@ struct ListRepair {
         guard !blocks.isEmpty || last == pivot.block else { throw .missing([]) }
         let diff = try diff(by: try changes(of: blocks))
         guard last != pivot.block || diff.root == pivot.root else {
-            throw .useless("the access lists lead to another state than that of block \(last.number)")
+            throw .useless("applying the access lists doesn't produce the state root of block \(last.number)")
         }
         var progress = progress
         progress.since = last
@@ -81,7 +81,7 @@ struct ListRepair {
         } catch .storage(let error) {
             throw .failed(.storage(error))
         } catch {
-            throw .useless("the access lists can't be followed: \(error)")
+            throw .useless("the access lists can't be applied: \(error)")
         }
     }
 
@@ -102,7 +102,7 @@ struct ListRepair {
                 }
                 guard canonical != block.hash else { break }
                 guard let header, header.number > 0, left.count < Self.maxLists else {
-                    throw .useless("block \(block.number), whose state was fetched, isn't near the chain")
+                    throw .useless("the pivot block \(block.number) is too far from the canonical chain")
                 }
                 left.append(block)
                 block = BlockID(number: header.number - 1, hash: header.parentHash)
@@ -125,7 +125,7 @@ struct ListRepair {
             count += 1 + change.slots.count
         }
         guard count <= StateDownloader.maxChanges else {
-            throw .useless("blocks with \(count) changes have left the chain")
+            throw .useless("a reorg removed blocks with \(count) state changes")
         }
         return named
     }

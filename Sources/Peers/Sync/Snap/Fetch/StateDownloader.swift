@@ -277,7 +277,7 @@ public struct StateDownloader: Sendable {
             if isBeside { checking -= 1 }
             // What is in memory may not be stored.
             (phase, parts, changes) = (.failed(until: now + Self.diskPause), StateParts(), StateChanges())
-            outbox.append(.failed("the state from peers can't be stored: \(error)"))
+            outbox.append(.failed("the downloaded state can't be stored: \(error)"))
         }
         proceed(now)
     }
