@@ -49,146 +49,189 @@ extension RPCMethod {
         return text
     }
 
-    private static let tableHead = "| method | parameters | |\n|---|---|---|\n"
+    private static let tableHead = "| Method | Parameters | Description |\n|---|---|---|\n"
 
     private var row: String {
         let parameters = parameters.map { "`\($0)`" }.joined(separator: ", ")
-        return "| `\(name)` | \(parameters) | \(summary)\(changesNode ? " Only with `--http.api`." : "") |\n"
+        return "| `\(name)` | \(parameters) | \(summary)\(changesNode ? " Must be enabled with `--http.api`." : "") |\n"
     }
-
-    private static let referenceHead = """
-        # JSON-RPC
-
-        The node answers JSON-RPC 2.0 over HTTP: `POST /` with `Content-Type: application/json`, one request or a batch. Names,
-        parameters, results and errors are go-ethereum's, so that its wallets and libraries work. What differs:
-
-        - With `--executor` (docs/guides/plugins.md), eth_call and eth_estimateGas ask that program. It knows neither overrides nor
-          authorizations nor blobs. These, and the other methods that execute, need the node's own EVM.
-        - Overrides with an unknown name are refused.
-        - `pending` is the latest block, except in eth_getTransactionCount: the node builds no block of pending transactions.
-        - `safe` and `finalized` are the newest blocks that the consensus has declared so. Without such a block they are error -39001
-          ("safe block not found"). This is always the case with Clique, which has no finality.
-        - Transactions from eth_sendRawTransaction are kept in DATADIR/transactions until they are in a block, so that they survive a
-          restart.
-        - `eth_syncing` has `stages` too: how far headers, bodies, receipts, access lists and the state are, with rate and remaining
-          time.
-        - `debug_verbosity` and `debug_vmodule` change what is logged while the node runs (docs/guides/monitoring.md).
-        - Blocks have a `totalDifficulty` only where it decides which chain counts: on chains that proof of stake never takes over.
-        - The state can be read for the last 8,192 blocks, or as many as `--state-history` says, and proved for the last 128. For
-          others, error -32000 says which blocks have one. With `--state-history all` from the first block on, the node is an archive: each
-          read takes one look-up more for 64 blocks below the head. eth_simulateV1 needs one of the last 8,192 blocks.
-        - `latest` is never answered with an older block's state. Without an executor, the state comes from peers (`--sync snap`) and
-          follows the blocks where they have access lists (from Amsterdam on). Calls wait for it up to 2 seconds after a new head.
-        - Subscriptions, filters to poll, WebSocket and IPC: docs/reference/subscriptions.md.
-
-        ## Who may call what
-
-        On a loopback address, all methods that don't change the node are enabled; otherwise only `web3`, `net`, `eth`, `txpool` and
-        `rpc`, which tell nothing about peers. `--http.api eth,net,admin` enables exactly these namespaces, with all of their methods.
-        Methods that change the node are only enabled this way, because every program on the machine can reach the port, and whoever
-        chooses a node's peers decides what it sees. A method that exists and isn't enabled is error -32601, whose text names the
-        option.
-
-        The consensus has methods of its own, in a namespace with its name; Testnet/README.md lists them. Programs that run a node with
-        `import Starling` can add methods (`RPCMethod`) and metrics (`namedMetrics`).
-
-        ## web3.py and eth-ape
-
-        Blocks of Clique and QBFT have more extra data than web3.py accepts by default. Its proof-of-authority middleware is needed
-        once:
-
-            from web3 import Web3
-            from web3.middleware import ExtraDataToPOAMiddleware
-            w3 = Web3(Web3.HTTPProvider("http://127.0.0.1:8545"))
-            w3.middleware_onion.inject(ExtraDataToPOAMiddleware, layer=0)
-
-        eth-ape needs it too, as `provider.web3.middleware_onion`, and the plain URL as its network: under `ethereum:local` it signs for
-        chain id 1337.
-
-        ## Consensus clients
-
-        On a chain whose blocks a beacon chain decides, a consensus client connects to a port of its own (`--engine-port`, 8551) with
-        go-ethereum's Engine API over HTTP and the secret in DATADIR/jwtsecret (`--jwt-secret`). Its blocks are stored as they are, and
-        only what is missing below them is downloaded. The node executes each payload, which is `VALID` or `INVALID` then. Until it has
-        the state, which comes from peers at first, the answer is `SYNCING` or `ACCEPTED`, and the client stays in optimistic mode. A
-        payload that the node builds is ready at once without transactions, and gets better for 12 seconds, or until it is fetched.
-
-        - If a downloaded block is invalid, its descendants up to 65,536 blocks above it are `INVALID` too, with `latestValidHash`.
-        - A `forkchoiceUpdated` that fails with -38002 changes nothing.
-        - Built blocks move the gas limit towards `targetGasLimit` of the payload attributes, or else towards `--miner.gaslimit`. Without
-          either, they keep the network's limit, or raise it to 30 million.
-        - The state of one side branch stays in memory, up to 500,000 trie nodes and values. Beyond that, or on a further branch, each payload
-          takes time in proportion to the length of its branch.
-
-        ## Limits
-
-        - Calls that read little, long searches and large results, and calls of contracts have threads of their own, so none waits for
-          another kind; metrics and health wait for none. Clients take turns, by address.
-        - A call takes 10 seconds at most if it reads little, otherwise 30, waiting included; then it ends with error -32002. If the
-          waiting calls hold more than 64 MB, the largest of the client with the most is refused with error -32005.
-        - When a client closes its connection, its calls end, and the rest of its batch isn't begun.
-        - The calls of a batch are made in order. Up to 512 calls of eth_sendRawTransaction in a row are checked and written to the journal
-          together, each with the response that it would have alone. So batches are the fastest way to send transactions.
-        - A call that executes may use 50 million gas (`--rpc.gascap`) and 5 seconds of the EVM (`--rpc.evmtimeout`), a trace 5 seconds
-          for each transaction. Two such calls run at once, one of each client, and only with the time that the node itself leaves.
-        - eth_getLogs gives up to 20,000 logs; its results, traces and simulations have 25 MB at most. It finds blocks by an index of their
-          bloom filters, which the first call over a range of blocks makes and stores; that call reads each header once.
-        - `Host` must be an address or a name of `--http.vhosts` (`localhost` by default), with or without a port; any other is answered
-          with 403, none or two of them with 400. Methods of HTTP other than `POST`, `GET`, `HEAD` and `OPTIONS` are answered with 405.
-        - At most 1,024 connections are open, or a quarter of the process's file descriptors (`ulimit -Hn`). For each further one, the
-          longest idle connection is closed, among those of the address with the most.
-        - A request's head must be complete 5 seconds after its first byte, its body 10 seconds after the head. An idle connection is
-          closed after 2 minutes.
-
-        ## What isn't there
-
-        Of execution-apis and of go-ethereum's namespaces `eth`, `net`, `web3`, `txpool`, `debug`, `admin` and `clique`, these are missing:
-
-        | methods | why, and what to use |
-        |---|---|
-        | `eth_resend`, `eth_pendingTransactions` | The node holds no keys. Wallets sign. |
-        | `debug_preimage`, `debug_accountRange`, `debug_dumpBlock`, `debug_getModifiedAccounts…` | The state has hashes of addresses, not these themselves. The prestateTracer with `diffMode` names what a block changes. |
-        | `debug_traceBadBlock`, `debug_replayBadBlock` | debug_traceBlock takes the `rlp` that debug_getBadBlocks gives. |
-        | `admin_subscribe` and `debug_subscribe` | starling_peerEvents has the newest decisions about peers. Trace a chain block by block. |
-        | `debug_executionWitness` | Proofs come from eth_getProof. |
-        | `debug_getAccessibleState`, `debug_…TrieFlushInterval` | eth_capabilities says which states there are; each block's is on disk at once. |
-        | `debug_db…`, `debug_chaindb…`, `admin_exportChain`, `admin_importChain`, traces from and to files | No client reads or writes files of the node. `starling db` does, on a stopped node. |
-        | `debug_memStats`, `debug_stacks`, `debug_cpuProfile` and others of Go's runtime | `/metrics` has memory and CPU time. |
-        | `admin_startHTTP`, `admin_stopHTTP`, `admin_startWS`, `admin_stopWS` | Ports are opened by options. |
-        | `engine_newPayloadV6`, `engine_forkchoiceUpdatedV5`, `engine_getInclusionListV1` | They belong to Bogota, whose rules aren't final. |
-        | `engine_exchangeTransitionConfigurationV1` | Since Cancun, consensus clients don't call it. |
-
-        ## Traces
-
-        The methods debug_trace… execute a block again, so the state of its parent must be there: the last 8,192 blocks have one, or
-        as many as `--state-history` says. Without a `tracer` they show each instruction (`enableMemory`, `disableStack`,
-        `disableStorage`, `enableReturnData`, `limit`). The tracers are go-ethereum's, with their `tracerConfig`:
-
-        | tracer | shows | options |
-        |---|---|---|
-        | `callTracer` | the calls, each with those that it makes | `onlyTopCall`, `withLog` |
-        | `prestateTracer` | accounts and slots before the transaction, or what it changes | `diffMode`, `disableCode`, `disableStorage`, `includeEmpty` |
-        | `4byteTracer` | how often each function is called | |
-
-        `timeout` (`"10s"`) changes the time for each transaction. On an address that other machines can reach, they need
-        `--http.api eth,debug`.
-
-        ## Pages for people and monitoring
-
-        - `GET /` shows the node and its chain in a browser, with peers and addresses only if `admin_peers` and `admin_nodeInfo` are
-          enabled. What it shows is in the address, so it can be sent to others. Without scripts it is the node at a glance.
-        - `GET /health` has status 200 if the node has peers, a recent head, free disk space and no stalled local transaction
-          (docs/guides/transactions.md). Otherwise it has 503, and the `reasons` as JSON. `?min_peers=3&max_head_age=30&max_stalled=10` sets
-          the thresholds. `min_peers` defaults to 1, or 0 on a validator, and `max_stalled` to 0. `max_head_age` is in seconds, and
-          defaults to ten block periods, at least 60; with period 0 it is unlimited.
-        - `GET /metrics`, with `--metrics`, is in Prometheus' text format; `/debug/metrics/prometheus` is the same. docs/guides/monitoring.md says
-          how to have it on a port of its own, and what is in it.
-
-        ## Methods
-
-        Parameters with `?` are optional. `block` is a number, a tag (`latest`, `earliest`, `pending`, `safe`, `finalized`), a block
-        hash, or an object as in EIP-1898. This page is generated from the tables in `Sources/Node/NodeRPC/Methods`, by the test
-        `ReferenceTests` with `STARLING_REGENERATE=1`.
-
-        """
 }
+
+/// The part of `docs/reference/rpc.md` that precedes the method table.
+private let referenceHead: String = """
+    # JSON-RPC
+
+    Starling serves the Ethereum JSON-RPC API, by default at `http://127.0.0.1:8545`. Method names, parameters, results and errors
+    follow go-ethereum, so existing wallets and libraries work. Send a JSON-RPC 2.0 request, or a batch of them, to `POST /`:
+
+        $ curl -H 'Content-Type: application/json' http://127.0.0.1:8545 \\
+            -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}'
+        {"jsonrpc":"2.0","id":1,"result":"0x0"}
+
+    For WebSocket, IPC and polling filters, see [Subscriptions](subscriptions.md). All built-in methods are listed under [Methods](#methods).
+
+    ## Namespaces
+
+    | Configuration | Enabled methods |
+    |---|---|
+    | Listening on loopback (the default) | All methods except those that administer the node, such as `admin_addPeer` and `debug_setHead` |
+    | Listening on any other address | `web3`, `net`, `eth`, `txpool` and `rpc`, which reveal no details about peers |
+    | `--http.api eth,net,admin` | Exactly the listed namespaces, with all of their methods |
+
+    Administrative methods always need `--http.api`. Any local process can reach the port, and an attacker who chooses a node's
+    peers controls its view of the chain. Calling a disabled method returns error -32601, with a message that names the option.
+
+    Each consensus engine adds its own namespace, such as `clique` or `qbft`; see the [testnet guide](../../Testnet/README.md). A Swift
+    program that embeds a node with `import Starling` can add methods (`RPCMethod`) and metrics (`namedMetrics`).
+
+    ## Differences from go-ethereum
+
+    ### Blocks and history
+
+    - The node builds no pending block, so `pending` means `latest`. The exception is `eth_getTransactionCount`.
+    - `safe` and `finalized` are set by the consensus. Until they are set, they return error -39001 (`safe block not found`). Clique
+      has no finality, so it always returns this error.
+    - Blocks include `totalDifficulty` only where it determines the fork choice, on chains that never switch to proof of stake.
+    - A request for a pruned block returns error 4444, with a message that names the range of stored blocks.
+
+    ### State
+
+    - State is available for the last 8,192 blocks; `--state-history` changes this window. Proofs are available for the last 128
+      blocks. A request outside the window returns error -32000 with the available range.
+    - For an archive node, use `--state-history all` from the first block. A historical read costs one extra database lookup for
+      every 64 blocks between the requested block and the head.
+    - `eth_simulateV1` must start from one of the last 8,192 blocks.
+    - `latest` never falls back to the state of an older block. A node that doesn't execute blocks downloads its state
+      (`--sync snap`) and updates it from block access lists, which exist from Amsterdam on. After a new head, a call waits up to
+      2 seconds for that update.
+    - Unknown fields in state or block overrides are rejected.
+    - With an [external executor](../guides/plugins.md) (`--executor`), `eth_call` and `eth_estimateGas` run in that plugin.
+      Overrides, authorizations, blobs and all other methods that execute code need the built-in EVM.
+
+    ### Additions
+
+    - Transactions submitted with `eth_sendRawTransaction` survive a restart. They are journaled in `DATADIR/transactions` until mined.
+    - `debug_verbosity` and `debug_vmodule` change [log levels](../guides/monitoring.md) at runtime.
+    - `eth_syncing` adds the following fields when they apply.
+
+    | Field | Description |
+    |---|---|
+    | `stage` | The current sync stage: `headers`, `bodies`, `state`, `execution` or `history` |
+    | `pivotBlock` | The block whose state is being downloaded |
+    | `waitingFor` | The cause of a stalled sync, and its remedy |
+    | `stages` | Progress, rate and time remaining for headers, bodies, receipts, access lists and state |
+
+    ## web3.py and eth-ape
+
+    Clique and QBFT headers have more `extraData` than web3.py accepts by default. Add its proof-of-authority middleware:
+
+        from web3 import Web3
+        from web3.middleware import ExtraDataToPOAMiddleware
+        w3 = Web3(Web3.HTTPProvider("http://127.0.0.1:8545"))
+        w3.middleware_onion.inject(ExtraDataToPOAMiddleware, layer=0)
+
+    In eth-ape, inject the same middleware into `provider.web3.middleware_onion`, and pass the node's URL as the network. Don't use
+    `ethereum:local`, which signs transactions for chain id 1337.
+
+    ## Consensus clients
+
+    On proof-of-stake networks, a consensus client drives Starling through the Engine API. The API is served over HTTP on its own
+    port (`--engine-port`, default 8551), and authenticated with the JWT secret in `DATADIR/jwtsecret` (`--jwt-secret`).
+
+    Starling stores the payloads that it receives, and downloads only their missing ancestors. It executes each payload and responds
+    with `VALID` or `INVALID`. During the initial state download it responds with `SYNCING` or `ACCEPTED`, and the consensus client
+    stays in optimistic sync.
+
+    - If a downloaded block is invalid, its descendants up to 65,536 blocks higher are also `INVALID`, with `latestValidHash` set.
+    - A `forkchoiceUpdated` call that fails with error -38002 has no effect.
+    - Payload building starts with an empty payload, which is available immediately. The node improves it for 12 seconds, or until
+      the consensus client fetches it.
+    - Built blocks move the gas limit towards `targetGasLimit` in the payload attributes or, if that is absent, `--miner.gaslimit`.
+      With neither, they keep the network's gas limit, or raise it to 30 million if it is lower.
+    - The state of one side branch is cached in memory, up to 500,000 trie nodes and values. Beyond that limit, or on a second side
+      branch, the time to execute a payload is proportional to the length of its branch.
+
+    ## Traces
+
+    The `debug_trace*` methods re-execute a block, so its parent must be within the [state window](#state). On a non-loopback
+    address, enable them with `--http.api eth,debug`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
+
+    Without a `tracer`, the result is an opcode trace, configured with `enableMemory`, `disableStack`, `disableStorage`,
+    `enableReturnData` and `limit`. These go-ethereum tracers are also supported:
+
+    | Tracer | Result | `tracerConfig` options |
+    |---|---|---|
+    | `callTracer` | The call tree | `onlyTopCall`, `withLog` |
+    | `prestateTracer` | Accounts and storage before the transaction, or the state diff | `diffMode`, `disableCode`, `disableStorage`, `includeEmpty` |
+    | `4byteTracer` | The number of calls per function selector | |
+
+    ## Dashboard, health and metrics
+
+    `GET /` serves the dashboard, in which every view has a shareable URL. It shows peers and addresses only if `admin_peers` and
+    `admin_nodeInfo` are enabled. Without JavaScript, it shows a status summary.
+
+    `GET /metrics` serves Prometheus metrics if the node runs with `--metrics`. `/debug/metrics/prometheus` is an alias.
+    [Monitoring](../guides/monitoring.md) describes the metrics and how to serve them on a separate port.
+
+    `GET /health` returns status 200 if the node has peers, a recent head, free disk space and no
+    [stalled local transactions](../guides/transactions.md). Otherwise it returns 503 with a JSON list of `reasons`. Query parameters
+    set the thresholds, for example `/health?min_peers=3&max_head_age=30&max_stalled=10`.
+
+    | Parameter | Default |
+    |---|---|
+    | `min_peers` | 1, or 0 on a validator |
+    | `max_head_age` (seconds) | Ten block periods, and at least 60; unlimited if the block period is 0 |
+    | `max_stalled` | 0 |
+
+    ## Limits
+
+    Light reads, heavy reads (long searches and large results) and EVM calls run on separate threads, so they don't delay each other.
+    None of them delays metrics or health checks. Clients are served round-robin by IP address. At most two EVM calls run at once, one
+    per client, at a lower priority than the node's own work. Closing a connection cancels its calls and the rest of its batch.
+
+    The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
+    `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.
+
+    `eth_getLogs` uses an index of bloom filters. The first query over a block range reads each header once to build and store it.
+
+    | Resource | Limit |
+    |---|---|
+    | Call duration, including queueing | 10 seconds for light reads, otherwise 30; then error -32002 |
+    | Queued calls | 64 MB; then the largest call of the client with the most queued data fails with error -32005 |
+    | Gas per call | 50 million (`--rpc.gascap`) |
+    | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
+    | Logs per `eth_getLogs` call | 20,000 |
+    | Result size for logs, traces and simulations | 25 MB |
+    | Open connections | 1,024, or a quarter of the file descriptor limit (`ulimit -Hn`); then each new connection evicts the longest-idle connection of the address that has the most |
+    | Time to send a request | 5 seconds from the first byte for the headers, then 10 seconds for the body |
+    | Idle connections | Closed after 2 minutes |
+    | `Host` header | An IP address or a name in `--http.vhosts` (default `localhost`), with an optional port. Other names get status 403; a missing or repeated header gets 400 |
+    | HTTP methods | `POST`, `GET`, `HEAD` and `OPTIONS`; others get status 405 |
+
+    ## Unsupported methods
+
+    Starling implements execution-apis and go-ethereum's `eth`, `net`, `web3`, `txpool`, `debug`, `admin` and `clique` namespaces,
+    except for these methods:
+
+    | Methods | Reason or alternative |
+    |---|---|
+    | `eth_resend`, `eth_pendingTransactions` | The node doesn't manage user keys. Sign transactions in a wallet. |
+    | `debug_preimage`, `debug_accountRange`, `debug_dumpBlock`, `debug_getModifiedAccounts*` | The state is keyed by address hash, and preimages aren't stored. To list a block's changes, use `prestateTracer` with `diffMode`. |
+    | `debug_traceBadBlock`, `debug_replayBadBlock` | Pass the `rlp` field from `debug_getBadBlocks` to `debug_traceBlock`. |
+    | `admin_subscribe`, `debug_subscribe` | Poll `starling_peerEvents` for peer events, and trace a chain one block at a time. |
+    | `debug_executionWitness` | Use `eth_getProof` for proofs. |
+    | `debug_getAccessibleState`, `debug_*TrieFlushInterval` | `eth_capabilities` reports the available state. Each block's state is written to disk immediately. |
+    | `debug_db*`, `debug_chaindb*`, `admin_exportChain`, `admin_importChain`, traces from or to files | RPC clients have no access to the node's files. Use `starling db` on a stopped node. |
+    | `debug_memStats`, `debug_stacks`, `debug_cpuProfile` and other Go runtime methods | `/metrics` reports memory use and CPU time. |
+    | `admin_startHTTP`, `admin_stopHTTP`, `admin_startWS`, `admin_stopWS` | Configure the ports with command-line options. |
+    | `engine_newPayloadV6`, `engine_forkchoiceUpdatedV5`, `engine_getInclusionListV1` | They belong to the Bogota fork, whose specification isn't final. |
+    | `engine_exchangeTransitionConfigurationV1` | Consensus clients stopped calling it with Cancun. |
+
+    ## Methods
+
+    Parameters marked `?` are optional. `block` is a block number, a tag (`latest`, `earliest`, `pending`, `safe`, `finalized`), a
+    block hash or an EIP-1898 object.
+
+    <!-- Generated from Sources/Node/NodeRPC/Methods. To regenerate: STARLING_REGENERATE=1 swift test --filter ReferenceTests -->
+
+    """

@@ -5,7 +5,7 @@ extension ReputationTable {
     package var reference: String {
         var text = Self.referenceHead
         text +=
-            "\n## Offences\n\n| offence | points | basis | the peer is told | | could somebody else have caused it? |\n|---|---|---|---|---|---|\n"
+            "\n## Offences\n\n| Offence | Points | Basis | Disconnect reason | Description | Can a third party cause it? |\n|---|---|---|---|---|---|\n"
         for offence in Offence.allCases {
             let rule = self[offence]
             let basis = isLapse(offence) ? "judgement (lapse)" : rule.isSubjective ? "judgement" : "fact"
@@ -14,9 +14,9 @@ extension ReputationTable {
             ]
             text += "| " + cells.joined(separator: " | ") + " |\n"
         }
-        text += "\n## Merits\n\n| merit | points | |\n|---|---|---|\n"
+        text += "\n## Merits\n\n| Merit | Points | Description |\n|---|---|---|\n"
         for merit in Merit.allCases { text += "| `\(merit.rawValue)` | \(self[merit]) | \(merit.summary) |\n" }
-        text += "\n## Settings\n\n| setting | value | |\n|---|---|---|\n"
+        text += "\n## Settings\n\n| Setting | Default | Description |\n|---|---|---|\n"
         for setting in ReputationSetting.allCases {
             text += "| `\(setting.rawValue)` | \(self[setting]) | \(setting.summary) |\n"
         }
@@ -25,64 +25,74 @@ extension ReputationTable {
 
     private static let slots = """
 
-        ## Who keeps a slot
+        ## Slot protection
 
-        When slots are full, peers are rotated out at random, and idle ones make room for newcomers. The best tenth of the dialed and of
-        the inbound peers is safe from both, by each of three criteria, with at least one peer by each and at most half of a kind:
-        included transactions that it brought first, blocks that it brought first, and the latency of its answers. By each criterion only
-        one peer of a subnet counts. All merits decay by half in `meritHalfLifeSeconds`, and end with the connection.
+        When all slots are full, Starling rotates out random peers, and evicts idle peers to admit new ones. The most useful peers are
+        protected from both. Peers are ranked by three criteria:
 
-        How this can be gamed, and what that costs:
+        - transactions that the peer delivered first and that a block later included,
+        - blocks that the peer delivered first,
+        - response latency.
 
-        - *Transactions of one's own.* They must be in a block, so each costs its fee, and must have come before the block was made.
-          The same transactions can be sent to many nodes at once, which divides the price by their number. Transactions that are
-          valid but never included, or copied from a new block, count for nothing.
-        - *Transactions and blocks of others, faster than everybody.* That takes a place in the network close to those who make them,
-          and it is the service that the slot is for.
-        - *Quick answers.* They cost a server close to the node, and nothing else: this is the cheapest of the three. Only answers to
-          this node's own requests count, at least three lately, and a false one is an offence that ends the connection.
-        - *Many identities.* What one brings first, no other does, and each needs a subnet of its own.
-        - *Good service first, harm later.* A protected peer is judged by its offences like all others. An ignored one loses its
-          protection. If announced blocks don't arrive, the newest dialed peers are replaced, protected or not.
+        Each criterion protects the top 10% of peers (at least one), and at most one peer per subnet. Inbound and outbound peers are
+        ranked separately, and at most half of each group is protected. Merits decay with a half-life of `meritHalfLifeSeconds`, and are
+        discarded when the connection closes.
 
-        So whoever pays for all three criteria has three tenths of the slots, and never more than half. The others go on rotating.
+        ### Cost of gaming the protection
+
+        | Strategy | Cost or countermeasure |
+        |---|---|
+        | Send your own transactions | A transaction counts only if it arrives before the block that includes it is produced, so each one costs a fee. Sending it to many nodes spreads that fee across them. Transactions that are never included, or are copied from a new block, earn nothing. |
+        | Forward transactions and blocks first | This needs a network position close to their origin. It is also the service that the protection is meant to reward. |
+        | Respond quickly | This is the cheapest strategy: it needs only a server near the victim. Only responses to the victim's own requests count, and at least three must be recent. A false response is an offence that closes the connection. |
+        | Use many identities (Sybil attack) | Only one identity can deliver an item first, and each identity needs its own subnet. |
+        | Behave well, then attack | Protected peers are penalized like any others, and an ignored peer loses its protection. If announced blocks don't arrive, the newest outbound peers are replaced even if they are protected. |
+
+        An attacker who wins all three criteria holds 30% of the slots, and never more than half. The remaining slots keep rotating.
 
         """
 
     private static let referenceHead = """
-        # How peers are judged
+        # Peer reputation
 
-        The score of a node is the sum of the points of its offences. It falls by one point every `pointSeconds`; its consequences are
-        in the settings. Merits are no part of the score: they only protect the most useful peers from rotation, and decay. `starling
-        peers` shows both for a running node, `starling peers bans` the present bans.
+        Starling scores its peers so that it can ignore, disconnect and ban those that misbehave. Each *offence* adds penalty points to a
+        peer's score, which decays by one point every `pointSeconds`. The [settings](#settings) define the score at which each penalty
+        applies. Useful work earns *merits*. Merits don't affect the score; they only [protect a peer's slot](#slot-protection).
 
-        An offence is a fact or a judgement. A fact can be proved by the bytes that the peer has sent. A judgement depends on this
-        node's clock, line or view of the chain, or on what others have told the peer. A rule of judgement removes at most a share of
-        the peers in a time, and never the last one.
+        To see the scores and merits on a running node, run `starling peers`. To list the active bans, run `starling peers bans`.
 
-        For a fact there must be evidence that no third party can have caused: bytes under the MAC of the connection that an honest
-        node never writes, whatever it has received. A response is compared with its request, not with what is known now. The source
-        of a message is kept with it until it is judged. The last column says for each offence whether a third party could have made
-        an honest node commit it.
+        ## Changing the table
 
-        Timeouts, empty responses and slow reading happen between honest nodes whenever a link is bad. These *lapses* are listed in the
-        table below, but aren't logged as offences, and don't affect the score of the peer or its subnet. The one exception is a timeout in an
-        inbound handshake, which counts against the subnet. The points of lapses accumulate per connection, which is closed when they reach
-        `disconnectAt`. The cap on removals by judgement applies here too. To score a lapse as an offence, set its basis to `fact` in a table file.
-
-        A late or empty response doesn't count at all while the peer's upload limit can explain it. The lowest limit is 1 KiB/s, so a peer earns
-        a second of grace for each KiB that it sends, up to five minutes. Each late or empty response costs eight seconds of grace.
-
-        `starling peers table` prints the table as a file. `starling node --reputation-table FILE` reads one, which needs only the
-        lines that differ:
+        `starling peers table` prints the reputation table in its file format. Load your own with `starling node --reputation-table FILE`.
+        The file needs only the entries that you change:
 
             # a slow network
             offence requestTimeout 2 judgement
             merit firstBlock 32
             setting banAt 400
 
-        This page is generated from `Sources/Peers/PeerBook/Reputation`. To write it anew, run the test `ReputationTableTests` with
-        `STARLING_REGENERATE=1` in the environment.
+        ## Provable and subjective offences
+
+        Each offence has a *basis*, which says how strong the evidence is.
+
+        A **fact** is a provable protocol violation. The evidence is data, authenticated by the connection's MAC, that an honest node
+        would never send, regardless of its inputs. A third party therefore can't frame an honest peer. To keep that guarantee, Starling
+        checks a response against the original request rather than against what it has learned since, and tracks the sender of each
+        message until the message is validated.
+
+        A **judgement** is subjective. It depends on this node's clock, network link or view of the chain, or on data that the peer
+        received from others. Each judgement rule can remove at most `removalPercent` of the peers per `removalWindowSeconds`, and never
+        removes the last peer.
+
+        A **lapse** is a judgement that honest peers trigger on a bad link: a timeout, an empty response or slow reading. Lapses aren't
+        logged as offences, and don't affect the score of the peer or its subnet. The only exception is an inbound handshake timeout,
+        which counts against the subnet. Lapse points accumulate per connection instead, and the connection is closed when they reach
+        `disconnectAt`, subject to the same removal limit. To score a lapse as an offence, set its basis to `fact` in your table file.
+
+        A late or empty response is excused if the peer's upload limit could explain it. The lowest upload limit is 1 KiB/s, so a peer
+        earns one second of grace for each KiB that it sends, up to five minutes. Each late or empty response uses up eight seconds.
+
+        <!-- Generated from Sources/Peers/PeerBook/Reputation. To regenerate: STARLING_REGENERATE=1 swift test --filter ReputationTableTests -->
 
         """
 }
@@ -90,29 +100,29 @@ extension ReputationTable {
 extension Offence {
     fileprivate var summary: String {
         switch self {
-        case .malformedMessage: "a payload that isn't the RLP of its message"
-        case .unknownMessageID: "a message id that the capability doesn't use"
-        case .oversizedMessage: "more bytes or elements than allowed"
-        case .protocolBreach: "a message that breaks a rule of its protocol"
-        case .unsolicitedResponse: "a response without a request"
-        case .uselessResponse: "an empty response, or one without the requested data"
-        case .invalidResponse: "a response that is provably false"
-        case .falseCompactBlock: "a compact block that doesn't match its header"
-        case .requestTimeout: "no response in time"
-        case .invalidHeader: "a header that breaks a rule of the chain"
-        case .invalidBlock: "a block that breaks a rule of the chain"
-        case .invalidTransaction: "a transaction that can never be valid"
-        case .invalidMessage: "a topic's message that the owner of the topic rejects"
-        case .brokenPromise: "a message that was announced and not delivered"
-        case .backoffBreach: "a graft to a mesh before the back-off is over"
-        case .spam: "more messages of an allowed kind than the limit"
-        case .wrongFork: "another network, genesis or fork"
-        case .badHandshake: "the key exchange or Hello failed"
-        case .handshakeTimeout: "no key exchange or Hello in time"
-        case .badFrame: "corrupt compression, or a message id beyond all ranges, in a frame with a valid MAC"
-        case .connectionTimeout: "a session that fell silent without a Disconnect"
-        case .slowReader: "a peer that reads too slowly"
-        case .unreachable: "a dial that reached nobody; the back-off of dials deals with it"
+        case .malformedMessage: "The payload is not valid RLP for its message type."
+        case .unknownMessageID: "The message id is not defined by the capability."
+        case .oversizedMessage: "The message exceeds a size or element limit."
+        case .protocolBreach: "The message violates a rule of its protocol."
+        case .unsolicitedResponse: "The response matches no request."
+        case .uselessResponse: "The response is empty or lacks the requested data."
+        case .invalidResponse: "The response is provably wrong."
+        case .falseCompactBlock: "A compact block doesn't match its header."
+        case .requestTimeout: "A request timed out."
+        case .invalidHeader: "A header violates a consensus rule."
+        case .invalidBlock: "A block violates a consensus rule."
+        case .invalidTransaction: "A transaction can never become valid."
+        case .invalidMessage: "The topic's owner rejected a gossip message."
+        case .brokenPromise: "The peer announced a message but didn't deliver it."
+        case .backoffBreach: "The peer grafted onto a mesh during its backoff period."
+        case .spam: "The peer exceeded the rate limit for a message type."
+        case .wrongFork: "The peer has a different network id, genesis block or fork id."
+        case .badHandshake: "The key exchange or Hello failed."
+        case .handshakeTimeout: "The key exchange or Hello timed out."
+        case .badFrame: "A frame with a valid MAC has corrupt compression or an out-of-range message id."
+        case .connectionTimeout: "The session went silent without a Disconnect message."
+        case .slowReader: "The peer reads too slowly."
+        case .unreachable: "A dial failed. Dial backoff handles this case."
         }
     }
 }
@@ -121,35 +131,38 @@ extension Offence {
     /// Whether a third party could have made an honest node commit the offence.
     fileprivate var otherCause: String {
         switch self {
-        case .malformedMessage: "no: the peer encodes its own messages, and decodes what it relays"
-        case .unknownMessageID: "no: the ids are agreed in Hello on this connection"
-        case .oversizedMessage: "no: the protocol has the limits, and messages are checked before they are relayed"
+        case .malformedMessage: "No. A peer encodes its own messages and decodes messages before forwarding them."
+        case .unknownMessageID: "No. Message ids are negotiated in this connection's Hello."
+        case .oversizedMessage:
+            "No. The limits are part of the protocol, and messages are checked before they are forwarded."
         case .protocolBreach:
-            "no: only for rules about the peer's own messages on this connection. An index of a closed topic, or slots of a block that "
-                + "it knows in another form, are no breach"
+            "No. The rules cover only the peer's own messages on this connection. Using the index of a closed topic, "
+                + "or requesting slots of a block that the peer knows in a different form, is not a violation."
         case .unsolicitedResponse:
-            "no: requests belong to the connection, and a late response is recognized for minutes"
-        case .uselessResponse: "yes: the peer may have pruned or reorganized its chain, or know less than this node"
-        case .invalidResponse: "no: it is compared with its request; hashes and links prove it"
+            "No. Requests are tracked per connection, and late responses are recognized for several minutes."
+        case .uselessResponse: "Yes. The peer may have pruned or reorganized its chain, or be behind this node."
+        case .invalidResponse: "No. The response is checked against its request, using hashes and parent links."
         case .falseCompactBlock:
-            "no: the peer makes it from a block that it has validated; it is compared with the block that has the header's roots"
-        case .requestTimeout: "yes: anyone who overloads the peer, or either node's link"
-        case .invalidHeader: "yes, at a fork: honest nodes validate headers by the rules that they know"
+            "No. The peer builds it from a block that it has validated, "
+                + "and it is compared with the block that matches the header's roots."
+        case .requestTimeout: "Yes, by overloading the peer or either node's link."
+        case .invalidHeader: "Yes, at a hard fork. Honest nodes validate headers under the rules that they know."
         case .invalidBlock:
-            "yes, at a fork; errors that only execution finds aren't charged, since blocks are relayed before it"
-        case .invalidTransaction: "yes: the peer's own rules may allow it"
-        case .invalidMessage: "yes: two versions of the topic's owner may differ"
-        case .brokenPromise: "yes: the message may be slow, or expired by then"
-        case .backoffBreach: "yes: a graft and a prune may cross"
-        case .spam: "yes: the peer relays what many have sent it"
-        case .wrongFork: "no, but one of the two nodes may not know the fork"
-        case .badHandshake: "yes, before a frame with a valid MAC: it is charged to the subnet, or to nobody"
-        case .handshakeTimeout: "as for `badHandshake`: a key exchange can be recorded and replayed"
+            "Yes, at a hard fork. Errors found only by execution aren't penalized, because blocks are forwarded before execution."
+        case .invalidTransaction: "Yes. The peer's own rules may allow the transaction."
+        case .invalidMessage: "Yes. Two versions of the topic's owner may validate differently."
+        case .brokenPromise: "Yes. The message may be delayed, or may have expired."
+        case .backoffBreach: "Yes. A graft and a prune can cross in flight."
+        case .spam: "Yes. The peer forwards messages from many senders."
+        case .wrongFork: "No, but one of the two nodes may be missing a fork."
+        case .badHandshake: "Yes, until the first frame with a valid MAC. Before that, at most the subnet is penalized."
+        case .handshakeTimeout: "Yes. As with `badHandshake`, a key exchange can be recorded and replayed."
         case .badFrame:
-            "no: the MAC is valid. An invalid MAC is no offence: whoever can write into the TCP connection can cause it"
-        case .connectionTimeout: "yes: anyone who can cut the link"
-        case .slowReader: "yes: anyone who can congest the link"
-        case .unreachable: "yes: anybody can announce a false address, so it has no points"
+            "No, because the MAC is valid. An invalid MAC is not an offence, "
+                + "since an attacker who can inject TCP data could cause one."
+        case .connectionTimeout: "Yes, by cutting the link."
+        case .slowReader: "Yes, by congesting the link."
+        case .unreachable: "Yes. Any node can advertise a false address, so this carries no points."
         }
     }
 }
@@ -157,11 +170,12 @@ extension Offence {
 extension Merit {
     fileprivate var summary: String {
         switch self {
-        case .firstBlock: "a valid block that no other peer has delivered before"
+        case .firstBlock: "The peer was the first to deliver a valid block."
         case .firstTransaction:
-            "an accepted transaction that no other peer has delivered before; it shows that a peer isn't idle, and protects no slot"
-        case .includedTransaction: "such a transaction that a block has included since"
-        case .usefulResponse: "a response that isn't empty; its bytes and its latency count as well"
+            "The peer was the first to deliver a transaction that the pool accepted. "
+                + "This marks the peer as active, but doesn't protect its slot."
+        case .includedTransaction: "A transaction that the peer delivered first was later included in a block."
+        case .usefulResponse: "The peer sent a non-empty response. Its size and latency are tracked too."
         }
     }
 }
