@@ -27,6 +27,9 @@ struct SettingsFile {
     init(_ text: [UInt8], named path: String, _ table: OptionTable) { read(text, path, table) }
 
     private mutating func read(_ text: [UInt8], _ path: String, _ table: OptionTable) {
+        if let foreign = ForeignConfig(text) {
+            return mistakes.append(SettingMistake(source: nil, problem: foreign.message(path: path)))
+        }
         do throws(TOMLError) {
             for entry in try TOMLReader.read(text) {
                 do throws(SettingMistake) {
