@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Cluster
+import EthCrypto
 import EthNode
 import EthService
 import Files
@@ -58,6 +59,8 @@ struct NodeRun {
         _ = try states.apply(to: ChainStore(store))
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)
+        let validators: Task<Void, Never> = watchValidators(of: service, store)
+        defer { validators.cancel() }
         var reporting: Task<Void, Never>?
         do {
             try await service.register(setup.chain)
@@ -125,6 +128,17 @@ struct NodeRun {
                     + "\(setup.network.name) has another one")
         }
         return Task { [log] in await program.run { log.logger.info("consensus: \($0)") } }
+    }
+
+    /// Starts logging changes of the validator set.
+    private func watchValidators(of service: NodeService, _ store: RocksStore) -> Task<Void, Never> {
+        let watch: ValidatorSetWatch = ValidatorSetWatch(
+            ChainStore(store), rules: setup.chain.rules, own: setup.signer?.publicKey.address)
+        let events: AsyncStream<EthNodeEvent> = service.events(of: EthNode.self)
+        return Task { [log] in
+            var watch: ValidatorSetWatch = watch
+            await watch.run(on: events, logger: log.logger(of: .chain))
+        }
     }
 
     private func hasFailed(_ store: RocksStore) -> Bool { store.failure.map { !$0.isTemporary } ?? false }

@@ -146,13 +146,13 @@ struct NodeLog {
         if let event = event.event(of: EthNode.self) { return line(of: event) }
         return switch event {
         case .peerConnected(let peer, let capabilities):
-            // This node can't limit who dials it, so there may be any number of peers.
+            // Each direction has its own rate limit, so that a flood of inbound connections can't hide outbound peers.
             .limited(
-                peer.isInbound ? .debug : .info, "peer out", of: peer,
-                "peer \(peer) \(peer.isInbound ? "in" : "out") \(peer.clientID) "
+                .info, "\(peer.direction) peer connected", of: peer,
+                "peer \(peer) connected (\(peer.direction)): \(peer.clientID) "
                     + capabilities.map(\.description).joined(separator: " "))
         case .peerDisconnected(let peer, let cause):
-            .limited(peer.isInbound ? .debug : .info, "peer left", of: peer, "peer \(peer) left: \(cause)")
+            .limited(.info, "\(peer.direction) peer left", of: peer, "peer \(peer) left: \(cause)")
         case .connectionRefused(let endpoint, let reason):
             .limited(.debug, "connection refused", "connection with \(endpoint) refused: \(reason)")
         case .offence(let peer, .wrongFork):
@@ -221,6 +221,10 @@ struct NodeLog {
         case .failed(let text): .limited(.error, "the disk failed", "\(text)")
         }
     }
+}
+
+extension Peer {
+    fileprivate var direction: String { isInbound ? "inbound" : "outbound" }
 }
 
 extension NodeLog {
