@@ -13,11 +13,18 @@ struct RPCTarget: ParsableArguments {
 
     /// Calls a method. Failures become messages with a remedy.
     func call(_ method: String, _ parameters: [String] = []) async throws -> RPCClient.Reply {
+        try await withClient { try await $0.call(method, parameters) }
+    }
+
+    /// Runs `body` with a client of the node. Failures become messages with a remedy.
+    func withClient<Value>(_ body: (RPCClient) async throws -> Value) async throws -> Value {
         guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
             throw ValidationError("--rpc \(rpc): write http://<host>:<port>")
         }
         do {
-            return try await RPCClient(url: url).call(method, parameters)
+            return try await body(RPCClient(url: url))
+        } catch let status as ExitCode {
+            throw status
         } catch let error as RPCClient.Failure {
             throw CleanExit.failure("starling: \(error)")
         } catch {

@@ -88,7 +88,8 @@ struct RootCommand: AsyncParsableCommand {
         version: Version.full,
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
-            LoadCommand.self, PeersCommand.self, TransactionCommand.self, ReplayCommand.self, AppCommand.self,
+            LoadCommand.self, PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, ReplayCommand.self,
+            AppCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self,
             ChaosCommand.self,

@@ -1,0 +1,109 @@
+import ArgumentParser
+import Chain
+import Cluster
+import EthCrypto
+import NodeRPC
+import Primitives
+
+struct ValidatorsCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "validators",
+        abstract: "List the validators of a Clique, QBFT or IBFT 2 chain, and vote on changes.",
+        discussion: """
+            A validator is added or removed once more than half of the current validators have voted for it, so run the same \
+            command against each of their nodes. Each node casts its vote in the blocks that it proposes.
+
+            Voting needs the namespace of the consensus in the node's --http.api, for example --http.api eth,net,admin,qbft.
+            """,
+        subcommands: [List.self, Add.self, Remove.self, Discard.self], defaultSubcommand: List.self)
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the validators, and the pending votes of this node.")
+
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws { try await ValidatorsCommand.show(at: target) }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(abstract: "Vote to add a validator.")
+
+        @OptionGroup var ballot: Ballot
+
+        func run() async throws { try await ballot.submit(adds: true) }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(abstract: "Vote to remove a validator.")
+
+        @OptionGroup var ballot: Ballot
+
+        func run() async throws { try await ballot.submit(adds: false) }
+    }
+
+    struct Discard: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Discard this node's pending vote on an address.")
+
+        @OptionGroup var ballot: Ballot
+
+        func run() async throws { try await ballot.submit(adds: nil) }
+    }
+
+    /// The address to vote on, and the node that votes.
+    struct Ballot: ParsableArguments {
+        @Argument(help: "Address of the validator, as 'key show' prints it.", transform: { try Ballot.parse($0) })
+        var address: Address
+
+        @OptionGroup var target: RPCTarget
+
+        private static func parse(_ text: String) throws -> Address {
+            guard let address = Address(hex: text) else { throw ValidationError("use 0x and 40 hexadecimal digits") }
+            let digits: Substring = text.suffix(40)
+            let isMixedCase: Bool = digits.contains(where: \.isUppercase) && digits.contains(where: \.isLowercase)
+            guard !isMixedCase || digits == address.checksummed.suffix(40) else {
+                throw ValidationError("the EIP-55 checksum doesn't match; check the address for a typo")
+            }
+            return address
+        }
+
+        /// Sets the node's vote, or discards it if `adds` is nil. Then prints the validators and pending votes.
+        func submit(adds: Bool?) async throws {
+            let api: VotingAPI = try await VotingAPI.detect(at: target).api
+            _ = try await target.withClient {
+                try await $0.call(adds == nil ? api.discard : api.propose, ["\(address)"], flag: adds)
+            }
+            try await ValidatorsCommand.show(at: target)
+        }
+    }
+
+    private static func show(at target: RPCTarget) async throws {
+        let (api, validators): (VotingAPI, [JSON]) = try await VotingAPI.detect(at: target)
+        let votes: JSON = try await target.call(api.pendingVotes).json
+        guard target.json else { return print(text(api.consensus, validators: validators, votes: votes)) }
+        let result: JSON = [
+            "consensus": .string(api.consensus), "validators": .array(validators), "pendingVotes": votes,
+        ]
+        printJSON(String(decoding: result.encoded, as: UTF8.self))
+    }
+
+    /// Formats the validators, and the votes: an object that maps addresses to true (add) or false (remove).
+    static func text(_ consensus: String, validators: [JSON], votes: JSON) -> String {
+        let addresses: [Address] = validators.compactMap { $0.string.flatMap { Address(hex: $0) } }
+        var lines: [String] = ["\(addresses.count) \(addresses.count == 1 ? "validator" : "validators") (\(consensus))"]
+        lines += addresses.map { "  \($0.checksummed)" }
+        guard case .object(let members) = votes, !members.isEmpty else {
+            return (lines + ["This node has no pending votes."]).joined(separator: "\n")
+        }
+        lines.append("Pending votes of this node (a change needs \(addresses.count / 2 + 1) of \(addresses.count))")
+        for member in members {
+            guard let address = Address(hex: member.name) else { continue }
+            let adds: Bool = member.value == .bool(true)
+            let note: String =
+                addresses.contains(address) != adds ? "" : adds ? "  already a validator" : "  not a validator"
+            lines.append("  " + (adds ? "add" : "remove").padding(to: 8) + address.checksummed + note)
+        }
+        return lines.joined(separator: "\n")
+    }
+}
