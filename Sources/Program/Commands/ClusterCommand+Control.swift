@@ -1,5 +1,6 @@
 import ArgumentParser
 import Cluster
+import Faults
 import Foundation
 
 // Subcommands that control a running cluster from another terminal.
@@ -22,31 +23,53 @@ extension ClusterCommand {
     }
 
     struct Nodes: ParsableArguments {
-        @Argument(help: "Node, such as node3 or 3.")
+        static let forms: String =
+            "Nodes: node3 or 3, a range such as 2-5, all, signers, or a region; join them with commas."
+
+        /// The states of a node whose process doesn't serve requests.
+        static let downStates: Set<String> = ["starting", "no answer", "paused", "stopping", "stopped", "dead"]
+
+        @Argument(help: ArgumentHelp(forms, valueName: "nodes"))
         var node: [String]
 
         @OptionGroup var target: Target
 
-        /// Sends a command, waits until each node has reached one of the states, and prints the states.
+        /// Resolves node selectors as faults do. `all` leaves out other clients, whose processes the cluster doesn't control.
+        static func names(_ selectors: [String], in roster: Roster) throws(Misstatement) -> [String] {
+            let selected: [Int] = try roster.select(selectors.joined(separator: ",")).sorted()
+            if selectors != ["all"], let other = selected.first(where: { $0 >= roster.ownCount }) {
+                throw Misstatement(
+                    "\(roster.names[other]) is another client, whose process the cluster doesn't control; use 'cluster disrupt "
+                        + "isolate' to cut it off")
+            }
+            return selected.filter { $0 < roster.ownCount }.map(Roster.name)
+        }
+
+        /// Sends a command, waits until each node has reached its target state or is dead, and prints the states.
         ///
         /// - Parameters:
-        ///   - states: the states that the command should lead to.
-        ///   - failing: the states in which waiting is useless.
         ///   - seconds: the maximum time to wait.
-        func carryOut(
-            _ command: ControlRequest.Command, _ parent: ClusterCommand, until states: Set<String>,
-            failing: Set<String> = [], seconds: Double
+        ///   - isDone: whether a state is the one that the command should lead to.
+        func perform(
+            _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until isDone: (String) -> Bool
         ) async throws {
-            let reply = try target.ask(ControlRequest(command, nodes: node), parent)
-            let names = Set(node.flatMap { [$0, "node" + $0] })
-            var nodes = reply.nodes.filter { names.contains($0.name) }
+            let roster: Roster = try target.ask(ControlRequest(.status), parent).names
+            let names: [String]
+            do throws(Misstatement) {
+                names = try Self.names(node, in: roster)
+            } catch {
+                throw CleanExit.failure("cluster: \(error)")
+            }
+            var nodes = try target.ask(ControlRequest(command, nodes: names), parent).nodes.filter {
+                names.contains($0.name)
+            }
             let limit = Date().addingTimeInterval(seconds)
-            while !nodes.allSatisfy({ states.contains($0.state) || failing.contains($0.state) }), Date() < limit {
+            while !nodes.allSatisfy({ isDone($0.state) || $0.state == "dead" }), Date() < limit {
                 try await Task.sleep(nanoseconds: 200_000_000)
                 nodes = try target.ask(ControlRequest(.status), parent).nodes.filter { names.contains($0.name) }
             }
             for node in nodes { print("\(node.name): \(node.state)" + (node.note.map { " (\($0))" } ?? "")) }
-            guard nodes.allSatisfy({ states.contains($0.state) }) else { throw ExitCode(1) }
+            guard nodes.allSatisfy({ isDone($0.state) }) else { throw ExitCode(1) }
         }
     }
 
@@ -91,7 +114,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.carryOut(.stop, parent, until: ["stopped"], failing: ["dead"], seconds: 60)
+            try await nodes.perform(.stop, parent, seconds: 60) { $0 == "stopped" }
         }
     }
 
@@ -102,7 +125,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.carryOut(.start, parent, until: ["up", "syncing"], failing: ["dead"], seconds: 120)
+            try await nodes.perform(.start, parent, seconds: 120) { !Nodes.downStates.contains($0) }
         }
     }
 
@@ -113,7 +136,7 @@ extension ClusterCommand {
         @OptionGroup var nodes: Nodes
         @ParentCommand var parent: ClusterCommand
 
-        func run() async throws { try await nodes.carryOut(.pause, parent, until: ["paused"], seconds: 10) }
+        func run() async throws { try await nodes.perform(.pause, parent, seconds: 10) { $0 == "paused" } }
     }
 
     struct Resume: AsyncParsableCommand {
@@ -123,8 +146,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.carryOut(
-                .resume, parent, until: ["up", "syncing", "starting"], failing: ["dead"], seconds: 30)
+            try await nodes.perform(.resume, parent, seconds: 30) { $0 == "starting" || !Nodes.downStates.contains($0) }
         }
     }
 }
