@@ -72,13 +72,13 @@ struct OwnConsensusTests {
     @Test(arguments: ["rotation", "hotstuff", "stake", "lottery"])
     func theExamplesHold(program: String) throws {
         let (status, text) = try run(program, ["verdict", "--schedules", "200", "--validators", "4,7"])
-        #expect(status == 0 && text.hasPrefix("\(program) holds: 200 schedules"), "\(text)")
+        #expect(status == 5 && text.hasPrefix("\(program) is inconclusive: 200 schedules"), "\(text)")
     }
 
     /// The example as it is, with all validators for a quorum, and with an exception.
     @Test(
         arguments: [
-            ("", "", "program holds"),
+            ("", "", "program is inconclusive"),
             ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
             ("len(blocks) == 3 and ", "", "IndexError"),
         ] as [(String, String, String)])
@@ -92,7 +92,7 @@ struct OwnConsensusTests {
         try with("python3", file.path) { socket in
             let (status, text) = try run(
                 "starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
-            #expect(status == (old.isEmpty ? 0 : 1) && text.contains(expected), "\(text)")
+            #expect(status == (old.isEmpty ? 5 : 1) && text.contains(expected), "\(text)")
         }
     }
 
@@ -107,6 +107,26 @@ struct OwnConsensusTests {
     func whatCannotBeJudgedIsRefused(options: [String], reason: String) throws {
         let (status, text) = try run("starling", ["verdict"] + options)
         #expect(status != 0 && text.contains(reason), "\(text)")
+    }
+
+    @Test(
+        arguments: [
+            ["simulate", "no-quorum", "--consensus", "program"], ["simulate", "no-quorum", "--consensus", "external"],
+            ["chaos", "--seeds", "1", "--consensus", "program-solo"], ["cluster", "--consensus", "external"],
+            ["cluster", "run", "no-quorum", "--consensus", "program"],
+            ["simulate", "no-quorum", "--consensus", "qbft", "--consensus-program", "/"],
+        ] as [[String]])
+    func aMissingPluginIsRefusedUpFront(arguments: [String]) throws {
+        let (status, text) = try run("starling", arguments)
+        #expect(status == 64 && text.contains("--consensus-program"), "\(text)")
+    }
+
+    @Test func aPluginRunsInTheSimulator() throws {
+        try with("python3", Self.root.path + "/Examples/consensus-program/streamlet.py") { socket in
+            let (status, text) = try run("starling", ["simulate", "no-quorum", "--consensus-program", socket])
+            #expect(status != 3 && text.contains("ok   all chains agree"), "\(text)")
+            #expect(text.contains(/up to block [1-9]/), "\(text)")
+        }
     }
 
     /// Runs a consensus program for the time of `body`, which gets its socket.

@@ -53,7 +53,7 @@ def verdict(program: Path, number: int, consensus: str, options: list[str]) -> S
         text=True,
         check=False,
     )
-    if done.returncode not in (0, 1) or not done.stdout:
+    if done.returncode not in (0, 1, 5) or not done.stdout:
         sys.exit(f"mistake {number}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
     count = re.search(r"([\d,]+) schedules", done.stdout.split("\n")[0])
     failure = re.search(r"(?m)^([A-Z][a-z ]+): .*\.\n\n  1\. ", done.stdout)

@@ -109,6 +109,19 @@ struct VerdictTests {
         #expect(verdict.tally.schedules == 150 && verdict.tally.forgeries > 100 && verdict.recovery != nil)
     }
 
+    @Test func anInterruptedSearchKeepsItsReportAndIsInconclusive() {
+        final class Flag: Sendable { let isSet = Atomic(false) }
+        let flag = Flag()
+        var plan = ConsensusVerdict.Plan()
+        plan.isInterrupted = { flag.isSet.load(ordering: .relaxed) }
+        let verdict = ConsensusVerdict(of: Contender(Clique.self), plan) { _, _ in
+            flag.isSet.store(true, ordering: .relaxed)
+        }
+        #expect(verdict.holds && verdict.wasInterrupted && !verdict.isConclusive && verdict.paces.count == 1)
+        let report = "\(verdict)"
+        #expect(report.hasPrefix("clique is inconclusive: 32 schedules") && report.contains("Interrupted"), "\(report)")
+    }
+
     @Test func theSameSeedGivesTheSameReport() {
         let reports = [UInt64(1), 1, 2].map { "\(ConsensusVerdict(of: Clique.self, schedules: 100, seed: $0))" }
         #expect(reports[0] == reports[1] && reports[0] != reports[2])

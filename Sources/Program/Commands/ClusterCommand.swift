@@ -26,7 +26,8 @@ struct ClusterCommand: AsyncParsableCommand {
             a new cluster.
             """,
         subcommands: [
-            Status.self, Info.self, Stop.self, Start.self, Pause.self, Resume.self, Disrupt.self, Assert.self, Run.self,
+            Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self, Disrupt.self,
+            Assert.self, Run.self,
             Join.self, Down.self, Export.self,
         ])
 
@@ -276,6 +277,7 @@ struct ClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let options = try clusterOptions()
+        try requirePlugin(of: consensus ?? datadir.flatMap { StoredCluster(in: $0)?.consensus })
         let signals = SignalTrap(alsoAtHangUp: true)
         if background.isWanted { throw try background.start(options, signals) }
         do {

@@ -46,6 +46,9 @@ struct SimulateCommand: ParsableCommand {
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
+    @Option(help: ExternalConsensus.help, completion: .file())
+    var consensusProgram: String?
+
     @Option(help: ArgumentHelp("Number of nodes. Default: that of the scenario.", valueName: "count"))
     var nodes: Int?
 
@@ -143,6 +146,10 @@ struct SimulateCommand: ParsableCommand {
             throw ValidationError("the name of a scenario is missing; --list shows all")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
+        guard consensusProgram == nil || ![TwinsOptions.name, CrawlOptions.name].contains(scenario) else {
+            throw ValidationError(
+                "--consensus-program needs a scenario; '\(StarlingProgram.name) verdict' tests a plugin with twins")
+        }
         guard seeds == nil || Self.range(seeds ?? "") != nil else {
             throw ValidationError("--seeds must be FROM..TO, such as 1..20")
         }
@@ -191,6 +198,8 @@ struct SimulateCommand: ParsableCommand {
         StarlingProgram.plugins.first { $0.title == consensus ?? Clique.title }
     }
 
+    private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
+
     private func chosen() throws -> Scenario {
         var chosen = try ScenarioFolder.scenario(scenario ?? "")
         if let nodes {
@@ -202,7 +211,10 @@ struct SimulateCommand: ParsableCommand {
             chosen.signers = min(chosen.signers, nodes)
         }
         if let maxPeers { chosen.maxPeers = maxPeers }
-        try chosen.chooseConsensus(consensus)
+        let namesPlugin: Bool = chosen.consensusName.map(ExternalConsensus.isRequired) ?? false
+        try chosen.chooseConsensus(consensus ?? (namesPlugin ? nil : external.impliedConsensus))
+        try external.check(chosen.consensus.title, inVirtualTime: true)
+        chosen.contender = external.contender(chosen.consensus)
         if let duration { chosen.seconds = duration }
         if let diskFaults { chosen.addDiskFaults(diskFaults) }
         return chosen
@@ -217,7 +229,7 @@ struct SimulateCommand: ParsableCommand {
         if let diskFaults { words.append("--disk-faults \(diskFaults)") }
         if let consensus { words.append("--consensus \(consensus)") }
         if crypto != .plain { words.append("--crypto \(crypto.rawValue)") }
-        return words.joined(separator: " ")
+        return words.joined(separator: " ") + external.option
     }
 
     private func run(_ scenario: Scenario, _ seed: UInt64) throws -> Int32 {

@@ -1,18 +1,24 @@
 import ArgumentParser
 import Consensus
-import EthService
 import Foundation
 import Trials
 
 struct VerdictCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verdict", abstract: "Search a consensus for mistakes, and measure its pace.",
+        commandName: "verdict",
+        abstract: "Fuzz a consensus protocol for safety and liveness bugs, and measure its performance.",
         discussion: """
-            Validators run in virtual time while messages are lost, late or forged, nodes restart, clocks are wrong, and the faulty \
-            ones run twice. No two blocks of a height may become final, nobody honest may be blamed, no node may trap, and after \
-            the faults the chain must go on.
+            A coverage-guided fuzzer runs the validators in virtual time under fault schedules: lost, delayed and forged messages, \
+            restarts, clock skew, and Byzantine validators that run as twins. It checks that no conflicting blocks are finalized, no \
+            honest validator is penalized, no node crashes, and the chain resumes after the faults.
 
-            A failure is shrunk to its fewest steps, and drawn. The exit code is then 1. See docs/guides/fuzzer.md.
+            A failing schedule is minimized and shown as a sequence chart. See docs/guides/fuzzer.md.
+
+            Exit codes:
+              0    No bug was found in at least \(ConsensusVerdict.minSchedules) schedules.
+              1    A bug was found.
+              5    Inconclusive: no bug was found, but fewer schedules ran.
+              130  Interrupted by Ctrl-C. The report covers the schedules that ran.
             """)
 
     @Option(
@@ -20,10 +26,7 @@ struct VerdictCommand: ParsableCommand {
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "Unix socket of a program that is the consensus (docs/specs/consensus-plugin.md).", valueName: "path"),
-        completion: .file())
+    @Option(help: ExternalConsensus.help, completion: .file())
     var consensusProgram: String?
 
     @Option(help: ArgumentHelp("Time for all of it. Default: 60, unless --schedules is given.", valueName: "count"))
@@ -50,6 +53,8 @@ struct VerdictCommand: ParsableCommand {
     @Flag(help: "With --repeat: let a trap end the program, so that Swift names its line.")
     var backtrace = false
 
+    private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
+
     private var sizes: [Int] { validators.split(separator: ",", omittingEmptySubsequences: false).map { Int($0) ?? 0 } }
 
     func validate() throws {
@@ -64,37 +69,22 @@ struct VerdictCommand: ParsableCommand {
 
     func run() throws {
         let plugin = try plugin()
-        var (contender, command) = (Contender(plugin), "\(StarlingProgram.name) verdict --consensus \(plugin.title)")
-        if let path = consensusProgram {
-            guard (try? FileManager.default.attributesOfItem(atPath: path))?[.type] as? FileAttributeType == .typeSocket
-            else {
-                throw CleanExit.failure(
-                    "verdict: \(path) isn't a socket; start the program first, and name the socket that it listens on")
-            }
-            let program = LockstepProgram(path: path)
-            (contender.driver, contender.isLost) = (program.driver, { program.isLost })
-            command += " --consensus-program " + ConsensusVerdict.Failure.quoted(path)
-        }
+        let contender: Contender = external.contender(plugin)
+        let command: String = "\(StarlingProgram.name) verdict --consensus \(plugin.title)" + external.option
         try repeated.map { try runAgain($0, contender, command) } ?? search(contender, command)
     }
 
     private func plugin() throws -> any ConsensusPlugin.Type {
         let own = StarlingProgram.ownPlugins.map { $0.title }
-        let name = consensus ?? (consensusProgram != nil ? QuorumSealing.title : own.count == 1 ? own[0] : nil)
+        let name = consensus ?? external.impliedConsensus ?? (own.count == 1 ? own[0] : nil)
         guard let plugin = StarlingProgram.plugins.first(where: { $0.title == name }) else {
             throw ValidationError(
                 "name a consensus, such as --consensus \(own.first ?? QBFT.title), or a --consensus-program")
         }
-        let forPrograms = ConsensusProgram.plugins.map { $0.title }
-        let obstacle =
-            switch (plugin.title, consensusProgram) {
-            case (ProofOfWork.title, _): "has no validators, whom a verdict is about"
-            case (External.title, _): "is for programs that read their own clocks, so it doesn't run in virtual time"
-            case (let title, nil): forPrograms.contains(title) ? "needs --consensus-program" : ""
-            case (let title, _):
-                forPrograms.contains(title) ? "" : "takes no program; name \(forPrograms.joined(separator: " or "))"
-            }
-        guard obstacle.isEmpty else { throw ValidationError("--consensus \(plugin.title) \(obstacle)") }
+        guard plugin.title != ProofOfWork.title else {
+            throw ValidationError("--consensus \(plugin.title) has no validators, and the fuzzer tests their agreement")
+        }
+        try external.check(plugin.title, inVirtualTime: true)
         return plugin
     }
 
@@ -103,11 +93,15 @@ struct VerdictCommand: ParsableCommand {
         plan.time = (seconds ?? (schedules == nil ? 60 : nil)).map { .seconds($0) }
         (plan.schedules, plan.seed, plan.keepsGoing, plan.isGuided) = (schedules ?? .max, seed, keepGoing, !plain)
         plan.sizes = Set(sizes).subtracting([4]).sorted()
+        let signals: SignalTrap = SignalTrap()
+        plan.isInterrupted = { signals.wasCaught }
         let bar = ProgressBar(isShown: true)
         let verdict = ConsensusVerdict(of: contender, plan) { bar.update($0, $1) }
         bar.clear()
         print(verdict.report(command: command))
         if !verdict.holds { throw ExitCode.failure }
+        if verdict.wasInterrupted { throw ExitCode(130) }
+        if !verdict.isConclusive { throw ExitCode(5) }
     }
 
     private func runAgain(_ schedule: String, _ contender: Contender, _ command: String) throws {

@@ -51,8 +51,15 @@ public struct ConsensusVerdict: Sendable {
         package var isGuided = true
         /// Whether to look for other kinds of failures after the first one.
         package var keepsGoing = false
+        /// Polled from any thread. Once it is true, the search stops and keeps its results so far.
+        package var isInterrupted: @Sendable () -> Bool = { false }
 
         package init() {}
+
+        /// Returns a check for whether the run is interrupted or past the deadline.
+        fileprivate func isOver(at deadline: ContinuousClock.Instant?) -> @Sendable () -> Bool {
+            { isInterrupted() || deadline.map { ContinuousClock.now > $0 } ?? false }
+        }
     }
 
     /// What the trials of a search have added up to.
@@ -81,6 +88,14 @@ public struct ConsensusVerdict: Sendable {
     /// Whether the consensus declares blocks final. If not, its safety is only that no honest validator is blamed.
     public private(set) var hasFinalBlocks = false
     package private(set) var tally = Tally()
+    /// Whether `Plan.isInterrupted` cut the run short.
+    package private(set) var wasInterrupted: Bool = false
+
+    /// The number of schedules below which a search without a failure is inconclusive: some bugs take thousands to find.
+    package static let minSchedules: Int = 2000
+
+    /// Whether a failure was found, or enough schedules ran to report a pass.
+    package var isConclusive: Bool { !holds || tally.schedules >= Self.minSchedules }
 
     /// Whether nothing was found.
     public var holds: Bool { failures.isEmpty }
@@ -102,14 +117,14 @@ public struct ConsensusVerdict: Sendable {
     package init(of contender: Contender, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
         let start = ContinuousClock.now
         title = contender.plugin.title
-        guard let bench = begin(contender, deadline: plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) })
-        else {
-            return
-        }
+        defer { wasInterrupted = plan.isInterrupted() }
+        let firstDeadline: ContinuousClock.Instant? = plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) }
+        guard let bench = begin(contender, until: plan.isOver(at: firstDeadline)) else { return }
         var search = Search(bench, seed: plan.seed, isGuided: plan.isGuided)
         let searchTime = plan.time.map { $0 * (plan.sizes.isEmpty ? 1 : 1 - Self.paceShare) }
         // Each trap leaves a thread behind.
-        while search.tally.schedules < plan.schedules, searchTime.map({ start.duration(to: .now) < $0 }) ?? true,
+        while !plan.isInterrupted(), search.tally.schedules < plan.schedules,
+            searchTime.map({ start.duration(to: .now) < $0 }) ?? true,
             search.found.allSatisfy({ plan.keepsGoing && ![.trap, .endless].contains($0.finding.kind) })
         {
             search.advance(by: plan.schedules - search.tally.schedules)
@@ -121,11 +136,13 @@ public struct ConsensusVerdict: Sendable {
         for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
             progress(1, "shrinking a failure")
             let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 400
-            add(finding, in: bench.shrink(schedule, failing: finding.kind, attempts: attempts), number: number, bench)
+            let smallest: Schedule = bench.shrink(
+                schedule, failing: finding.kind, attempts: attempts, until: plan.isInterrupted)
+            add(finding, in: smallest, number: number, bench)
         }
-        guard holds, !plan.sizes.isEmpty else { return }
+        guard holds, !plan.sizes.isEmpty, !plan.isInterrupted() else { return }
         progress(1 - Self.paceShare, "measuring the pace")
-        measure(contender, plan.sizes, deadline: plan.time.map { .now + $0 * Self.paceShare })
+        measure(contender, plan.sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
     }
 
     /// Runs one schedule, as a failure has named it.
@@ -149,24 +166,25 @@ public struct ConsensusVerdict: Sendable {
     /// Lets four validators run without faults, which shows whether there are final blocks.
     ///
     /// - Returns: nil if that has failed.
-    private mutating func begin(_ contender: Contender, deadline: ContinuousClock.Instant?) -> Bench? {
+    private mutating func begin(_ contender: Contender, until isOver: @escaping @Sendable () -> Bool) -> Bench? {
         var bench = Bench(contender)
         let calm = bench.run(Schedule()) { $0.blocks = 30 }
         (hasFinalBlocks, bench.needsFinality) = (calm.hasFinalBlocks, calm.hasFinalBlocks)
         if let finding = calm.finding {
             add(finding, in: Schedule(healing: finding.kind == .standstill ? 30_000 : 0), number: 0, bench)
         } else {
-            measure(contender, [4], deadline: deadline)
+            measure(contender, [4], until: isOver)
         }
         return holds ? bench : nil
     }
 
-    private mutating func measure(_ contender: Contender, _ sizes: [Int], deadline: ContinuousClock.Instant?) {
+    private mutating func measure(_ contender: Contender, _ sizes: [Int], until isOver: @escaping @Sendable () -> Bool)
+    {
         let results = Mutex([(pace: Pace, outcome: Trial.Outcome)]())
         let largestFirst = sizes.sorted(by: >)
         DispatchQueue.concurrentPerform(iterations: sizes.count) { [hasFinalBlocks] index in
             let result = PaceMeter.measure(
-                contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, deadline: deadline)
+                contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, until: isOver)
             results.withLock { $0.append(result) }
         }
         for (pace, outcome) in results.withLock({ $0 }).sorted(by: { $0.pace.validators < $1.pace.validators }) {

@@ -17,14 +17,15 @@ final class ChaosCampaign: Sendable {
 
     /// Nil for the simulator.
     private let cluster: ClusterOptions?
+    private let external: ExternalConsensus
     private let shrinks: Bool
     private let count: Int
     /// Only processes need an orderly end.
     private let signals: SignalTrap?
     private let tally = Mutex(Tally())
 
-    init(cluster: ClusterOptions?, shrinks: Bool, count: Int) {
-        (self.cluster, self.shrinks, self.count) = (cluster, shrinks, count)
+    init(cluster: ClusterOptions?, external: ExternalConsensus, shrinks: Bool, count: Int) {
+        (self.cluster, self.external, self.shrinks, self.count) = (cluster, external, shrinks, count)
         signals = cluster.map { _ in SignalTrap(alsoAtHangUp: true) }
     }
 
@@ -58,7 +59,9 @@ final class ChaosCampaign: Sendable {
         do throws(FileError) {
             try AtomicFile.write(least.text.utf8, to: least.fileName)
             let command = cluster == nil ? "simulate" : "cluster run"
-            lines.append("to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)")
+            let plugin: String = (cluster != nil && external.socket != nil ? " --" : "") + external.option
+            lines.append(
+                "to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)\(plugin)")
         } catch {
             lines.append("\(error)")
         }
@@ -71,6 +74,7 @@ final class ChaosCampaign: Sendable {
         do {
             var scenario = try playbook.scenario()
             try scenario.chooseConsensus()
+            scenario.contender = external.contender(scenario.consensus)
             return try await verdicts(of: scenario, seed: playbook.seed)?.filter { !$0.holds }
         } catch {
             return isStopped ? nil : [.safe("the run comes to its end", false, "\(error)", "")]

@@ -36,6 +36,9 @@ struct ChaosCommand: AsyncParsableCommand {
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
+    @Option(help: ExternalConsensus.help, completion: .file())
+    var consensusProgram: String?
+
     @Option(help: ArgumentHelp("Number of nodes. Default: 5 to 13.", valueName: "count"))
     var nodes: Int?
 
@@ -65,23 +68,30 @@ struct ChaosCommand: AsyncParsableCommand {
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
     }
 
+    private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
+
+    /// The consensus implementations that the seeds alternate between.
+    private var consensusNames: [String] {
+        (consensus ?? external.impliedConsensus).map { [$0] } ?? [Clique.title, QBFT.title]
+    }
+
     private func playbook(_ seed: UInt64) -> ChaosPlaybook {
-        ChaosPlaybook(
-            seed: seed, consensus: consensus.map { [$0] } ?? [Clique.title, QBFT.title], nodes: nodes, seconds: seconds)
+        ChaosPlaybook(seed: seed, consensus: consensusNames, nodes: nodes, seconds: seconds)
     }
 
     func run() async throws {
         guard let range else { return }
         guard !show else { return print(playbook(range.lowerBound).text, terminator: "") }
+        for name in consensusNames { try external.check(name, inVirtualTime: !processes) }
+        var cluster: ClusterOptions? = processes ? try ClusterCommand.parse([]).clusterOptions() : nil
+        if let consensusProgram { cluster?.nodeOptions += ["--consensus-program", consensusProgram] }
         if processes {
             PublicAddresses.enter()
             if !PublicAddresses.areAvailable {
                 warn("the nodes use loopback addresses instead of public ones, \(PublicAddresses.requirement)")
             }
         }
-        let campaign = ChaosCampaign(
-            cluster: processes ? try ClusterCommand.parse([]).clusterOptions() : nil, shrinks: shrink,
-            count: range.count)
+        let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
         let cores = ProcessInfo.processInfo.activeProcessorCount
         throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1))
     }

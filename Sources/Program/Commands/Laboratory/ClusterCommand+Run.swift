@@ -32,6 +32,7 @@ extension ClusterCommand {
                 guard let playbook else { return try Scenario.list(ScenarioFolder.playbooks) }
                 var scenario = try ScenarioFolder.scenario(playbook)
                 try scenario.chooseConsensus(parent.consensus)
+                try parent.requirePlugin(of: scenario.consensus.title)
                 try await run(scenario)
             } catch let error where error is ScenarioError || error is ClusterError {
                 throw CleanExit.failure("cluster: \(error)")

@@ -6,6 +6,7 @@ public import Links
 package import Primitives
 import Reach
 public import Simulator
+package import Trials
 
 /// A network with its load, its faults and adversaries, and the limits that a run must keep. Times are seconds from the
 /// start.
@@ -72,6 +73,8 @@ public struct Scenario: Sendable {
     var endsEarly = false
     /// The consensus that the file names. The program, which knows its plugins, sets `consensus` by it.
     package var consensusName: String?
+    /// Creates the consensus engines in place of `consensus`, to connect them to an external plugin.
+    package var contender: Contender?
     /// The paths of the values that the file has, such as `network.loss`.
     package var given: Set<String> = []
 

@@ -14,6 +14,7 @@ import PeerBook
 import Primitives
 import SansIO
 import Simulator
+import Trials
 
 /// The chain and the nodes of a scenario, derived from the seed.
 struct ScenarioNetwork {
@@ -128,7 +129,7 @@ struct ScenarioNetwork {
 
     func configuration(_ index: Int, executor: any BlockExecutor) -> ChainNodeConfiguration {
         let key = index < scenario.signers ? keys[index] : nil
-        guard let consensus = scenario.consensus.init(genesis: genesis, key: key) else {
+        guard let consensus = (scenario.contender ?? Contender(scenario.consensus)).driver(genesis, key) else {
             preconditionFailure("a consensus takes the genesis that it has configured")
         }
         var configuration = ChainNodeConfiguration(

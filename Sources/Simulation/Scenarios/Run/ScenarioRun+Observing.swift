@@ -1,3 +1,4 @@
+import Consensus
 import DevP2P
 import EthCrypto
 import EthNode
@@ -50,6 +51,8 @@ extension ScenarioRun {
             guard let id = event.node, let other = indexes[id] else { return }
             observe(event, by: node, of: other, at: elapsed)
         case .offence(_, let offence): tally.offences["\(offence)", default: 0] += 1
+        case .capability(_, let fault as ProgramFault) where tally.pluginFailure == nil:
+            tally.pluginFailure = "the consensus plugin of \(Roster.name(node)) failed: \(fault)"
         default: break
         }
     }

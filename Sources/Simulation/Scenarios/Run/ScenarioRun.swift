@@ -99,6 +99,7 @@ public final class ScenarioRun {
         while let (at, action) = agenda.next(until: scenario.seconds) {
             advance(to: at)
             try perform(action)
+            if let failure = tally.pluginFailure { throw ScenarioError(failure) }
             guard case .sample = action else { continue }
             progress(self)
             if judge.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }

@@ -16,6 +16,8 @@ struct Tally {
     var hearsay = Hearsay()
     var messages: UInt64 = 0
     var failures: [String] = []
+    /// The first failure of an external consensus plugin. It ends the run, whose results would say nothing about the protocol.
+    var pluginFailure: String?
     /// The bytes sent in the busiest second of any honest node.
     var peakBytesPerSecond = 0.0
 

@@ -61,9 +61,9 @@ struct PaceMeter {
         finals = Array(repeating: 0, count: validators)
     }
 
-    /// - Parameter deadline: when to end with what was measured; nil for no limit.
+    /// - Parameter isOver: whether to stop with what was measured so far.
     static func measure(
-        _ contender: Contender, validators: Int, needsFinality: Bool, deadline: ContinuousClock.Instant?
+        _ contender: Contender, validators: Int, needsFinality: Bool, until isOver: @escaping @Sendable () -> Bool
     ) -> (pace: ConsensusVerdict.Pace, outcome: Trial.Outcome) {
         let terms = Trial.Terms(needsFinality: needsFinality, blocks: blocks)
         let trial = Trial(Schedule(validators: validators), Committee(contender, validators: validators), terms)
@@ -78,7 +78,7 @@ struct PaceMeter {
         trial.limits = (seconds: max(20, validators), steps: 500_000 + 200 * validators * validators)
         trial.isEnough = {
             guard network.steps.isMultiple(of: 256) else { return false }
-            if let deadline, ContinuousClock.now > deadline { return true }
+            if isOver() { return true }
             let least = (needsFinality ? meter.finals : meter.heights.map(\.number)).min() ?? 0
             return network.steps > enough.steps && least >= enough.blocks
         }

@@ -7,10 +7,15 @@ extension ConsensusVerdict: CustomStringConvertible {
         let count = "\(Words.count(tally.schedules)) schedules"
         let searched =
             "\(count), \(Words.count(tally.systematic)) of them systematic, reached \(Words.count(tally.states)) states"
-        let head =
-            holds ? "\(title) holds: \(searched)." : "\(title) FAILS\(tally.schedules > 0 ? ", after \(count)" : "")."
-        let caution = holds && tally.schedules < 2000 ? "\nThat is few: some mistakes take thousands." : ""
-        let parts = [head + caution, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
+        var head: String = "\(title) FAILS\(tally.schedules > 0 ? " after \(count)" : "")."
+        if holds { head = "\(title) \(isConclusive ? "passes" : "is inconclusive"): \(searched)." }
+        if !isConclusive {
+            head +=
+                "\nNo bug was found, but a pass needs at least \(Words.count(Self.minSchedules)) schedules. Raise --seconds, or "
+                + "use --schedules \(Self.minSchedules)."
+        }
+        if wasInterrupted { head += "\nInterrupted: this report covers the schedules that ran." }
+        let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
@@ -33,7 +38,8 @@ extension ConsensusVerdict: CustomStringConvertible {
             guard !failed.isEmpty || tally.schedules > 0 else { return nil }
             let result =
                 !failed.isEmpty
-                ? "FAIL  " + failed.joined(separator: "; ") : holds ? "ok    " + text : "      nothing so far"
+                ? "FAIL  " + failed.joined(separator: "; ")
+                : holds ? (isConclusive ? "ok    " : "?     ") + text : "?     no violation so far"
             return "  " + Words.padded(name, to: 10) + result
         }.joined(separator: "\n")
     }

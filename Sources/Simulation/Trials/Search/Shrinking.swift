@@ -1,8 +1,12 @@
 extension Bench {
     /// The simplest schedule found that fails in the same way: with the fewest faults, each as small and short as it can be.
     ///
-    /// - Parameter attempts: the most trials that it may take.
-    func shrink(_ schedule: Schedule, failing kind: ConsensusVerdict.Failure.Kind, attempts: Int) -> Schedule {
+    /// - Parameters:
+    ///   - attempts: the maximum number of trials.
+    ///   - isOver: whether to stop with the simplest schedule so far.
+    func shrink(
+        _ schedule: Schedule, failing kind: ConsensusVerdict.Failure.Kind, attempts: Int, until isOver: () -> Bool
+    ) -> Schedule {
         var (best, tried) = (schedule, Set([schedule]))
         // What was of no use before a simplification is tried again only after all the others.
         var place = 0
@@ -11,7 +15,8 @@ extension Bench {
             let start = min(place, candidates.count)
             let index = (Array(start..<candidates.count) + Array(0..<start)).first { index in
                 let candidate = candidates[index]
-                return tried.count < attempts && candidate.unfairness == nil && tried.insert(candidate).inserted
+                return tried.count < attempts && !isOver() && candidate.unfairness == nil
+                    && tried.insert(candidate).inserted
                     && run(candidate).finding?.kind == kind
             }
             guard let index else { return best }
