@@ -39,7 +39,7 @@ struct FollowedChainTests {
         let imported = try run(["db", "import", try path("chain.rlp")] + chain)
         #expect(imported.status == 0 && imported.output == "600 new blocks\nhead 600 \(Self.head)\n", "\(imported)")
         let verified = try run(["db", "verify"] + chain).output
-        #expect(verified.hasPrefix("600 blocks are linked and complete\nthe state of block 600 is whole: "))
+        #expect(verified.hasPrefix("600 blocks are linked and complete\nthe state of block 600 is intact: "))
         #expect(try run(["db", "export", folder + "/blocks"] + chain).status == 0)
         let exported = try Data(contentsOf: URL(fileURLWithPath: folder + "/blocks"))
         #expect(exported == Data(try TestVectors.data("02-geth-ethtest/chain.rlp")))
@@ -94,12 +94,12 @@ struct FollowedChainTests {
         #expect(wrong.status != 0 && wrong.output.contains("isn't the state after block 600"), "\(wrong)")
         let imported = try run(blocks + state + chain)
         #expect(imported.status == 0 && imported.output.contains("state of block 600: "), "\(imported)")
-        #expect(try run(["db", "import"] + state + chain).output.contains("there already"))
-        #expect(try run(["db", "verify"] + chain).output.contains("\nthe state of block 600 is whole: "))
+        #expect(try run(["db", "import"] + state + chain).output.contains("already stored"))
+        #expect(try run(["db", "verify"] + chain).output.contains("\nthe state of block 600 is intact: "))
         #expect(try run(["db", "checkpoint", folder + "/copy"] + chain).status == 0)
-        #expect(try run(["db", "checkpoint", folder + "/copy"] + chain).output.contains("choose a new folder"))
+        #expect(try run(["db", "checkpoint", folder + "/copy"] + chain).output.contains("choose a new directory"))
         let copy = ["--genesis", try path("genesis.json"), "--datadir", folder + "/copy"]
-        #expect(try run(["db", "prune"] + copy).output.hasPrefix("the database had "))
+        #expect(try run(["db", "prune"] + copy).output.hasPrefix("database size: "))
         let stats = try run(["db", "stats"] + copy).output
         #expect(stats.contains("state        of block 600 \(Self.head)") && stats.contains("\ntrie_nodes "), "\(stats)")
 

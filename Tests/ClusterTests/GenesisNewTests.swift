@@ -87,7 +87,7 @@ struct GenesisNewTests {
         try await run(["--fork", "london"], until: "sealed 1 ")
         try await run([], until: "sealed 2 ")
         let refused = try starling(["node", "--datadir", folder, "--fork", "osaka"])
-        #expect(refused.status != 0 && refused.output.contains("has begun with the rules of london"))
+        #expect(refused.status != 0 && refused.output.contains("was created with london"))
     }
 
     @Test(arguments: [
@@ -95,18 +95,18 @@ struct GenesisNewTests {
         (["--signers", "0x12"], "'0x12' is not an address"),
         (["--signers", "\(signer) \(other)x"], "is not an address"),
         (["--signers", "\(signer),\(signer.lowercased())"], "is given twice"),
-        (["--signers", "0x" + String(repeating: "0", count: 40)], "nobody has the key"),
+        (["--signers", "0x" + String(repeating: "0", count: 40)], "has no key"),
         (["--signers", signer, "--chain-id", "0"], "--chain-id: choose a number from 1"),
         (["--signers", signer, "--chain-id", "18446744073709551615"], "--chain-id: choose a number from 1"),
         (["--signers", signer, "--period", "4294967296"], "--period"),
         (["--signers", signer, "--period", "-1"], "--period"),
         (["--signers", signer, "--period", "0", "--consensus", "qbft"], "isn't possible with qbft"),
-        (["--signers", signer, "--consensus", "paxos"], "this program has clique, qbft"),
+        (["--signers", signer, "--consensus", "paxos"], "this binary supports clique, qbft"),
         (["--signers", signer, "--fork", "paris"], "use byzantium, constantinople"),
-        (["--signers", signer, "--alloc", signer], "write ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)=1.5"], "write ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)="], "write ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)=0x1" + String(repeating: "0", count: 64)], "write ADDRESS=WEI"),
+        (["--signers", signer, "--alloc", signer], "use ADDRESS=WEI"),
+        (["--signers", signer, "--alloc", "\(signer)=1.5"], "use ADDRESS=WEI"),
+        (["--signers", signer, "--alloc", "\(signer)="], "use ADDRESS=WEI"),
+        (["--signers", signer, "--alloc", "\(signer)=0x1" + String(repeating: "0", count: 64)], "use ADDRESS=WEI"),
         (["--signers", signer, "--alloc", "me=1"], "'me' is not an address"),
         (["--signers", signer, "--alloc", "\(signer)=1", "--alloc", "\(signer.lowercased())=2"], "is given twice"),
         (["--signers", signer, "--output", "/nowhere/genesis.json"], "/nowhere/genesis.json can't be written"),

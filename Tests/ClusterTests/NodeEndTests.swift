@@ -107,7 +107,7 @@ struct NodeEndTests {
     }
 
     /// A key file that a full disk has left empty, or that is broken, is a sentence that says what to do.
-    @Test(arguments: [("", "is empty; remove it"), ("0x12\n", "Restore it from a copy")])
+    @Test(arguments: [("", "is empty; remove it"), ("0x12\n", "Restore it from a backup")])
     func aKeyFileWithoutAKey(_ text: String, _ sentence: String) async throws {
         let node = try Node()
         try FileManager.default.createDirectory(atPath: node.folder + "/data", withIntermediateDirectories: true)
@@ -158,9 +158,9 @@ struct NodeEndTests {
         #expect(try await !node.blockNumber().isEmpty)
         let before = node.text.count
         try FileManager.default.removeItem(atPath: disk + "/large")
-        try await node.until { $0.contains("the node goes on") && $0.dropFirst(before).contains(" sealed ") }
+        try await node.until { $0.contains("the node resumes") && $0.dropFirst(before).contains(" sealed ") }
         #expect(node.end() == 0)
-        #expect(node.text.split(separator: "\n").count { $0.contains("until then the chain stands still") } == 1)
+        #expect(node.text.split(separator: "\n").count { $0.contains("the chain is stalled until then") } == 1)
     }
 
     /// Writes a file until a file system has no more than this number of free bytes.

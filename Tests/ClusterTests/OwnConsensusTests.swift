@@ -79,7 +79,7 @@ struct OwnConsensusTests {
     @Test(
         arguments: [
             ("", "", "program is inconclusive"),
-            ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
+            ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stalls"),
             ("len(blocks) == 3 and ", "", "IndexError"),
         ] as [(String, String, String)])
     func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
@@ -98,7 +98,7 @@ struct OwnConsensusTests {
 
     @Test(
         arguments: [
-            ([], "name a consensus"), (["--consensus", "pow"], "no validators"),
+            ([], "choose a consensus"), (["--consensus", "pow"], "no validators"),
             (["--consensus", "external"], "own clocks"),
             (["--consensus", "program"], "needs --consensus-program"),
             (["--consensus-program", "/"], "isn't a socket"),
@@ -119,6 +119,24 @@ struct OwnConsensusTests {
     func aMissingPluginIsRefusedUpFront(arguments: [String]) throws {
         let (status, text) = try run("starling", arguments)
         #expect(status == 64 && text.contains("--consensus-program"), "\(text)")
+    }
+
+    @Test func aPluginsExceptionEndsTheSimulation() throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID()).py")
+        let source = """
+            import sys; sys.path.insert(0, '\(Self.root.path)/Examples/consensus-program')
+            from starling_consensus import *
+            class Broken(Consensus):
+                def on_started(self, *arguments, **members): raise ValueError("a bug")
+            serve(Broken)
+            """
+        try Data(source.utf8).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        try with("python3", file.path) { socket in
+            let (status, text) = try run("starling", ["simulate", "no-quorum", "--consensus-program", socket])
+            #expect(
+                status == 1 && text.contains("consensus plugin of node1 failed") && text.contains("a bug"), "\(text)")
+        }
     }
 
     @Test func aPluginRunsInTheSimulator() throws {
@@ -180,7 +198,7 @@ struct OwnConsensusTests {
 
     @Test func whatAProgramDoesNotKnowIsRefused() throws {
         let (status, output) = try run("starling", ["cluster", "--consensus", "rotation"])
-        #expect(status == 64 && output.contains("this program has clique, qbft"))
+        #expect(status == 64 && output.contains("this binary supports clique, qbft"))
     }
 
     /// Four of twelve nodes agree on blocks while half of the network is cut off, loses power, or loses packets.

@@ -60,13 +60,13 @@ struct SettingsTests {
 
     /// A file, and what is said of it after the path.
     private static let mistakes: [(String, String)] = [
-        ("[http]\nprt = 1", ":2: http.prt is no option of"), ("[http]\nprt = 1", "did you mean http.port?"),
-        ("max_peers = 1", "did you mean maxpeers?"), ("nonsense = 1", "nonsense is no option of"),
+        ("[http]\nprt = 1", ":2: http.prt is not an option of"), ("[http]\nprt = 1", "did you mean http.port?"),
+        ("max_peers = 1", "did you mean maxpeers?"), ("nonsense = 1", "nonsense is not an option of"),
         ("\nport = 99999", ":2: The value '99999' is invalid for '--port <port>'"),
-        ("port = 'abc'", ":1: The value 'abc' is invalid"), ("port = true", ":1: port has a value (port), not true"),
-        ("port = [1]", ":1: port has one value, and no list"), ("port = -1", ":1: The value '-1' is invalid"),
-        ("metrics = 1", ":1: metrics is true or false"), ("maxpeers = -1", ":1: --maxpeers must not be negative"),
-        ("dns = []", ":1: dns is an empty list"), ("config = 'x'", ":1: a file can't name another one"),
+        ("port = 'abc'", ":1: The value 'abc' is invalid"), ("port = true", ":1: port takes a value (port), not true"),
+        ("port = [1]", ":1: port takes one value, not a list"), ("port = -1", ":1: The value '-1' is invalid"),
+        ("metrics = 1", ":1: metrics must be true or false"), ("maxpeers = -1", ":1: --maxpeers must not be negative"),
+        ("dns = []", ":1: dns is an empty list"), ("config = 'x'", ":1: a config file can't include another one"),
         (
             "http = false\n[http]\nport = 1",
             ":2: http has a value in line 1, so it can't be a table too; write http.enabled"
@@ -74,7 +74,7 @@ struct SettingsTests {
         ("engine-port = 1\nauthrpc.port = 2", ":2: authrpc.port is the same option as"),
         ("port = ", ":1: a value is missing"), ("verbosity = 9\nport = 99999", ":2: The value"),
         ("verbosity = 9\nport = 99999", ":1: --verbosity must be 0 to 5"),
-        ("nodekey = 'a'\nnodekeyhex = 'b'", ":1: --nodekey and --nodekeyhex exclude each other"),
+        ("nodekey = 'a'\nnodekeyhex = 'b'", ":1: --nodekey and --nodekeyhex are mutually exclusive"),
     ]
 
     @Test(arguments: mistakes)
@@ -92,9 +92,9 @@ struct SettingsTests {
         (["STARLING_NO_HTTP": "yes"], ["--no-http"], nil), (["STARLING_DNS": "a, b"], ["--dns=a", "--dns=b"], nil),
         (["STARLING_MAX_UPLOAD_PER_DAY": "20GB"], ["--max-upload-per-day=20GB"], nil),
         (["STARLING_MAXPERS": "1"], [], "did you mean STARLING_MAXPEERS?"),
-        (["STARLING_VERSION": "1"], [], "no option"),
+        (["STARLING_VERSION": "1"], [], "not an option"),
         (["STARLING_GENESIS": "/tmp"], [], nil), (["STARLING_GENESIS": "/dev/null"], ["--genesis=/dev/null"], nil),
-        (["STARLING_GENESIS": "/none"], [], "isn't there"), (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
+        (["STARLING_GENESIS": "/none"], [], "doesn't exist"), (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
         // What Kubernetes sets for a service with the name `starling`.
         (
             [
@@ -159,11 +159,11 @@ struct SettingsTests {
     private static let ports: [([UInt16], Set<UInt16>, String)] = [
         (
             [30303, 8545], [8545],
-            "--http.port 8545 is in use, perhaps by another node: stop that, or choose another with --http.port 8546"
+            "--http.port 8545 is in use, perhaps by another node: stop that node, or choose another port with --http.port 8546"
         ),
         (
             [30303, 8545], [30303, 8545, 30304],
-            "--port 30303 and --http.port 8545 are in use, perhaps by another node: stop that, or choose another with "
+            "--port 30303 and --http.port 8545 are in use, perhaps by another node: stop that node, or choose another port with "
                 + "--port 30305 --http.port 8546"
         ),
     ]

@@ -29,7 +29,7 @@ struct SingleNodeTests {
         }
     }
 
-    static let warning = "the keys of signers of this network are public"
+    static let warning = "the validator keys of this network are public"
 
     /// Whoever reaches a node of the devnet can rewrite its chain.
     @Test func theDevnetListensOnLoopback() async throws {

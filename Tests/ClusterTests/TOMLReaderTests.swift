@@ -35,17 +35,19 @@ struct TOMLReaderTests {
     /// A text, the line that is wrong, and what the message says.
     private static let mistakes: [(String, Int, String)] = [
         ("\nport 5", 2, "= is missing"), ("port =", 1, "a value is missing"), ("= 5", 1, "a key is missing"),
-        ("a = 1 b = 2", 1, "'b' follows"), ("a = text", 1, "'text' is no value; text needs quotes"),
-        ("a = 012", 1, "no value"), ("a = 1__0", 1, "no value"), ("a = 2026-12-21", 1, "no value"),
-        ("a = \"x\nb = 1", 1, "end quote"), ("\na = '''x\n\n", 2, "end quote"),
+        ("a = 1 b = 2", 1, "unexpected 'b'"), ("a = text", 1, "'text' is not a valid value; strings need quotes"),
+        ("a = 012", 1, "not a valid value"), ("a = 1__0", 1, "not a valid value"),
+        ("a = 2026-12-21", 1, "not a valid value"),
+        ("a = \"x\nb = 1", 1, "closing quote"), ("\na = '''x\n\n", 2, "closing quote"),
         ("a = \"C:\\data\"", 1, "single quotes"),
-        ("a = \"\\uD800\"", 1, "backslash"), ("a = [1,\n2", 1, "lacks its ]"), ("a = [1 2]", 1, "comma"),
-        ("a = [[1]]", 1, "lists or tables"), ("a = {b = 1\n}", 1, "} is missing"), ("[a\nb = 1", 1, "lacks its ]"),
-        ("[[a]]", 1, "list of tables"), ("a = 1\na = 2", 2, "line 1 already"), ("[a]\n[b]\n[a]", 3, "line 1 already"),
+        ("a = \"\\uD800\"", 1, "escape sequence"), ("a = [1,\n2", 1, "closing ]"), ("a = [1 2]", 1, "comma"),
+        ("a = [[1]]", 1, "lists or tables"), ("a = {b = 1\n}", 1, "} is missing"), ("[a\nb = 1", 1, "closing ]"),
+        ("[[a]]", 1, "arrays of tables"), ("a = 1\na = 2", 2, "already set in line 1"),
+        ("[a]\n[b]\n[a]", 3, "already defined in line 1"),
         ("a = 1\n[a]\nb = 1", 2, "a has a value in line 1"), ("a = 1\na.b = 1", 2, "a has a value in line 1"),
-        ("a.b = 1\n[a]\nc = 1", 2, "line 1 already"), ("a = {b = 1}\na.c = 1", 2, "a has a value"),
-        ("a = 1\u{0}", 1, "control character"), ("é = 1", 1, "needs quotes"),
-        (String(repeating: "a = { ", count: 100_000), 1, "too many tables"),
+        ("a.b = 1\n[a]\nc = 1", 2, "already defined in line 1"), ("a = {b = 1}\na.c = 1", 2, "a has a value"),
+        ("a = 1\u{0}", 1, "control character"), ("é = 1", 1, "put it in quotes"),
+        (String(repeating: "a = { ", count: 100_000), 1, "nested too deeply"),
     ]
 
     @Test(arguments: mistakes)

@@ -130,7 +130,7 @@ struct FolderTests {
         let before = try RocksStore.tables(in: old.path + "/chain")
         var lines: [String] = []
         #expect(try Self.folder(old) { lines.append($0) }.open(isStopped: { true }) == nil)
-        #expect(lines.count == 2 && lines[1].contains("the chain is as it was"))
+        #expect(lines.count == 2 && lines[1].contains("the database is unchanged"))
         #expect(try RocksStore.tables(in: old.path + "/chain") == before)
         #expect(
             try FileManager.default.contentsOfDirectory(atPath: old.path).filter { $0.hasPrefix("chain") } == ["chain"])

@@ -143,7 +143,7 @@ class Follow(Network):
         """No connection that was open then has been lost."""
         for node in self.nodes:
             lines = node.text()[since.get(node, 0) :].splitlines()
-            lost = [line for line in lines if re.search(r"peer \S+ left|Removing p2p peer", line)]
+            lost = [line for line in lines if re.search(r"peer \S+ disconnected|Removing p2p peer", line)]
             assert not lost, f"{node.name} has lost peers:\n" + "\n".join(lost)
 
     def follow_heads(self, nodes, geth):

@@ -58,7 +58,7 @@ def run(starling, folder, blocks):
         assert len(signers(other["rpc"], here + 1, last)) == 3, "it doesn't seal"
         check_same(cluster, last)
         with open(os.path.join(data, joining["name"] + ".log")) as log:
-            assert re.search(r"the state of block \d+ is here", log.read()), "its state wasn't fetched"
+            assert re.search(r"the state of block \d+ is synced", log.read()), "its state wasn't fetched"
         print(f"then it seals too; all {last} blocks with {traffic.sent} transfers are the same")
     finally:
         process.terminate()

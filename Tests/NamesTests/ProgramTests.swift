@@ -168,10 +168,10 @@ final class ProgramTests {
         try #require(try Child.names(new).result().status == 0)
         let cases = [
             ([], "the genesis names the application votes, which this program lacks"),
-            (["--application", "more@\(socket)"], "--application more: the genesis doesn't name it"),
+            (["--application", "more@\(socket)"], "--application more: the genesis doesn't list this application"),
             (["--application", "votes@\(socket)"], "this program has only the application names"),
             (["--application", "votes@\(folder)/none"], "no program answers at \(folder)/none"),
-            (["--application", "votes"], "write NAME@PATH"),
+            (["--application", "votes"], "use NAME@PATH"),
         ]
         let node = ["node", "--genesis", file, "--datadir", folder, "--addr", "127.0.0.1", "--port", "0", "--no-http"]
         for (options, reason) in cases {

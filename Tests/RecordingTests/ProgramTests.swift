@@ -83,10 +83,10 @@ final class ProgramTests: Sendable {
         let first = try await seal(0, options, endingBy: SIGKILL)
         let second = try await seal(1, options + ["--record-keys"], endingBy: SIGTERM)
         for path in [genesis, desk.folder + "/chain"] { try FileManager.default.removeItem(atPath: path) }
-        try await expect(["replay", desk.path, "--check", "no-reorg", "--break", "2"], 0, second, "stopped in order")
+        try await expect(["replay", desk.path, "--check", "no-reorg", "--break", "2"], 0, second, "shut down cleanly")
         try await expect(["replay", desk.path, "--trace", "--until", "2"], 0, "1 +0.000 opening", "\n2 steps")
         try await expect(["replay", desk.path + ".1"], 1, "with --nodekey FILE")
-        try await expect(["replay", desk.path + ".1", "--nodekey", other], 1, "another key")
+        try await expect(["replay", desk.path + ".1", "--nodekey", other], 1, "match the recorded key")
         try await expect(["replay", desk.path + ".1", "--nodekey", key], 0, first, "was killed")
     }
 

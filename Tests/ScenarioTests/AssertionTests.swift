@@ -31,7 +31,7 @@ struct AssertionTests {
         ("agree", false, "different blocks 7 at node1-2 | node3"), ("agree(signers)", true, "the same block 9"),
         ("lag(1, 2) <= 1 && final == 5", true, "lag 0 to 1; final 5"), ("peers != 0", false, "peers 0 at node1"),
         ("up == 3 || agree && pool > 0", true, "3 up"), ("(up == 3 || agree) && pool > 0", false, "pool 0 at node1-3"),
-        ("height(all) > 0", false, "no answer from node4"), ("!(height(4) > 0)", false, "no answer from node4"),
+        ("height(all) > 0", false, "no response from node4"), ("!(height(4) > 0)", false, "no response from node4"),
     ])
     func atOnce(_ text: String, _ holds: Bool, _ found: String) throws {
         let verdict = try Self.verdict(text, Self.survey())
@@ -56,7 +56,7 @@ struct AssertionTests {
         ("hight > 1", "or agree at 'hight > 1'"), ("height = 1", "expected >="),
         ("height >", "a whole number at the end"),
         ("agree within 30", "such as 30s"), ("agree and up > 1", "expected &&"), ("(agree", "expected ')'"),
-        ("peers(9) > 1", "no node '9'"), (String(repeating: "(", count: 900), "too many brackets"),
+        ("peers(9) > 1", "no node '9'"), (String(repeating: "(", count: 900), "nested too deeply"),
     ])
     func mistakes(_ text: String, _ words: String) {
         let error = #expect(throws: Misstatement.self) { try Assertion(text, Self.roster) }

@@ -80,7 +80,7 @@ struct PlaybookTests {
     @Test func aBrokenExpectationNamesItsLine() throws {
         let report = try Self.report(
             Self.small("expect: [\r\n{ at: 9, that: 'agree' },\n/* \n */ { that: 'up > 3 within 5s' }]"))
-        #expect(report.exitCode == 1 && report.verdicts.summary == "broken: test.json5:4")
+        #expect(report.exitCode == 1 && report.verdicts.summary == "assertion failed: test.json5:4")
     }
 
     /// Without `expect` or `lost`, the run continues for the backlog. A node that has no peer even then fails it.
@@ -103,20 +103,20 @@ struct PlaybookTests {
             """)
         #expect(
             try Self.broken(scenario) == [
-                "nothing acknowledged is lost: 5 of 10 transactions aren't in the chain; the first is pending"
+                "no acknowledged transaction is lost: 5 of 10 transactions aren't in the chain; the first is pending"
                     + ": the node has no peers (limit 0)"
             ])
     }
 
     @Test(arguments: [
-        ("faults: [{ kind: 'crash', at: 1, nodes: [4] }]", "faults[0].nodes is wrong: there is no node '4'"),
+        ("faults: [{ kind: 'crash', at: 1, nodes: [4] }]", "faults[0].nodes is invalid: there is no node '4'"),
         ("faults: [{ kind: 'crash', at: 1, nodes: 1, share: 0.5 }]", "must be the only one"),
-        ("faults: [{ kind: 'crash', at: 1, delay_ms: 5 }]", "is for the kind 'link'"),
+        ("faults: [{ kind: 'crash', at: 1, delay_ms: 5 }]", "applies only to the kind 'link'"),
         ("faults: [{ kind: 'link', at: 1 }]", "needs delay_ms"),
         ("topology: 'tree'", "topology must be discovery, full, ring, line, star"),
-        ("transactions: { mix: 'mixed', data_bytes: 5 }", "is for the mix 'uniform'"),
+        ("transactions: { mix: 'mixed', data_bytes: 5 }", "applies only to the mix 'uniform'"),
         ("network: { regions: ['mars'] }", "the regions are"),
-        ("\nexpect: [{ that: 'up' }]", "test.json5:2: the expectation"),
+        ("\nexpect: [{ that: 'up' }]", "test.json5:2: the assertion"),
         ("expect: [{ at: 30, that: 'agree for 20s' }]", "set 'seconds' to 50"),
     ])
     func mistakes(_ text: String, _ words: String) {

@@ -96,7 +96,7 @@ struct ScenarioRunTests {
             ("limits: { transaction_duplicates: 0 }", "nodes get few duplicate transactions", 3),
             ("limits: { bytes_per_second: 100 }", "no node exceeds the upload limit", 3),
             ("limits: { peak_bytes_per_second: 100 }", "no node exceeds the peak upload limit", 3),
-            ("limits: { block_seconds_p95: 0.0001 }", "blocks spread fast", 4),
+            ("limits: { block_seconds_p95: 0.0001 }", "blocks propagate in time", 4),
             ("limits: { reach_seconds: 0.001 }", "transactions reach 99 % of the nodes in 0.001 s", 4),
             // Nobody hears anybody any more.
             (
@@ -104,7 +104,7 @@ struct ScenarioRunTests {
             ),
             (
                 "newcomers: { at: 35 }, network: { loss: 0.001 }, faults: [{ kind: \"loss\", at: 30, share: 1 }]",
-                "newcomers have the state of the head", 4
+                "late joiners sync the head state", 4
             ),
             // The side of one signer stands still.
             ("faults: [{ kind: \"partition\", at: 25, share: 0.3 }]", "every node keeps up", 4),
@@ -188,7 +188,9 @@ struct ScenarioRunTests {
         let page = report.html(command: "starling simulate test --seed 1")
         #expect(page.hasPrefix("<!doctype html>") && page.hasSuffix("</html>\n"))
         #expect(page.contains("a &lt;b&gt; &amp; c") && !page.contains("a <b> & c"))
-        for part in ["<svg", "Propagation", "prefers-color-scheme:dark", report.traceHash, "all holds", "polyline"] {
+        for part in [
+            "<svg", "Propagation", "prefers-color-scheme:dark", report.traceHash, "all checks pass", "polyline",
+        ] {
             #expect(page.contains(part), "no \(part)")
         }
         #expect(!page.contains("http://") && !page.contains("https://") && !page.contains("<script"))
@@ -199,7 +201,7 @@ struct ScenarioRunTests {
         (quiet.blocks, quiet.transactions) = (Report.Spread(), Report.Spread())
         quiet.faults = [Report.Window(name: "partition", from: 10, to: 20)]
         let other = quiet.html(command: "")
-        #expect(other.contains("not judged") && !other.contains(">0 ms<") && !page.contains("not judged"))
+        #expect(other.contains("not measured") && !other.contains(">0 ms<") && !page.contains("not measured"))
         #expect(other.contains("partition, 10 to 20 s") && !page.contains("<rect"))
         var failed = report
         failed.verdicts[0].outcome = .fails

@@ -29,11 +29,11 @@ struct ScheduleTests {
             Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
         #expect(
             schedule.steps == [
-                "The validators are A, B, C and D. A is faulty, and runs twice: also as A2.",
+                "The validators are A, B, C and D. A is faulty, and runs as twins: also as A2.",
                 "From 0 s to 3 s messages and blocks between A and C on one side and the others are lost.",
                 "At 1.010 s \"vote\" messages of A2 to B and D are held back.",
                 "From 1.030 s to 1.100 s B has no power.",
-                "From 3 s on the network works, and the faulty are silent, unless the rules need them.",
+                "From 3 s on, the network is healthy, and the faulty validators are silent, unless the rules need them.",
             ])
     }
 

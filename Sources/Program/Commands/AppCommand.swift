@@ -9,32 +9,33 @@ import Primitives
 
 struct AppCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "app", abstract: "Send a transaction or a query to an application of a chain.",
-        discussion: "An application has transactions of its own beside Ethereum's; see docs/guides/applications.md.",
+        commandName: "app", abstract: "Send a transaction or a query to a custom application on a chain.",
+        discussion:
+            "An application adds its own transaction format alongside Ethereum's; see docs/guides/applications.md.",
         subcommands: [Send.self, Query.self])
 
     /// A node, one of its chain's applications, and bytes for it.
     struct Message: ParsableArguments {
         @Argument(help: "Name of the application.") var application: String
 
-        @Argument(help: "What the application gets: these words with a space between them, as UTF-8.")
+        @Argument(help: "Payload: these words, joined with spaces and encoded as UTF-8.")
         var words: [String] = []
 
-        @Flag(help: "The words are hexadecimal digits, and so is the answer.") var hex = false
+        @Flag(help: "Read the payload and print the response as hexadecimal.") var hex = false
 
-        @Option(help: ArgumentHelp("JSON-RPC address of the node.", valueName: "url"))
+        @Option(help: ArgumentHelp("JSON-RPC URL of the node.", valueName: "url"))
         var rpc = "http://127.0.0.1:8545"
 
         /// Runs `body` with the node, the application's address and the bytes, once the node has said that there is such an application.
         func deliver(_ body: (RPCClient, Address, [UInt8]) async throws -> Void) async throws {
             guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
-                throw ValidationError("--rpc \(rpc): write http://<host>:<port>")
+                throw ValidationError("--rpc \(rpc): use http://<host>:<port>")
             }
             guard let address = Address(application: application) else {
                 throw ValidationError("\(ApplicationSetupError.invalidName(application))")
             }
             guard let bytes = hex ? [UInt8](hex: words.joined()) : Array(words.joined(separator: " ").utf8) else {
-                throw ValidationError("--hex: write two hexadecimal digits for each byte")
+                throw ValidationError("--hex: use two hexadecimal digits for each byte")
             }
             let node = RPCClient(url: url)
             do {
@@ -52,11 +53,11 @@ struct AppCommand: AsyncParsableCommand {
     }
 
     struct Query: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Ask an application, and print its answer.")
+        static let configuration = CommandConfiguration(abstract: "Query an application and print its response.")
 
         @OptionGroup var message: Message
 
-        @Option(help: ArgumentHelp("Number of the block after which to ask. Default: the latest.", valueName: "number"))
+        @Option(help: ArgumentHelp("Block whose state is queried. Default: the latest.", valueName: "number"))
         var block: UInt64?
 
         func run() async throws {
@@ -72,7 +73,7 @@ struct AppCommand: AsyncParsableCommand {
 
     struct Send: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Sign and send a transaction of an application, and wait until it is in a block.")
+            abstract: "Sign and send an application transaction, and wait until it is mined.")
 
         /// How long a transaction may take to get into a block.
         private static let patience = Duration.seconds(60)
@@ -81,11 +82,11 @@ struct AppCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "File with the sender's key. Default: the first test account, whose key everybody knows.",
+                "File with the sender's key. Default: the first test account, whose key is public.",
                 valueName: "file"), completion: .file())
         var key: String?
 
-        @Option(help: ArgumentHelp("Gas limit. Default: a little more than the node estimates.", valueName: "gas"))
+        @Option(help: ArgumentHelp("Gas limit. Default: the node's estimate plus 40000.", valueName: "gas"))
         var gas: UInt64?
 
         func run() async throws {
@@ -99,7 +100,7 @@ struct AppCommand: AsyncParsableCommand {
                 let receipt = try await receipt(of: transaction.hash, node)
                 let (block, used) = (try receipt["blockNumber"].number(), try receipt["gasUsed"].number())
                 guard try receipt["status"].number() == 1 else {
-                    throw SetupError("transaction \(transaction.hash) has failed in block \(block), with \(used) gas")
+                    throw SetupError("transaction \(transaction.hash) failed in block \(block), using \(used) gas")
                 }
                 print("in block \(block), with \(used) gas: \(transaction.hash)")
             }
@@ -142,7 +143,7 @@ struct AppCommand: AsyncParsableCommand {
                 if receipt != .null { return receipt }
                 try await Task.sleep(for: .milliseconds(100))
             }
-            throw SetupError("transaction \(hash) was sent, and is in no block after a minute")
+            throw SetupError("transaction \(hash) was sent, but wasn't mined within 60 s; check it with 'starling tx'")
         }
     }
 }
@@ -151,7 +152,7 @@ extension JSON? {
     /// A quantity in a node's answer.
     fileprivate func number() throws(SetupError) -> UInt64 {
         guard let text = self?.string, let number = UInt64(text.dropFirst(2), radix: 16) else {
-            throw SetupError("the node's answer lacks a number")
+            throw SetupError("the node's response is missing a numeric field")
         }
         return number
     }

@@ -11,7 +11,7 @@ struct ApplicationOptions: ParsableArguments {
     @Option(
         name: .customLong("application"),
         help: ArgumentHelp(
-            "Application of the chain, with the Unix socket of the program that runs it, such as "
+            "Application that runs as an external plugin, with its Unix socket; see "
                 + "Examples/application-program. Can be repeated.", valueName: "name@path"))
     var given: [String] = []
 
@@ -28,7 +28,7 @@ struct ApplicationOptions: ParsableArguments {
     func validate() throws {
         for (text, program) in zip(given, programs) {
             guard !program.path.isEmpty else {
-                throw ValidationError("--application \(text): write NAME@PATH, such as names@/run/names.sock")
+                throw ValidationError("--application \(text): use NAME@PATH, such as names@/run/names.sock")
             }
             guard Address(application: program.name) != nil else {
                 throw ValidationError("--application: \(ApplicationSetupError.invalidName(program.name))")
@@ -47,14 +47,17 @@ struct ApplicationOptions: ParsableArguments {
         for (name, path) in programs {
             guard named.contains(name) else {
                 throw SetupError(
-                    "--application \(name): the genesis doesn't name it; 'starling genesis new --application \(name)' writes one that does"
+                    """
+                    --application \(name): the genesis doesn't list this application; create one that does with \
+                    'starling genesis new --application \(name)'
+                    """
                 )
             }
             let application = SocketApplication(name: name, path: path)
             do throws(ApplicationError) {
                 try application.probe()
             } catch {
-                throw SetupError("--application \(name): \(error); start its program first")
+                throw SetupError("--application \(name): \(error); start its plugin first")
             }
             applications.append(application)
         }
@@ -65,7 +68,7 @@ struct ApplicationOptions: ParsableArguments {
         } catch {
             guard case .missing(let name) = error else { throw SetupError("\(error)") }
             throw SetupError(
-                "\(error): use the program that has it, or name its socket with --application \(name)@PATH")
+                "\(error): use a binary that includes it, or pass its socket with --application \(name)@PATH")
         }
     }
 }

@@ -11,7 +11,7 @@ extension Fork {
     /// The help of `--fork`.
     static func help(_ more: String = "") -> ArgumentHelp {
         ArgumentHelp(
-            "Fork whose rules apply from the first block on: \(namesOfNewChains). Default: \(newest.name)." + more,
+            "Hard fork that is active at genesis: \(namesOfNewChains). Default: \(newest.name)." + more,
             valueName: "name")
     }
 
@@ -43,8 +43,8 @@ extension NetworkOptions {
         let stored = self.fork(ofDevnetAt: folder + "/chain")
         if let stored, let fork, fork != stored {
             throw SetupError(
-                "--fork \(fork.name): the chain in \(datadir) has begun with the rules of \(stored.name); leave out the option, or "
-                    + "use another --datadir")
+                "--fork \(fork.name): the chain in \(datadir) was created with \(stored.name); remove --fork, "
+                    + "or use another --datadir")
         }
         return try .devnet(from: stored ?? fork ?? .newest, applications: applications.names)
     }

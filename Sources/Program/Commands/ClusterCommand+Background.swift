@@ -4,7 +4,7 @@ import Foundation
 
 extension ClusterCommand {
     struct BackgroundOptions: ParsableArguments {
-        @Flag(help: "Return once all nodes are up, and leave the cluster running. The subcommand 'down' ends it.")
+        @Flag(help: "Return once all nodes are up, and leave the cluster running. Stop it with 'cluster down'.")
         var background = false
 
         /// Set for the process in the background.
@@ -17,7 +17,7 @@ extension ClusterCommand {
         func start(_ options: ClusterOptions, _ signals: SignalTrap) throws -> ExitCode {
             guard options.untilBlock == nil, options.untilPeered == nil else {
                 throw ValidationError(
-                    "--until-block and --until-peered end the cluster; leave them out, or --background")
+                    "--background can't be combined with --until-block or --until-peered")
             }
             var words = CommandLine.arguments
             words.insert("--detached", at: 2)
@@ -32,7 +32,7 @@ extension ClusterCommand {
 
     struct Down: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End a running cluster, as Ctrl-C in its terminal does.")
+            abstract: "Stop a running cluster, like Ctrl-C in its terminal.")
 
         @OptionGroup var target: Target
         @ParentCommand var parent: ClusterCommand
@@ -46,7 +46,7 @@ extension ClusterCommand {
                 throw CleanExit.failure("cluster: \(error)")
             }
             line.end()
-            print("The cluster in \(folder) has ended.")
+            print("The cluster in \(folder) has stopped.")
         }
     }
 }

@@ -8,7 +8,7 @@ extension ClusterCommand {
     struct Target: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "Folder of the cluster. Needed only if several clusters are running.", valueName: "folder"),
+                "Data directory of the cluster. Needed only if several clusters are running.", valueName: "directory"),
             completion: .directory)
         var cluster: String?
 
@@ -97,7 +97,7 @@ extension ClusterCommand {
 
     struct Info: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the URLs, enodes, process ids and test accounts of a running cluster as JSON.")
+            abstract: "Print the URLs, enodes, process IDs and test accounts of a running cluster as JSON.")
 
         @OptionGroup var target: Target
         @ParentCommand var parent: ClusterCommand
@@ -119,7 +119,7 @@ extension ClusterCommand {
     }
 
     struct Start: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Start nodes that were stopped or have died.")
+        static let configuration = CommandConfiguration(abstract: "Start nodes that were stopped or have crashed.")
 
         @OptionGroup var nodes: Nodes
         @ParentCommand var parent: ClusterCommand

@@ -7,46 +7,49 @@ extension ExportOptions.Engine: ExpressibleByArgument {}
 extension ClusterCommand {
     struct Export: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write the files that run a cluster's network with Docker Compose, Kubernetes or systemd.",
+            abstract: "Export a cluster as a Docker Compose, Kubernetes or systemd deployment.",
             discussion: """
-                The options of 'cluster' describe the network, such as --nodes, --consensus, --topology and --config; or --cluster \
-                names a cluster to take them from. The chain begins anew, and with new keys, because a cluster's are public.
+                Describe the network with the options of 'cluster', such as --nodes, --consensus, --topology and \
+                --config, or take them from an existing cluster with --cluster. The exported chain starts from a \
+                new genesis with new keys, because a cluster's keys are public.
                 """)
 
-        @Option(help: ArgumentHelp("What runs the nodes.", valueName: "engine"))
+        @Option(help: ArgumentHelp("Deployment target.", valueName: "engine"))
         var to: ExportOptions.Engine
 
         @Option(
-            help: ArgumentHelp("New folder for the files. Default: NAME-ENGINE.", valueName: "folder"),
+            help: ArgumentHelp("Directory to create for the files. Default: NAME-ENGINE.", valueName: "directory"),
             completion: .directory)
         var output: String?
 
-        @Option(help: ArgumentHelp("Folder of a running or kept cluster.", valueName: "folder"), completion: .directory)
+        @Option(
+            help: ArgumentHelp("Data directory of a running or stopped cluster.", valueName: "directory"),
+            completion: .directory)
         var cluster: String?
 
-        @Option(help: "Name of the network, with which the names of its services begin.")
+        @Option(help: "Name of the network, used as the prefix of its service names.")
         var name = "testnet"
 
-        @Option(help: "For compose and kubernetes: the image, as the Dockerfile builds it. Default: starling.")
+        @Option(help: "For compose and kubernetes: the image built from the Dockerfile. Default: starling.")
         var image: String?
 
         @Option(
             help: ArgumentHelp(
-                "For systemd: comma-separated addresses or names of the machines, which get nodes in turn. Default: 127.0.0.1.",
+                "For systemd: comma-separated hosts, to which nodes are assigned round-robin. Default: 127.0.0.1.",
                 valueName: "host,…"))
         var hosts: String?
 
         @Flag(
             name: .customLong("test-keys"),
-            help: "Keep the public test keys. Whoever reaches such a network can take it over.")
+            help: "Keep the public test keys. Anyone who can reach such a network can take control of it.")
         var hasTestKeys = false
 
         @ParentCommand var parent: ClusterCommand
 
         func validate() throws {
-            guard parent.laboratory.with == nil else { throw ValidationError("--with can't be exported; leave it out") }
+            guard parent.laboratory.with == nil else { throw ValidationError("--with can't be exported; remove it") }
             if to == .systemd, image != nil {
-                throw ValidationError("--image isn't for systemd; name the program with --executable")
+                throw ValidationError("--image doesn't apply to systemd; set the binary's path with --executable")
             }
             if to != .systemd, hosts != nil || parent.executable != nil {
                 throw ValidationError("--hosts and --executable are only for --to systemd")
@@ -59,7 +62,7 @@ extension ClusterCommand {
                     atPath: NSString(string: cluster).expandingTildeInPath + "/cluster.json")
             {
                 throw CleanExit.failure(
-                    "cluster: there is no cluster in \(cluster); name the folder that has its cluster.json")
+                    "cluster: there is no cluster in \(cluster); pass the directory that contains its cluster.json")
             }
             var options = try parent.clusterOptions()
             options.datadir = cluster ?? options.datadir
@@ -74,7 +77,7 @@ extension ClusterCommand {
                 try network.write(to: folder)
                 network.warnings.forEach(warn)
                 if options.links != nil {
-                    warn("--regions isn't exported: the nodes have the delays between their machines")
+                    warn("--regions isn't exported: the nodes get the real latencies between their hosts")
                 }
                 print(network.instructions(folder: folder))
             } catch {

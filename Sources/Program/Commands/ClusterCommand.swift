@@ -10,20 +10,20 @@ import Sidecar
 struct ClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Run several nodes on this machine as a cluster.",
+        abstract: "Run a local cluster: a devnet of several nodes on this machine.",
         usage: """
             \(StarlingProgram.name) cluster [<options>] [-- <node options> ...]
             \(StarlingProgram.name) cluster <subcommand>
             """,
         discussion: """
-            Each node is a separate process that listens on 127.0.0.1, or with --ipv6 on ::1. By default each node knows \
-            some earlier ones and finds the others by discovery.
+            Each node is a separate process that listens on 127.0.0.1, or on ::1 with --ipv6. By default, each node \
+            uses a few earlier nodes as bootnodes and finds the rest through discovery.
 
             The command prints each node's enode URL, ENR and JSON-RPC URL, and ten funded test accounts, and then \
             shows a live status. Ctrl-C stops the cluster. The subcommands control it from another terminal.
 
-            A cluster that is continued with --datadir keeps its parameters and ports. The defaults below are those of \
-            a new cluster.
+            A cluster that is resumed with --datadir keeps its parameters and ports. The defaults below apply to a \
+            new cluster.
             """,
         subcommands: [
             Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self, Disrupt.self,
@@ -41,13 +41,13 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("gas-limit"),
-        help: ArgumentHelp("Gas limit of blocks; a transfer takes 21000. Default: 30000000.", valueName: "gas"))
+        help: ArgumentHelp("Block gas limit; a transfer uses 21000. Default: 30000000.", valueName: "gas"))
     var gasLimit: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "Number of nodes that seal blocks: the first ones. Default: all nodes, at most "
-                + "\(ClusterOptions.maxSigners).", valueName: "count"))
+            "Number of validators, which are the first nodes. Default: all nodes, at most \(ClusterOptions.maxSigners).",
+            valueName: "count"))
     var signers: Int?
 
     @Option(help: WeightsOption.help)
@@ -64,8 +64,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Connections between the nodes: \(NetworkShape.forms). With discovery, the default, nodes choose their peers "
-                + "themselves.", valueName: "form"))
+            "Network topology: \(NetworkShape.forms). With discovery, the default, nodes choose their own peers.",
+            valueName: "form"))
     var topology: String?
 
     @Option(help: ArgumentHelp("Seed of a random topology. Default: 1.", valueName: "number"))
@@ -73,25 +73,25 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @OptionGroup var laboratory: LaboratoryOptions
 
-    @Flag(help: "Let the nodes talk over IPv6 only.")
+    @Flag(help: "Connect the nodes over IPv6 only.")
     var ipv6 = false
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs that all nodes know from the start, such as a node of another cluster, or "
-                + "one that doesn't answer.", valueName: "enode,…"))
+            "Comma-separated enode URLs or ENRs of additional bootnodes for all nodes, for example a node of "
+                + "another cluster.", valueName: "enode,…"))
     var bootnodes: String?
 
     @Option(help: ArgumentHelp("Maximum number of peers of each node.", valueName: "count"))
     var maxpeers: Int?
 
-    @Flag(help: "Serve metrics on each node, and write Prometheus' configuration to the cluster's folder.")
+    @Flag(help: "Serve metrics on each node, and write a Prometheus configuration to the cluster's data directory.")
     var metrics = false
 
     @Option(
         help: ArgumentHelp(
-            "Capability that external programs serve, with its number of message ids. Each node has a Unix socket for "
-                + "it. Can be repeated.", valueName: "name/version/count"))
+            "Subprotocol that sidecar processes serve, with its number of message IDs. Each node opens a Unix "
+                + "socket for it. Can be repeated.", valueName: "name/version/count"))
     var sidecar: [String] = []
 
     @Option(
@@ -116,31 +116,31 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Folder of the cluster, to keep it and continue it later. Default: a temporary folder.",
-            valueName: "folder"), completion: .directory)
+            "Data directory of the cluster, so that it can be resumed later. Default: a temporary directory.",
+            valueName: "directory"), completion: .directory)
     var datadir: String?
 
-    @Flag(help: "Restart nodes that die.")
+    @Flag(help: "Restart nodes that crash.")
     var restart = false
 
     @OptionGroup var background: BackgroundOptions
 
     @Option(
         help: ArgumentHelp(
-            "Write URLs, enodes, process ids and test accounts to this file as JSON once all nodes are up.",
+            "Write URLs, enodes, process IDs and test accounts to this file as JSON once all nodes are up.",
             valueName: "file"), completion: .file())
     var json: String?
 
     @Option(
         help: ArgumentHelp(
-            "TCP and UDP port of the first node. The other nodes have the next ones. Default: free ports.",
+            "TCP and UDP port of the first node. The other nodes use consecutive ports. Default: free ports.",
             valueName: "port"))
     var port: Int?
 
     @Option(
         name: .customLong("http.port"),
         help: ArgumentHelp(
-            "JSON-RPC port of the first node. The other nodes have the next ones; 0 for free ports. Default: "
+            "JSON-RPC port of the first node. The other nodes use consecutive ports; 0 for free ports. Default: "
                 + "8545 if it is free, otherwise free ports.",
             valueName: "port"))
     var httpPort: Int?
@@ -150,7 +150,7 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Program that runs the nodes, for example another version of this one. Default: this program.",
+            "Binary that runs the nodes, for example another release. Default: this binary.",
             valueName: "file"), completion: .file())
     var executable: String?
 
@@ -159,7 +159,10 @@ struct ClusterCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("node-option"), parsing: .unconditionalSingleValue,
         help: ArgumentHelp(
-            "Option for all nodes as after --, but possible in a file too, such as --max-upload=1MB/s. Can be repeated.",
+            """
+            Option passed to every node, such as --max-upload=1MB/s. Unlike options after --, it also works in a \
+            config file. Can be repeated.
+            """,
             valueName: "option"))
     var namedNodeOptions: [String] = []
 
@@ -185,10 +188,11 @@ struct ClusterCommand: AsyncParsableCommand {
             if let value, value < 0 { throw ValidationError("\(option) must not be negative") }
         }
         for capability in sidecar where SidecarReservation(capability + "@/s") == nil || capability.contains("@") {
-            throw ValidationError("--sidecar \(capability): write NAME/VERSION/COUNT, such as chat/1/4")
+            throw ValidationError("--sidecar \(capability): use NAME/VERSION/COUNT, such as chat/1/4")
         }
         if let datadir, !FileName.isExact(datadir) {
-            throw ValidationError("--datadir \(datadir): its name isn't UTF-8; choose another one, or a link to it")
+            throw ValidationError(
+                "--datadir \(datadir): the name isn't valid UTF-8; use another name, or a symbolic link")
         }
         if let timeout, timeout <= 0 { throw ValidationError("--timeout must be more than 0 seconds") }
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
@@ -231,7 +235,8 @@ struct ClusterCommand: AsyncParsableCommand {
             guard let blockTime else { return nil }
             guard let seconds = UInt64(blockTime), (1...86_400).contains(seconds) else {
                 throw ValidationError(
-                    "--block-time \(blockTime): use 1 to 86400 whole seconds; timestamps of blocks have no fractions")
+                    "--block-time \(blockTime): use 1 to 86400 whole seconds; block timestamps have a resolution of 1 s"
+                )
             }
             return seconds
         }
@@ -297,7 +302,7 @@ struct ClusterCommand: AsyncParsableCommand {
                 return executable
             }
             guard let path = Bundle.main.executablePath else {
-                throw ValidationError("can't determine the path of this program; set --executable")
+                throw ValidationError("can't determine the path of this binary; set --executable")
             }
             return path
         }

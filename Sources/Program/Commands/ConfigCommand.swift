@@ -5,27 +5,28 @@ import Foundation
 /// The tools for files with options.
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "config", abstract: "Check and show the options that files and variables set.",
+        commandName: "config", abstract: "Validate and print options from config files and environment variables.",
         discussion: """
-            'node', 'cluster' and 'dev' take options from --config FILE and from variables such as STARLING_HTTP_PORT. The command \
-            line is strongest, then come variables, files and defaults.
+            'node', 'cluster' and 'dev' read options from --config FILE and from environment variables such as \
+            STARLING_HTTP_PORT. Precedence: command-line flags, environment variables, config files, defaults.
             """,
         subcommands: [Check.self, Print.self])
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Say what is wrong in files and variables.",
-            discussion: "The exit status is 0 if all is well, and 1 if not. No file is written, and no node is started."
+            abstract: "Report errors in config files and environment variables.",
+            discussion:
+                "Exits with 0 if the configuration is valid, and with 1 otherwise. It writes no file and starts no node."
         )
 
         @Argument(
-            help: "The files, as --config takes them. Default: \(SettingsFile.ofOperator), if it is there.",
+            help: "Config files. Default: \(SettingsFile.ofOperator), if it exists.",
             completion: .file())
         var file: [String] = []
 
         @Option(
             name: .customLong("for"),
-            help: ArgumentHelp("Subcommand whose options they are: \(ConfigCommand.names).", valueName: "subcommand"),
+            help: ArgumentHelp("Subcommand that the files configure: \(ConfigCommand.names).", valueName: "subcommand"),
             completion: .list(OptionTable.names))
         var subcommand = "node"
 
@@ -37,24 +38,24 @@ struct ConfigCommand: ParsableCommand {
             let count = settings.settings.count == 1 ? "1 option" : "\(settings.settings.count) options"
             print(
                 sources.isEmpty
-                    ? "no file and no variable sets an option; name a file to check"
-                    : "all is well: \(count) in \(sources.joined(separator: ", "))")
+                    ? "no config file or environment variable sets an option; pass a file to check"
+                    : "valid: \(count) in \(sources.joined(separator: ", "))")
         }
     }
 
     struct Print: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show what a start would use, and where each value is from.",
+            abstract: "Print the effective configuration, with the source of each value.",
             usage: """
                 \(StarlingProgram.name) config print [<subcommand>] [<options> ...]
                 \(StarlingProgram.name) config print --template [<subcommand>]
                 """,
             discussion: """
-                Write 'config print' before the subcommand that you would start. The output is a file for --config, with all but \
-                the private key.
+                Put 'config print' in front of the subcommand that you would run. The output is a valid file for \
+                --config, with the private key omitted.
                 """)
 
-        @Flag(help: "Print all options with their explanations, as a file to begin with.")
+        @Flag(help: "Print a commented template with all options.")
         var template = false
 
         @Argument(
@@ -79,7 +80,7 @@ struct ConfigCommand: ParsableCommand {
 
     private static func table(_ name: String) throws -> OptionTable {
         guard let table = OptionTable(named: name) else {
-            throw ValidationError("'\(name)' takes no settings from files; these do: \(names)")
+            throw ValidationError("'\(name)' doesn't read config files; use one of \(names)")
         }
         return table
     }

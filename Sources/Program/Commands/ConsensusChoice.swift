@@ -25,7 +25,7 @@ struct ConsensusChoice {
     ) throws(SetupError) {
         for plugin in StarlingProgram.plugins {
             if let obstacle = plugin.obstacleOfWeights(in: network.genesis) {
-                throw SetupError("this program can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
+                throw SetupError("Starling can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
             }
             guard let consensus = plugin.init(genesis: network.genesis, key: key) else { continue }
             (self.consensus, self.executor) = (consensus, executor)
@@ -33,7 +33,7 @@ struct ConsensusChoice {
         }
         for plugin in StarlingProgram.plugins {
             guard let obstacle = plugin.obstacle(in: network.genesis) else { continue }
-            throw SetupError("this program can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
+            throw SetupError("Starling can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
         }
         guard let follower = Follow(genesis: network.genesis, key: key) else {
             throw SetupError(Self.obstacle(network, isSealing: key != nil))
@@ -48,15 +48,16 @@ struct ConsensusChoice {
         let sections = network.genesis.config.sections.keys.filter { $0.lowercased() != "transitions" }.sorted()
         if let name = sections.first(where: { !known.contains($0) }) {
             return
-                "\(network.name) has the consensus \(name), and this program has only \(known.joined(separator: ", ")): run that "
-                + "chain with the client that it was made for, or make another one with 'starling genesis new'"
+                "\(network.name) uses the consensus \(name), but this binary supports only "
+                + "\(known.joined(separator: ", ")): run the chain with a client that supports it, or create a "
+                + "new one with 'starling genesis new'"
         }
         if let name = sections.first {
-            return "the genesis of \(network.name) lacks a value that the consensus \(name) needs"
+            return "the genesis of \(network.name) lacks a field that the consensus \(name) requires"
         }
         return isSealing
-            ? "the blocks of \(network.name) are decided by a beacon chain or proof of work, so this node can't make any: leave out "
+            ? "\(network.name) uses proof of stake or proof of work, so this node can't seal blocks: remove "
                 + "--mine and --miner.key"
-            : "the genesis of \(network.name) names no consensus of this program: \(known.joined(separator: ", "))"
+            : "the genesis of \(network.name) configures none of the supported consensus implementations: \(known.joined(separator: ", "))"
     }
 }

@@ -8,13 +8,13 @@ import Swarm
 struct CrawlOptions: ParsableArguments {
     /// The name that stands in the place of a scenario's.
     static let name = "crawl"
-    static let about = "Maps a network of 50000 discv5 nodes, from the record of one."
+    static let about = "Crawls a network of 50000 discv5 nodes, starting from one ENR."
     /// The share of live nodes that a crawl has to find.
     private static let goal = 0.99
 
     @Option(
         help: ArgumentHelp(
-            "Percentage of dead nodes, which the others still have in their tables.", valueName: "percent"))
+            "Percentage of dead nodes that remain in routing tables.", valueName: "percent"))
     var dead = 5.0
 
     @Option(help: ArgumentHelp("Percentage of datagrams that are lost.", valueName: "percent"))
@@ -35,12 +35,13 @@ struct CrawlOptions: ParsableArguments {
         let bar = ProgressBar(isShown: !quiet)
         let clock = ContinuousClock()
         let (begin, processor) = (clock.now, Foundation.clock())
-        bar.update(0, "making \(scenario.nodes) nodes")
+        bar.update(0, "creating \(scenario.nodes) nodes")
         let result = scenario.run { result in
             let visited = result.found + result.silent
             bar.update(
                 Double(visited) / Double(scenario.nodes),
-                "\(result.duration.inSeconds.text(0)) s: \(result.found) nodes have answered, \(result.silent) haven't")
+                "\(result.duration.inSeconds.text(0)) s: \(result.found) nodes have responded, \(result.silent) haven't"
+            )
         }
         bar.clear()
         let took = begin.duration(to: clock.now).inSeconds
@@ -50,7 +51,7 @@ struct CrawlOptions: ParsableArguments {
             """
             \(scenario.nodes) nodes with the real discv5 and its encryption, seed \(seed)
             found     \(result.found) of \(result.alive) live nodes (\((100 * share).text(2)) %); \
-            \(result.silent) didn't answer
+            \(result.silent) didn't respond
             virtual   \(result.duration.inSeconds.text(1)) s
             real      \(took.text(1)) s, \(worked.text(1)) s of CPU time, at most \(CompareOutput.peakMemory) MiB
             sent      \(Self.text(result.sent))

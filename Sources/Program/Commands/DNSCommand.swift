@@ -8,16 +8,16 @@ import Primitives
 
 struct DNSCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "dns", abstract: "Read, verify and sign lists of nodes in DNS (EIP-1459).",
+        commandName: "dns", abstract: "Download, verify and sign DNS node lists (EIP-1459).",
         subcommands: [Sync.self, Sign.self, Verify.self, ToZone.self])
 
     struct Sync: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Read a list from DNS, with the lists that it links to, and print its records.",
+            abstract: "Download a DNS node list and its linked lists, and print their ENRs.",
             discussion:
                 "Exit code 2 means that some entries or linked lists could not be read; standard error names them.")
 
-        @Argument(help: ArgumentHelp("The list, 'enrtree://KEY@DOMAIN'.", valueName: "url"))
+        @Argument(help: ArgumentHelp("URL of the list: enrtree://KEY@DOMAIN.", valueName: "url"))
         var list: String
 
         @Option(help: ArgumentHelp("Name server. Default: the system's.", valueName: "ip:port"))
@@ -38,13 +38,13 @@ struct DNSCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Sign a list, and print it as a zone file for a name server.",
             discussion: """
-                Prints the URL of the list on standard error. The file has the TXT records only, to be included in the \
-                zone of a domain. With --name-server it is a whole zone, which BIND, Knot or NSD load as it is.
+                Prints the list's URL to standard error. The output has only the TXT records, for inclusion in an \
+                existing zone. With --name-server it is a complete zone that BIND, Knot or NSD can load.
                 """)
 
         @Argument(
             help:
-                "File with records ('enr:…') and URLs of other lists ('enrtree://…'), on lines or in a column of a table."
+                "File with ENRs ('enr:…') and URLs of other lists ('enrtree://…'), one per line or in a table column."
         )
         var file: String
 
@@ -58,7 +58,7 @@ struct DNSCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Sequence number; each version of the list needs a greater one. Default: the time in seconds.",
+                "Sequence number; must increase with each version of the list. Default: the Unix time.",
                 valueName: "number"))
         var sequence: UInt64 = UInt64(max(0, Date().timeIntervalSince1970))
 
@@ -74,7 +74,8 @@ struct DNSCommand: AsyncParsableCommand {
                     case .record(let record): records.append(record)
                     case .enode:
                         throw SetupError(
-                            "line \(entry.line) has an enode URL, and a list has signed records only (enr:…)")
+                            "line \(entry.line) has an enode URL, but a DNS list can contain only signed records (enr:…)"
+                        )
                     }
                 }
             } catch let error as InputError {
@@ -83,7 +84,7 @@ struct DNSCommand: AsyncParsableCommand {
                 throw CleanExit.failure("\(file): \(error)")
             }
             guard !records.isEmpty || !links.isEmpty else {
-                throw CleanExit.failure("\(file) has no nodes: a list of nobody would replace the one that is served")
+                throw CleanExit.failure("\(file) has no nodes: an empty list would replace the published one")
             }
             do {
                 let list = try NodeList(
@@ -100,7 +101,7 @@ struct DNSCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Verify a list in a zone file: its signature, and that no entry is missing or changed.")
 
-        @Argument(help: ArgumentHelp("The list, 'enrtree://KEY@DOMAIN'.", valueName: "url"))
+        @Argument(help: ArgumentHelp("URL of the list: enrtree://KEY@DOMAIN.", valueName: "url"))
         var list: String
 
         @Argument(help: "Zone file, as 'dns sign' writes it.", completion: .file())
@@ -125,7 +126,7 @@ extension DNSCommand {
             commandName: "to-zone",
             abstract: "Read a list from DNS, verify it, and print it as a zone file for another name server.")
 
-        @Argument(help: ArgumentHelp("The list, 'enrtree://KEY@DOMAIN'.", valueName: "url"))
+        @Argument(help: ArgumentHelp("URL of the list: enrtree://KEY@DOMAIN.", valueName: "url"))
         var list: String
 
         @Option(help: ArgumentHelp("Name server to read from. Default: the system's.", valueName: "ip:port"))
@@ -147,13 +148,13 @@ extension DNSCommand {
 
 /// How a list is written for a name server.
 struct ZoneOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("How long name servers may keep an entry.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("TTL of the TXT records.", valueName: "seconds"))
     var ttl = 86_400
 
     @Option(
         name: .customLong("name-server"),
         help: ArgumentHelp(
-            "Name of the zone's name server, which isn't in the zone itself, such as ns1.example.net.",
+            "Host name of the zone's name server, such as ns1.example.net. It must be outside the zone.",
             valueName: "name"))
     var nameServer: String?
 

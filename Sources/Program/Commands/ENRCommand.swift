@@ -6,11 +6,11 @@ import RLP
 
 struct ENRCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "enr", abstract: "Make and decode Ethereum node records (EIP-778).",
+        commandName: "enr", abstract: "Create and decode Ethereum node records (EIP-778).",
         subcommands: [New.self, Decode.self])
 
     struct New: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Sign a record, and print it as text.")
+        static let configuration = CommandConfiguration(abstract: "Sign and print an ENR.")
 
         @Argument(help: "File with the private key of the node, 64 hexadecimal digits.", completion: .file())
         var key: String
@@ -19,13 +19,13 @@ struct ENRCommand: ParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Sequence number. A running node signs its own record with a much greater one, which replaces this.",
+                "Sequence number. A running node signs its own ENR with a much higher one, which supersedes this record.",
                 valueName: "number"))
         var seq: UInt64 = 1
 
         @Option(
             help: ArgumentHelp(
-                "Further entry; its value is RLP in hexadecimal, such as snap=c0. Can be repeated.",
+                "Additional key-value pair, with the value as hex-encoded RLP, such as snap=c0. Can be repeated.",
                 valueName: "name=rlp"))
         var entry: [String] = []
 
@@ -36,7 +36,7 @@ struct ENRCommand: ParsableCommand {
                 try entry.map { text in
                     let parts = text.split(separator: "=", maxSplits: 1)
                     guard parts.count == 2, let value = [UInt8](hex: parts[1]) else {
-                        throw ValidationError("--entry \(text): write NAME=RLP, with the RLP in hexadecimal")
+                        throw ValidationError("--entry \(text): use NAME=RLP, with the RLP in hexadecimal")
                     }
                     return (String(parts[0]), value)
                 }
@@ -48,7 +48,7 @@ struct ENRCommand: ParsableCommand {
 
     struct Decode: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Verify a record and show its content.")
+            abstract: "Verify an ENR and show its content.")
 
         @Argument(help: "The record as text, 'enr:…'.")
         var record: String

@@ -13,20 +13,20 @@ struct EngineOptions: ParsableArguments {
     @Option(
         name: [.customLong("engine-port"), .customLong("authrpc.port")],
         help: ArgumentHelp(
-            "Port for a consensus client. Default: \(defaultPort) on chains that a beacon chain decides, "
-                + "unless --checkpoint or --unsafe-follow is set.", valueName: "port"))
+            "Engine API port. Default: \(defaultPort) on proof-of-stake networks, unless --checkpoint or "
+                + "--unsafe-follow is set.", valueName: "port"))
     var port: UInt16?
 
     @Option(
         name: [.customLong("engine-addr"), .customLong("authrpc.addr")],
-        help: ArgumentHelp("Address to listen on for a consensus client.", valueName: "host"))
+        help: ArgumentHelp("Address that the Engine API listens on.", valueName: "host"))
     var address = "127.0.0.1"
 
     @Option(
         name: [.customLong("jwt-secret"), .customLong("authrpc.jwtsecret")],
         help: ArgumentHelp(
-            "File with the secret that the consensus client needs too. Default: jwtsecret in --datadir. It is generated if "
-                + "it doesn't exist.", valueName: "file"), completion: .file())
+            "File with the JWT secret shared with the consensus client. Default: jwtsecret in --datadir. It is "
+                + "generated if it doesn't exist.", valueName: "file"), completion: .file())
     var secretFile: String?
 
     @Option(
@@ -36,12 +36,12 @@ struct EngineOptions: ParsableArguments {
             valueName: "host,…"))
     var virtualHosts: String = "*"
 
-    @Flag(name: .customLong("no-engine"), help: "Don't listen for a consensus client.")
+    @Flag(name: .customLong("no-engine"), help: "Disable the Engine API.")
     var isDisabled = false
 
     func validate() throws {
         guard !isDisabled || port == nil else {
-            throw ValidationError("--no-engine and --engine-port exclude each other; use only one")
+            throw ValidationError("--no-engine and --engine-port are mutually exclusive")
         }
     }
 
@@ -51,7 +51,10 @@ struct EngineOptions: ParsableArguments {
     func isWanted(_ trust: TrustSource?) throws(SetupError) -> Bool {
         guard port == nil || trust != nil else {
             throw SetupError(
-                "--engine-port is for chains whose blocks a beacon chain decides; this program checks the blocks itself"
+                """
+                --engine-port applies only to proof-of-stake networks, and this chain's consensus runs inside the \
+                node; remove the option
+                """
             )
         }
         return port != nil || !isDisabled && trust == .nobody
@@ -95,7 +98,10 @@ struct EngineOptions: ParsableArguments {
         }
         guard let secret = EngineSecret(hex: text.bare) else {
             throw SetupError(
-                "\(path) has no secret, which is 64 hexadecimal digits; remove the file, and the next start generates one"
+                """
+                \(path) doesn't contain a JWT secret (64 hexadecimal digits); delete the file, and the next start \
+                generates one
+                """
             )
         }
         return secret

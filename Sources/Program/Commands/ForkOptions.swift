@@ -6,22 +6,28 @@ struct ForkOptions: ParsableArguments {
     @Option(
         name: .customLong("override.osaka"),
         help: ArgumentHelp(
-            "Begin the fork Osaka at this time, in seconds since 1970, whatever the genesis file says.",
+            "Activate Osaka at this Unix timestamp, overriding the genesis file.",
             valueName: "time"))
     var osaka: UInt64?
 
-    @Option(name: .customLong("override.bpo1"), help: ArgumentHelp("The same for BPO1.", valueName: "time"))
+    @Option(
+        name: .customLong("override.bpo1"),
+        help: ArgumentHelp("Activate BPO1 at this Unix timestamp.", valueName: "time"))
     var bpo1: UInt64?
 
-    @Option(name: .customLong("override.bpo2"), help: ArgumentHelp("The same for BPO2.", valueName: "time"))
+    @Option(
+        name: .customLong("override.bpo2"),
+        help: ArgumentHelp("Activate BPO2 at this Unix timestamp.", valueName: "time"))
     var bpo2: UInt64?
 
-    @Option(name: .customLong("override.amsterdam"), help: ArgumentHelp("The same for Amsterdam.", valueName: "time"))
+    @Option(
+        name: .customLong("override.amsterdam"),
+        help: ArgumentHelp("Activate Amsterdam at this Unix timestamp.", valueName: "time"))
     var amsterdam: UInt64?
 
     @Option(
         name: .customLong("override.ubt"),
-        help: ArgumentHelp("The same for the unified binary trie.", valueName: "time"))
+        help: ArgumentHelp("Activate the unified binary trie at this Unix timestamp.", valueName: "time"))
     var ubt: UInt64?
 
     func apply(to network: inout NetworkDefinition) throws(SetupError) {

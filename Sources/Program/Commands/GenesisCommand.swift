@@ -44,7 +44,7 @@ struct GenesisCommand: ParsableCommand {
 
     struct ForkIDs: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "forkids", abstract: "Compute the fork ids of a network (EIP-2124, EIP-6122).")
+            commandName: "forkids", abstract: "Compute the fork IDs of a network (EIP-2124, EIP-6122).")
 
         @OptionGroup var file: File
 

@@ -14,11 +14,12 @@ extension GenesisCommand {
             commandName: "new", abstract: "Write the genesis file of a new network.",
             usage: "\(StarlingProgram.name) genesis new --signers <address,…> [<options>]",
             discussion: """
-                A signer, or validator, is an account that may make blocks; create its key with 'starling key generate \
-                <file>', which shows the address. With QBFT it must be the key of its node (--nodekey).
+                A validator (a signer in Clique) is an account that may produce blocks. Create its key with \
+                'starling key generate <file>', which prints the address, and pass the file to its node with \
+                --miner.key.
                 """)
 
-        @Option(help: ArgumentHelp("Comma-separated addresses of the signers.", valueName: "address,…"))
+        @Option(help: ArgumentHelp("Comma-separated addresses of the validators.", valueName: "address,…"))
         var signers: String
 
         @Option(help: WeightsOption.help)
@@ -37,12 +38,12 @@ extension GenesisCommand {
             ))
         var period: UInt64 = 5
 
-        @Option(help: Fork.help(" go-ethereum knows Clique up to london."), transform: Fork.option)
+        @Option(help: Fork.help(" go-ethereum supports Clique up to london."), transform: Fork.option)
         var fork = Fork.newest
 
         @Option(
             name: .customLong("chain-id"),
-            help: ArgumentHelp("Chain id and network id. Choose one that no other network uses.", valueName: "id"))
+            help: ArgumentHelp("Chain ID and network ID. Choose one that no other network uses.", valueName: "id"))
         var chainID: UInt64 = Genesis.devnetChainID
 
         @Option(help: ArgumentHelp("Account with its initial balance. Can be repeated.", valueName: "address=wei"))
@@ -50,7 +51,7 @@ extension GenesisCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Application of the chain, besides those that this program has itself. Can be repeated.",
+                "Application to enable, in addition to those built into this binary. Can be repeated.",
                 valueName: "name"))
         var application: [String] = []
 
@@ -73,7 +74,7 @@ extension GenesisCommand {
                 timestamp: UInt64(max(0, Date().timeIntervalSince1970)))
             guard let plugin = StarlingProgram.plugins.first(where: { $0.title == consensus }) else {
                 throw ValidationError(
-                    "--consensus \(consensus) is unknown; this program has "
+                    "--consensus \(consensus) is unknown; this binary supports "
                         + StarlingProgram.pluginNames.joined(separator: ", "))
             }
             plugin.configure(&genesis, producers: addresses.sorted(), period: period)
@@ -112,7 +113,7 @@ extension GenesisCommand {
             for text in signers.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
                 let address = try Self.address(text, "--signers")
                 guard address != .zero else {
-                    throw ValidationError("--signers: nobody has the key of the address 0x00…00")
+                    throw ValidationError("--signers: the zero address has no key")
                 }
                 guard !addresses.contains(address) else { throw ValidationError("--signers: \(text) is given twice") }
                 addresses.append(address)
@@ -126,7 +127,7 @@ extension GenesisCommand {
             for text in alloc {
                 let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 guard parts.count == 2, let wei = UInt256(String(parts[1])) else {
-                    throw ValidationError("--alloc \(text): write ADDRESS=WEI, with a whole number of wei")
+                    throw ValidationError("--alloc \(text): use ADDRESS=WEI, with a whole number of wei")
                 }
                 guard balances.updateValue(wei, forKey: try Self.address(parts[0], "--alloc")) == nil else {
                     throw ValidationError("--alloc: \(parts[0]) is given twice")

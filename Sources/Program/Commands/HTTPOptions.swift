@@ -17,9 +17,9 @@ struct HTTPOptions: ParsableArguments {
     @Option(
         name: .customLong("http.api"),
         help: ArgumentHelp(
-            "Comma-separated namespaces to enable with all of their methods: "
-                + "\(StarlingProgram.namespaces.joined(separator: ",")). Default: all methods that don't change the node if "
-                + "--http.addr is a loopback address, else those of "
+            "Comma-separated namespaces to enable, with all of their methods: "
+                + "\(StarlingProgram.namespaces.joined(separator: ",")). Default: the methods that don't reconfigure "
+                + "the node, from all namespaces if --http.addr is a loopback address, otherwise from "
                 + "\(RPCMethod.openNamespaces.joined(separator: ",")).",
             valueName: "name,…"))
     var api: String?
@@ -40,19 +40,19 @@ struct HTTPOptions: ParsableArguments {
 
     @Option(
         name: .customLong("rpc.gascap"),
-        help: ArgumentHelp("Maximum gas of eth_call and its like; 0 for no limit.", valueName: "gas"))
+        help: ArgumentHelp("Gas cap of eth_call and similar methods; 0 for no limit.", valueName: "gas"))
     var gasCap = RPCOptions().gasCap
 
     @Option(
         name: .customLong("rpc.evmtimeout"),
         help: ArgumentHelp(
-            "Maximum time that a contract may take in eth_call and its like, such as 500ms; 0s for no limit.",
+            "Execution timeout of eth_call and similar methods, such as 500ms; 0s for no limit.",
             valueName: "time"))
     var callTime = "5s"
 
     @Option(
         help: ArgumentHelp(
-            "Unix socket for JSON-RPC. A name without a slash is in the data directory.", valueName: "path"))
+            "IPC socket for JSON-RPC. A name without a slash is relative to the data directory.", valueName: "path"))
     var ipcpath: String = "starling.ipc"
 
     func socketPath(in directory: String) -> String { ipcpath.contains("/") ? ipcpath : "\(directory)/\(ipcpath)" }
@@ -71,25 +71,27 @@ struct HTTPOptions: ParsableArguments {
                 "--http.api: '\(unknown)' is unknown; use \(StarlingProgram.namespaces.joined(separator: ", "))")
         }
         if Duration(goText: callTime) == nil {
-            throw ValidationError("--rpc.evmtimeout: '\(callTime)' is no time such as 5s or 500ms, up to a day")
+            throw ValidationError(
+                "--rpc.evmtimeout: '\(callTime)' is not a duration; use a value such as 5s or 500ms, up to 24h")
         }
     }
 }
 
 struct MetricsOptions: ParsableArguments {
-    @Flag(help: "Serve metrics in Prometheus' format at /metrics on the JSON-RPC port.")
+    @Flag(help: "Serve Prometheus metrics at /metrics on the JSON-RPC port.")
     var metrics = false
 
     @Option(
         name: .customLong("metrics.addr"),
         help: ArgumentHelp(
-            "Address to listen on for /metrics and /health alone, on a port of their own. Default: 127.0.0.1 if --metrics.port is set.",
+            "Address of a separate server for /metrics and /health. Default: 127.0.0.1 if --metrics.port is set.",
             valueName: "host"))
     var address: String?
 
     @Option(
         name: .customLong("metrics.port"),
-        help: ArgumentHelp("The port for that. Default: 6060 if --metrics.addr is set.", valueName: "port"))
+        help: ArgumentHelp(
+            "Port of the separate metrics server. Default: 6060 if --metrics.addr is set.", valueName: "port"))
     var port: UInt16?
 
     /// Where metrics are served by themselves; nil if nowhere.

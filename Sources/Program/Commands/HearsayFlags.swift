@@ -7,11 +7,11 @@ import NodeLists
 struct HearsayFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Node list in DNS to find peers by, 'enrtree://KEY@DOMAIN' (EIP-1459). Can be repeated. Default: that of the "
-                + "network, unless --nodiscover is set.", valueName: "url"))
+            "DNS node list for peer discovery: enrtree://KEY@DOMAIN (EIP-1459). Can be repeated. Default: the "
+                + "network's list, unless --nodiscover is set.", valueName: "url"))
     var dns: [String] = []
 
-    @Flag(name: .customLong("no-dns"), help: "Don't use the node list of the network.")
+    @Flag(name: .customLong("no-dns"), help: "Disable the network's DNS node list.")
     var isWithoutDNS = false
 
     @Flag(
@@ -26,7 +26,7 @@ struct HearsayFlags: ParsableArguments {
 
     func validate() throws {
         guard !isWithoutDNS || dns.isEmpty else {
-            throw ValidationError("--dns and --no-dns exclude each other; use only one")
+            throw ValidationError("--dns and --no-dns are mutually exclusive")
         }
         _ = try lists()
     }

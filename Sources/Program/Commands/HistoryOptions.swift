@@ -8,9 +8,9 @@ struct HistoryOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Number of newest blocks that keep bodies and receipts; older ones are pruned for good. Headers are always kept. "
-                + "By default nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't downloaded; all "
-                + "downloads it too.", valueName: "blocks"))
+            "Number of recent blocks whose bodies and receipts are kept; older ones are pruned permanently. "
+                + "Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
+                + "Sepolia isn't downloaded; 'all' downloads it too.", valueName: "blocks"))
     var history: String?
 
     @OptionGroup var states: StateHistoryOptions
@@ -20,7 +20,7 @@ struct HistoryOptions: ParsableArguments {
 
     func validate() throws {
         guard history == nil || length ?? 0 >= Self.minBlocks else {
-            throw ValidationError("--history must be all, or a number of blocks from \(Self.minBlocks) on")
+            throw ValidationError("--history must be 'all', or at least \(Self.minBlocks) blocks")
         }
     }
 }
@@ -28,12 +28,13 @@ struct HistoryOptions: ParsableArguments {
 struct StateHistoryOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Number of newest blocks whose states can be read, \(StateHead.rowsKept) at least. all makes an archive from now on. "
-                + "The data directory remembers it. Default: as before, or \(StateHead.rowsKept).", valueName: "blocks")
+            "Number of recent blocks whose state can be queried, at least \(StateHead.rowsKept). 'all' makes "
+                + "this an archive node from now on. The value is saved in the data directory. Default: the saved "
+                + "value, or \(StateHead.rowsKept).", valueName: "blocks")
     )
     var stateHistory: String?
 
-    @Flag(help: "Allow a --state-history below that of the data directory, which deletes the older states.")
+    @Flag(help: "Allow a --state-history below the saved value, which deletes the older states.")
     var shrinkStateHistory: Bool = false
 
     /// The number of blocks; `.max` for all, nil if it isn't given.
@@ -43,7 +44,7 @@ struct StateHistoryOptions: ParsableArguments {
 
     func validate() throws {
         guard stateHistory == nil || length ?? 0 >= StateHead.rowsKept else {
-            throw ValidationError("--state-history must be all, or a number of blocks from \(StateHead.rowsKept) on")
+            throw ValidationError("--state-history must be 'all', or at least \(StateHead.rowsKept) blocks")
         }
         guard stateHistory != nil || !shrinkStateHistory else {
             throw ValidationError("--shrink-state-history needs the new length in --state-history")
@@ -57,7 +58,7 @@ struct StateHistoryOptions: ParsableArguments {
         guard length > required || shrinkStateHistory else {
             throw SetupError(
                 "--state-history \(length) would delete old states: this data directory keeps "
-                    + "\(required == .max ? "all" : "those of \(required) blocks"). Leave out the option to keep them, or add "
+                    + "\(required == .max ? "all" : "those of \(required) blocks"). Remove the option to keep them, or add "
                     + "--shrink-state-history")
         }
         try StateRetention(chain).set(length)

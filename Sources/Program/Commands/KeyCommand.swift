@@ -6,7 +6,7 @@ import Primitives
 
 struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "key", abstract: "Generate and show keys of nodes and accounts.",
+        commandName: "key", abstract: "Generate and inspect node keys and account keys.",
         subcommands: [Generate.self, Show.self, ToID.self, ToENR.self])
 
     struct Generate: ParsableCommand {
@@ -18,7 +18,7 @@ struct KeyCommand: ParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Proof of work of the node id: leading zero bits of its hash ('node --min-node-id-work').",
+                "Proof of work for the node ID, in leading zero bits of its hash (see 'node --min-node-id-work').",
                 valueName: "bits"))
         var work = 0
 
@@ -28,7 +28,7 @@ struct KeyCommand: ParsableCommand {
             }
             // Checked before the work is done.
             if let file, FileManager.default.fileExists(atPath: file) {
-                throw ValidationError("\(file) exists already; remove it first if it isn't needed")
+                throw ValidationError("\(file) already exists; delete it or choose another name")
             }
         }
 
@@ -44,7 +44,7 @@ struct KeyCommand: ParsableCommand {
     }
 
     struct Show: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show the public key, node id and address of a key.")
+        static let configuration = CommandConfiguration(abstract: "Show the public key, node ID and address of a key.")
 
         @Argument(help: "File with the private key, 64 hexadecimal digits.", completion: .file())
         var file: String
@@ -53,7 +53,7 @@ struct KeyCommand: ParsableCommand {
     }
 
     struct ToID: ParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "to-id", abstract: "Print the node id of a key.")
+        static let configuration = CommandConfiguration(commandName: "to-id", abstract: "Print the node ID of a key.")
 
         @Argument(help: "File with the private key, 64 hexadecimal digits.", completion: .file())
         var file: String
@@ -63,9 +63,10 @@ struct KeyCommand: ParsableCommand {
 
     struct ToENR: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "to-enr", abstract: "Print a record for the node with a key.",
+            commandName: "to-enr", abstract: "Print an ENR for a node key.",
             discussion:
-                "It serves as a bootnode's address before the node runs. 'enr new' makes records with further entries.")
+                "Use it to publish a bootnode's address before the node runs. 'enr new' creates ENRs with additional entries."
+        )
 
         @Argument(help: "File with the private key, 64 hexadecimal digits.", completion: .file())
         var file: String

@@ -21,7 +21,7 @@ enum KeyFile {
             let isKeystore = text.bare.hasPrefix("{")
             throw SetupError(
                 "\(source) is not a private key, which has 64 hexadecimal digits"
-                    + (isKeystore ? "; it looks like an encrypted one, which this program can't open" : ""))
+                    + (isKeystore ? "; it looks like an encrypted keystore file, which Starling can't read" : ""))
         }
         return key
     }
@@ -55,7 +55,7 @@ enum KeyFile {
                 text.isEmpty
                     ? "the node's key file \(path) is empty; remove it, and the next start generates a new key"
                     : "the node's key file \(path) is not a private key (64 hexadecimal digits). "
-                        + "Restore it from a copy; or remove it, and the next start generates a new key and node id")
+                        + "Restore it from a backup, or remove it, and the next start generates a new key and node ID")
         }
     }
 }

@@ -6,16 +6,16 @@ import SansIO
 
 struct LoadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "load", abstract: "Send transactions at a steady rate, and report what became of them.",
+        commandName: "load", abstract: "Send transactions at a constant rate, and report inclusion and latency.",
         discussion: """
-            The senders are the ten test accounts, unless --key names others. Each stays with one node. A transaction is \
-            lost if a node has acknowledged it, and it isn't in the chain after --wait.
+            The senders are the ten test accounts, unless --key sets others. Each sender uses one node. A \
+            transaction is lost if a node acknowledged it, but it isn't mined by the end of --wait.
 
-            Exit status: 0 if all were included, 1 if any was lost or none acknowledged, 2 if the nodes took only a part, \
-            130 after Ctrl-C.
+            Exit codes: 0 if all were mined, 1 if any was lost or none was acknowledged, 2 if the nodes accepted \
+            only some, 130 after Ctrl-C.
             """)
 
-    @Option(help: ArgumentHelp("Transactions a second.", valueName: "rate"))
+    @Option(help: ArgumentHelp("Transactions per second.", valueName: "rate"))
     var tps = 100.0
 
     @Option(
@@ -28,15 +28,16 @@ struct LoadCommand: AsyncParsableCommand {
     var duration = "10s"
 
     @Option(
-        help: ArgumentHelp("Longest wait afterwards for transactions that aren't in the chain yet.", valueName: "time"))
+        help: ArgumentHelp("Maximum time to wait afterwards for transactions that aren't mined yet.", valueName: "time")
+    )
     var wait = "30s"
 
-    @Option(help: ArgumentHelp("Size of the data in each transaction.", valueName: "bytes"))
+    @Option(help: ArgumentHelp("Calldata size of each transaction.", valueName: "bytes"))
     var data = 0
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated JSON-RPC addresses. Can be repeated. Default: the nodes of the running cluster.",
+            "Comma-separated JSON-RPC URLs. Can be repeated. Default: the nodes of the running cluster.",
             valueName: "url,…"))
     var rpc: [String] = []
 
@@ -85,7 +86,7 @@ struct LoadCommand: AsyncParsableCommand {
             plan.nodes = try addresses.map { text in
                 guard let url = URL(string: text), ["http", "https"].contains(url.scheme), url.host?.isEmpty == false
                 else {
-                    throw ValidationError("--rpc \(text): write http://<host>:<port>")
+                    throw ValidationError("--rpc \(text): use http://<host>:<port>")
                 }
                 return url
             }
@@ -108,7 +109,7 @@ struct LoadCommand: AsyncParsableCommand {
 
     private static func time(_ text: String, _ option: String) throws -> Duration {
         guard let time = Duration(goText: text) ?? Duration(goText: text + "s") else {
-            throw ValidationError("\(option) \(text): write a time such as 90s, 5m or 1h, up to a day")
+            throw ValidationError("\(option) \(text): use a duration such as 90s, 5m or 1h, up to 24h")
         }
         return time
     }
@@ -156,12 +157,14 @@ struct LoadCommand: AsyncParsableCommand {
             let format = "p50 %.2f s, p95 %.2f s, p99 %.2f s, max %.2f s"
             rows.append(("inclusion", String(format: format, times.p50, times.p95, times.p99, times.max)))
         }
-        guard !report.interrupted else { return rows + [("interrupted", "\(report.lost) weren't in a block yet")] }
+        guard !report.interrupted else { return rows + [("interrupted", "\(report.lost) not mined yet")] }
         rows.append(("lost", "\(report.lost)" + (report.lostHashes.first.map { ", the first is \($0)" } ?? "")))
         if report.waiting > 0 {
-            rows.append(("", "their nodes still have \(report.waiting) of them; try a longer --wait"))
+            rows.append(("", "\(report.waiting) of them are still in the pool; try a longer --wait"))
         }
-        if !report.agreed { rows.append(("", "the nodes didn't show one chain at the end; that of most nodes counts")) }
+        if !report.agreed {
+            rows.append(("", "the nodes disagreed on the chain at the end; the majority's chain was used"))
+        }
         return rows
     }
 }

@@ -5,10 +5,10 @@ import Trials
 
 struct NewCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "new", abstract: "Write a package with a consensus or a capability of your own.",
+        commandName: "new", abstract: "Create a Swift package with a custom consensus or subprotocol.",
         discussion: """
-            The package has a small example to change, and tests that run it on two nodes with sockets and on four in \
-            the simulator. Those of a consensus also have its verdict.
+            The package contains a small example to edit, and tests that run it on two nodes over sockets and on \
+            four in the simulator. A consensus package's tests also run the fuzzer.
             """)
 
     enum Kind: String, ExpressibleByArgument, CaseIterable {
@@ -16,16 +16,20 @@ struct NewCommand: ParsableCommand {
         case capability
     }
 
-    @Argument(help: ArgumentHelp("What the package is for: consensus or capability.", valueName: "kind"))
+    @Argument(
+        help: ArgumentHelp("Kind of package: consensus, or capability (a devp2p subprotocol).", valueName: "kind"))
     var kind: Kind
 
-    @Argument(help: "Its name, which peers see: 2 to 8 lower-case letters and digits. A folder of this name is made.")
+    @Argument(
+        help:
+            "Protocol name, visible to peers: 2 to 8 lowercase letters and digits. A directory with this name is created."
+    )
     var name: String
 
     @Option(
         help: ArgumentHelp(
-            "Folder with the source of Starling. Default: the one that this program was built in, or else starling.",
-            valueName: "folder"), completion: .directory)
+            "Starling source directory. Default: the one that this binary was built in, or ./starling.",
+            valueName: "directory"), completion: .directory)
     var source: String?
 
     func validate() throws {
@@ -34,10 +38,10 @@ struct NewCommand: ParsableCommand {
             throw ValidationError("\(name): use 2 to 8 lower-case letters and digits, beginning with a letter")
         }
         guard !StarlingProgram.pluginNames.contains(name), !["eth", "snap", "blocks", "topics"].contains(name) else {
-            throw ValidationError("\(name) is in this program already; choose another name")
+            throw ValidationError("\(name) is already built in; choose another name")
         }
         guard !FileManager.default.fileExists(atPath: name) else {
-            throw ValidationError("\(name) exists already; remove it first if it isn't needed")
+            throw ValidationError("\(name) already exists; delete it or choose another name")
         }
     }
 
@@ -46,7 +50,7 @@ struct NewCommand: ParsableCommand {
         let isThere = FileManager.default.fileExists(atPath: folder + "/Package.swift")
         guard isThere || source == nil else {
             throw CleanExit.failure(
-                "new: \(folder) isn't the source of Starling: it has no Package.swift; name another --source")
+                "new: \(folder) isn't the source of Starling: it has no Package.swift; pass another --source")
         }
         // The package is in a folder of its own, from where a relative path begins.
         let path = folder.hasPrefix("/") ? folder : "../\(folder)"
@@ -76,17 +80,20 @@ struct NewCommand: ParsableCommand {
         }
         let beside = built.isEmpty ? "" : " --scratch-path " + ConsensusVerdict.Failure.quoted(path + "/.build")
         let run = "swift run\(built.contains("release") ? " -c release" : "")\(beside) \(package.target)"
-        print("\(name)/ is written. Try it:\n\n    cd \(name)")
+        print("Created \(name)/. Try it:\n\n    cd \(name)")
         if kind == .consensus { print("    \(run) verdict") }
         print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
         guard !built.isEmpty else {
             return print(
-                "The first build takes some minutes. docs/guides/extending.md says how to use a Starling that is built already."
+                """
+                The first build takes a few minutes. See docs/guides/extending.md for how to reuse an existing \
+                build of Starling.
+                """
             )
         }
         let tests =
-            built.contains("debug") ? "" : "\nThe first 'swift test' takes some minutes: there is no debug build yet."
-        print("With --scratch-path these use what is built of Starling, and build in less than a minute." + tests)
+            built.contains("debug") ? "" : "\nThe first 'swift test' takes a few minutes: there is no debug build yet."
+        print("With --scratch-path these commands reuse Starling's build, and take less than a minute." + tests)
     }
 
     /// The folder of the package whose build made this program; nil for an installed one.

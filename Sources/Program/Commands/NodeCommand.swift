@@ -12,18 +12,18 @@ struct NodeCommand: AsyncParsableCommand {
         abstract: "Run a node.",
         usage: "\(StarlingProgram.name) node [<options>]",
         discussion: """
-            Most option names are go-ethereum's; --sepolia, --hoodi, --mainnet, --gcmode and --ws work too. \
-            Ctrl-C stops the node. The next start with the same --datadir \
-            continues the chain, even if the process was killed.
+            Most option names match go-ethereum's; --sepolia, --hoodi, --mainnet, --gcmode and --ws work too. \
+            Ctrl-C stops the node. The next start with the same --datadir resumes the chain, even if the process \
+            was killed.
             """)
 
     @OptionGroup(title: "Network") var network: NetworkOptions
-    @OptionGroup(title: "Chains of others (proof of stake, proof of work)") var following: FollowOptions
+    @OptionGroup(title: "Sync (proof-of-stake and proof-of-work networks)") var following: FollowOptions
     @OptionGroup(title: "Consensus client (Engine API)") var engine: EngineOptions
-    @OptionGroup(title: "Programs outside the node") var programs: ProgramOptions
+    @OptionGroup(title: "External plugins") var programs: ProgramOptions
     @OptionGroup(title: "Peers") var peers: PeerOptions
-    @OptionGroup(title: "Peers by DNS") var hearsay: HearsayFlags
-    @OptionGroup(title: "Routers and proxies") var reach: ReachFlags
+    @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
+    @OptionGroup(title: "NAT traversal and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
     @OptionGroup(title: "Database") var database: CacheOptions
     @OptionGroup(title: "Transaction pool") var pool: PoolOptions
@@ -52,7 +52,8 @@ struct NodeCommand: AsyncParsableCommand {
     @Option(
         name: .customLong(FaultReceiver.option),
         help: ArgumentHelp(
-            "Take faults from the cluster that runs this node.", valueName: "index/count", visibility: .hidden))
+            "Accept injected faults from the cluster that runs this node.", valueName: "index/count",
+            visibility: .hidden))
     var clusterMember: String?
 
     func validate() throws {
@@ -95,8 +96,8 @@ struct NodeCommand: AsyncParsableCommand {
 struct NetworkOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Network: devnet (a private chain with one signer), or the name of a folder in Genesis/ with a "
-                + "genesis.json.",
+            "Network: devnet (a private chain with one signer), mainnet, sepolia, hoodi, holesky, or another "
+                + "directory in Genesis/ that has a genesis.json.",
             valueName: "name"), completion: .list(knownNetworks))
     var network = "devnet"
 
@@ -106,11 +107,12 @@ struct NetworkOptions: ParsableArguments {
     var genesis: String?
 
     @Option(
-        help: Fork.help(" Only for the devnet; a chain that is there keeps its own."), completion: Fork.completion,
+        help: Fork.help(" Only for the devnet; an existing data directory keeps the fork that it was created with."),
+        completion: Fork.completion,
         transform: Fork.option)
     var fork: Fork?
 
-    @Option(help: ArgumentHelp("Network id in eth's Status message. Default: the chain id.", valueName: "id"))
+    @Option(help: ArgumentHelp("Network ID in the eth handshake. Default: the chain ID.", valueName: "id"))
     var networkid: UInt64?
 
     @OptionGroup var overrides: ForkOptions
@@ -120,8 +122,8 @@ struct NetworkOptions: ParsableArguments {
     @Option(
         name: .customLong("datadir"),
         help: ArgumentHelp(
-            "Directory for the chain and the node's key. Default: \(DefaultDirectory.root), or \(DefaultDirectory.root)/NETWORK "
-                + "for a public network.", valueName: "folder"), completion: .directory)
+            "Data directory for the database and the node key. Default: \(DefaultDirectory.root), or \(DefaultDirectory.root)/NETWORK "
+                + "for a public network.", valueName: "directory"), completion: .directory)
     var givenDatadir: String?
 
     var datadir: String { givenDatadir ?? DefaultDirectory.path(of: isPublic ? network : nil) }
@@ -146,9 +148,10 @@ struct FollowOptions: ParsableArguments {
     @Option(
         name: [.customLong("sync"), .customLong("syncmode")],
         help: ArgumentHelp(
-            "full: whole blocks with receipts, executed from the first one on. snap: the same, but the state of a recent block "
-                + "comes from peers, which is faster. headers: no bodies and no state. Default: snap with a consensus client; "
-                + "else full, where --checkpoint and --unsafe-follow execute nothing.", valueName: "mode"),
+            "Sync mode. full: download and execute every block from genesis. snap: download blocks and "
+                + "receipts, and a recent state from peers, which is faster. headers: no bodies and no state. "
+                + "Default: snap with a consensus client, otherwise full. With --checkpoint or --unsafe-follow, full "
+                + "doesn't execute blocks unless --transfers-only is set.", valueName: "mode"),
         completion: .list(SyncMode.allCases.map(\.rawValue)),
         transform: { text in
             guard let mode = SyncMode(rawValue: text) else {
@@ -165,13 +168,16 @@ struct FollowOptions: ParsableArguments {
 
     @Flag(
         name: .customLong("unsafe-follow"),
-        help: "Trust the latest block that most peers have. They can make up a chain if they all lie.")
+        help: "Follow the head that most peers report. Unsafe: colluding peers can feed the node a fake chain.")
     var unsafeFollow = false
 
     @Flag(
         name: .customLong("transfers-only"),
         help:
-            "Execute the blocks of --checkpoint or --unsafe-follow from the first one on. Its name is from a time without contracts."
+            """
+            With --checkpoint or --unsafe-follow, execute every block from genesis. Despite the name, this includes \
+            contract calls.
+            """
     )
     var transfersOnly = false
 
@@ -194,7 +200,7 @@ struct SealingOptions: ParsableArguments {
     @Option(
         name: .customLong("miner.key"),
         help: ArgumentHelp(
-            "File with the signer's private key. Implies --mine. Default: the node's key, or the devnet's signer key.",
+            "File with the validator's private key. Implies --mine. Default: the node key, or the devnet's signer key.",
             valueName: "file"), completion: .file())
     var key: String?
 

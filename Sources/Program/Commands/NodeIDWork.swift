@@ -22,7 +22,7 @@ enum NodeIDWork {
             let rate = Double(tries) / reported.timeIntervalSince(start)
             let expected = UInt64(1) << UInt64(work)
             say(
-                "\(tries) keys tried, \(Int(rate)) per second; one in \(expected) fits, which takes "
+                "\(tries) keys tried, \(Int(rate)) per second; one in \(expected) qualifies, which takes "
                     + "\(seconds(expected, rate)) on average"
             )
         }

@@ -124,8 +124,8 @@ struct NodeRun {
         guard let path = setup.consensusProgram else { return nil }
         guard let program = try await ConsensusProgram(path: path, deciding: service) else {
             throw SetupError(
-                "--consensus-program is for chains with the consensus \(ProgramOptions.consensusNames); "
-                    + "\(setup.network.name) has another one")
+                "--consensus-program needs the consensus \(ProgramOptions.consensusNames), but "
+                    + "\(setup.network.name) uses another one; remove the option")
         }
         return Task { [log] in await program.run { log.logger.info("consensus: \($0)") } }
     }
@@ -190,8 +190,8 @@ struct NodeRun {
             onFull: {
                 logger.warning(
                     """
-                    \(most) connections to JSON-RPC are open, which is the maximum; for each new one, the one that has \
-                    been idle longest is closed
+                    JSON-RPC has reached its limit of \(most) connections; each new connection closes the one that \
+                    has been idle longest
                     """)
             })
         let port = try await server.start()

@@ -47,7 +47,7 @@ struct NodeSetup {
         do throws(FileError) {
             try Folder.make(folder)
         } catch {
-            throw SetupError("\(error); choose another folder with --datadir")
+            throw SetupError("\(error); choose another directory with --datadir")
         }
         chainFolder = folder + "/chain"
         transactionFile = folder + "/transactions"
@@ -67,7 +67,7 @@ struct NodeSetup {
         node.minNodeIDWork = peers.minNodeIDWork
         guard key.publicKey.nodeID.work >= peers.minNodeIDWork else {
             throw SetupError(
-                "this node's id has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "
+                "this node's ID has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "
                     + "\(peers.minNodeIDWork): generate a key with 'starling key generate --work "
                     + "\(peers.minNodeIDWork) FILE', and use it with --nodekey")
         }
@@ -77,7 +77,9 @@ struct NodeSetup {
             executor: choice.executor)
         chain.trust = try Self.trust(command.following, choice, network)
         guard command.following.givenSync != .headers || choice.isFollowing else {
-            throw SetupError("--sync headers: this node executes the blocks of \(network.name), and needs them whole")
+            throw SetupError(
+                "--sync headers: this node executes the blocks of \(network.name), so it needs their bodies; remove the option"
+            )
         }
         chain.sync = command.following.sync(isFollowing: choice.isFollowing)
         chain.history = command.history.length
@@ -118,7 +120,7 @@ struct NodeSetup {
 
     private static func reservation(_ text: String) throws -> SidecarReservation {
         guard let reservation = SidecarReservation(text) else {
-            throw SetupError("--capability \(text): write NAME/VERSION/COUNT@PATH, such as chat/1/4@/run/chat.sock")
+            throw SetupError("--capability \(text): use NAME/VERSION/COUNT@PATH, such as chat/1/4@/run/chat.sock")
         }
         return reservation
     }
@@ -135,7 +137,8 @@ struct NodeSetup {
             network = try NetworkDefinition.named(options.network)
         }
         guard options.fork == nil || options.isDevnet else {
-            throw SetupError("--fork is for the devnet; the genesis file of \(network.name) says when its forks begin")
+            throw SetupError(
+                "--fork is for the devnet only; the genesis file of \(network.name) defines its fork schedule")
         }
         if let id = options.networkid { network.networkID = id }
         try options.overrides.apply(to: &network)
@@ -150,8 +153,8 @@ struct NodeSetup {
         let difference =
             first.baseFeePerGas == nil
             ? "no base fee: remove baseFeePerGas from" : "a base fee: set londonBlock to 0 in"
-        return "this chain began with an earlier release, which gave its first block \(difference) the genesis file, "
-            + "so that new nodes can join"
+        return "this chain was created by an earlier release, which gave its genesis block \(difference) the "
+            + "genesis file, so that new nodes can join"
     }
 
     private static func trust(
@@ -160,14 +163,15 @@ struct NodeSetup {
         guard choice.isFollowing else {
             guard options.checkpoint == nil, !options.unsafeFollow, !options.transfersOnly else {
                 throw SetupError(
-                    "--checkpoint, --unsafe-follow and --transfers-only are for chains whose blocks are decided by a "
-                        + "beacon chain or proof of work; this program checks the blocks of \(network.name) itself")
+                    "--checkpoint, --unsafe-follow and --transfers-only apply only to proof-of-stake and "
+                        + "proof-of-work networks, and the consensus of \(network.name) runs inside the node; remove "
+                        + "them")
             }
             return nil
         }
         if let text = options.checkpoint {
             guard let hash = Hash32(hex: text) else {
-                throw SetupError("--checkpoint \(text): write the hash of a block, 64 hexadecimal digits")
+                throw SetupError("--checkpoint \(text): use a block hash of 64 hexadecimal digits")
             }
             return .block(hash)
         }
@@ -179,7 +183,7 @@ struct NodeSetup {
         do throws(BlobVerifierError) {
             try verifier.probe()
         } catch {
-            throw SetupError("--blob-verifier: \(error); start the program first")
+            throw SetupError("--blob-verifier: \(error); start the plugin first")
         }
         return verifier
     }
@@ -229,14 +233,14 @@ struct NodeSetup {
     /// Why the bootnodes aren't used, or may not answer in the version of discovery that was chosen.
     private static func bootnodeWarning(_ options: PeerOptions, _ node: NodeConfiguration) -> String? {
         if !node.discoveryEnabled, options.bootnodes != nil, !node.bootnodes.isEmpty {
-            return "--bootnodes has no effect with --nodiscover; give nodes to connect to with --staticnodes"
+            return "--bootnodes has no effect with --nodiscover; list the peers to connect to in --staticnodes"
         }
         guard node.discoveryEnabled, node.discovery == .v5, options.bootnodes != nil, !node.bootnodes.isEmpty,
             node.bootnodes.allSatisfy({ $0.contact?.record == nil })
         else { return nil }
         return
-            "with --discovery v5, only bootnodes that speak discv5 answer, and an enode URL doesn't say whether its node "
-            + "does: give records (enr:…), or use --discovery both"
+            "with --discovery v5, only bootnodes that support discv5 respond, and an enode URL doesn't show "
+            + "whether a node does: use ENRs (enr:…), or --discovery both"
     }
 
     /// The bootnodes of a network by its name.

@@ -10,18 +10,18 @@ struct PeerOptions: ParsableArguments {
 
     @Option(
         name: .customLong("discovery.port"),
-        help: ArgumentHelp("UDP port for discovery. Default: that of --port.", valueName: "port"))
+        help: ArgumentHelp("UDP port for discovery. Default: the same as --port.", valueName: "port"))
     var discoveryPort: UInt16?
 
     @Option(
         help: ArgumentHelp(
             "IP address to listen on for peers. Default: all addresses of this machine, IPv4 and IPv6 (::), or 127.0.0.1 if "
-                + "a signer's private key is public, as on the devnet.", valueName: "ip"))
+                + "a validator's private key is public, as on the devnet.", valueName: "ip"))
     var addr: String?
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs for discovery to start with. Default: the bootnodes of the network.",
+            "Comma-separated enode URLs or ENRs that bootstrap discovery. Default: the network's bootnodes.",
             valueName: "enode,…"))
     var bootnodes: String?
 
@@ -72,14 +72,14 @@ struct PeerOptions: ParsableArguments {
     @Option(
         name: .customLong("min-node-id-work"),
         help: ArgumentHelp(
-            "Minimum proof of work of a peer's node id: leading zero bits of its hash. For private networks.",
+            "Minimum proof of work for a peer's node ID, in leading zero bits of its hash. For private networks.",
             valueName: "bits"))
     var minNodeIDWork = 0
 
     @Option(
         name: .customLong("eth-version"),
         help: ArgumentHelp(
-            "Newest version of eth to offer to peers, such as 69. Default: the newest.", valueName: "number"))
+            "Highest eth protocol version to offer, such as 69. Default: the latest.", valueName: "number"))
     var ethVersion: UInt64?
 
     @Flag(help: "Disable node discovery.")
@@ -87,17 +87,17 @@ struct PeerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Versions of node discovery to speak, all on one UDP port: v4, v5 or both.", valueName: "version"))
+            "Discovery protocol versions, which share one UDP port: v4, v5 or both.", valueName: "version"))
     var discovery = DiscoveryMode.both
 
     @Option(
         name: .customLong("capability"),
         help: ArgumentHelp(
-            "Capability that an external program serves over the Unix socket at <path>; <count> is its number of "
-                + "message ids. Can be repeated.", valueName: "name/version/count@path"))
+            "Subprotocol that a sidecar process serves over the Unix socket at <path>; <count> is its number "
+                + "of message IDs. Can be repeated.", valueName: "name/version/count@path"))
     var capability: [String] = []
 
-    @Option(help: ArgumentHelp("Custom node name, which becomes part of the client id.", valueName: "name"))
+    @Option(help: ArgumentHelp("Custom node name, which becomes part of the client ID.", valueName: "name"))
     var identity: String?
 
     /// The limits of `--max-upload` and `--max-upload-per-day`.
@@ -120,7 +120,7 @@ struct PeerOptions: ParsableArguments {
             throw ValidationError("--min-node-id-work must be 0 to \(NodeIDWork.range.upperBound)")
         }
         guard nodekey == nil || nodekeyhex == nil else {
-            throw ValidationError("--nodekey and --nodekeyhex exclude each other; use only one")
+            throw ValidationError("--nodekey and --nodekeyhex are mutually exclusive")
         }
     }
 }

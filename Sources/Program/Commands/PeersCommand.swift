@@ -4,10 +4,10 @@ import PeerBook
 
 struct PeersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "peers", abstract: "Show the peers of a running node, with their offences and merits.",
+        commandName: "peers", abstract: "Show the peers of a running node, with their reputation.",
         discussion: """
-            Columns: direction of the connection (dir), client id (client), median response time (latency), score of \
-            the offences (0 is best), and recent contributions (usefulness).
+            Columns: connection direction (dir), client ID (client), median response time (latency), penalty score \
+            (0 is best), and recent contributions (usefulness).
             """,
         subcommands: [List.self, Bans.self, Sources.self, Table.self], defaultSubcommand: List.self)
 
@@ -30,11 +30,11 @@ struct PeersCommand: AsyncParsableCommand {
 
     struct Sources: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Count the nodes from each source: the operator, an earlier run, discv4, discv5, DNS, peers.",
+            abstract: "Count known nodes by source: configuration, the peer database, discv4, discv5, DNS, peers.",
             discussion: """
-                Columns: nodes that the source has offered since the start, those of them that can be dialed, and those on \
-                the right chain; then the present candidates for a dial, the connected nodes, and those that have \
-                delivered blocks or transactions as peers.
+                Columns: nodes that the source has supplied since startup, how many of them are dialable, and how \
+                many are on this chain; then current dial candidates, connected peers, and peers that have \
+                delivered blocks or transactions.
                 """)
 
         @OptionGroup var target: RPCTarget
@@ -46,7 +46,7 @@ struct PeersCommand: AsyncParsableCommand {
 
     struct Table: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the default table of offences and merits, as a template for 'node --reputation-table'.")
+            abstract: "Print the default reputation table, as a template for 'node --reputation-table'.")
 
         func run() { print(ReputationTable.standard, terminator: "") }
     }

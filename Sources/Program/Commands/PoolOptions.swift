@@ -7,7 +7,7 @@ struct PoolOptions: ParsableArguments {
     @Option(
         name: .customLong("txpool.accountslots"),
         help: ArgumentHelp(
-            "Number of transactions that each account keeps in a full pool, even if others pay more.",
+            "Number of pool slots guaranteed to each account, even if other transactions pay more.",
             valueName: "count"))
     var accountSlots = PoolLimits().slotsPerSender
 
@@ -32,14 +32,14 @@ struct PoolOptions: ParsableArguments {
     @Option(
         name: [.customLong("txpool.pricelimit"), .customLong("miner.gasprice")],
         help: ArgumentHelp(
-            "Minimum tip of a transaction in wei; with 0, transactions may be free. The default doesn't apply while the base fee "
+            "Minimum priority fee in wei; with 0, transactions may be free. The default doesn't apply while the base fee "
                 + "is 0.", valueName: "wei"))
     var priceLimit: UInt64 = 1
 
     @Option(
         name: .customLong("blob-verifier"),
         help: ArgumentHelp(
-            "Unix socket of a program that verifies blobs in place of the node, such as Examples/blob-verifier.",
+            "Unix socket of an external plugin that verifies blobs instead of the node, such as Examples/blob-verifier.",
             valueName: "path"), completion: .file())
     var blobVerifier: String?
 

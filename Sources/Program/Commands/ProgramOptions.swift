@@ -8,14 +8,14 @@ struct ProgramOptions: ParsableArguments {
     @Option(
         name: .customLong("executor"),
         help: ArgumentHelp(
-            "Unix socket of a program that executes transactions in place of the node's own EVM, such as "
+            "Unix socket of an external plugin that executes transactions instead of the built-in EVM, such as "
                 + "Examples/contracts/executor.py.", valueName: "path"), completion: .file())
     var executorPath: String?
 
     @Option(
         name: .customLong("consensus-program"),
         help: ArgumentHelp(
-            "Unix socket of a program that decides on this node's blocks, such as Examples/consensus-program. For chains with "
+            "Unix socket of an external consensus plugin, such as Examples/consensus-program. For chains with "
                 + "the consensus \(Self.consensusNames).", valueName: "path"), completion: .file())
     var consensusPath: String?
 
@@ -40,7 +40,7 @@ struct ProgramOptions: ParsableArguments {
         do throws(ExecutionError) {
             try executor.probe()
         } catch {
-            throw SetupError("--executor: \(error); start the program first")
+            throw SetupError("--executor: \(error); start the plugin first")
         }
         return executor
     }

@@ -5,7 +5,7 @@ import NodeRPC
 
 /// The options of commands that query a running node.
 struct RPCTarget: ParsableArguments {
-    @Option(help: ArgumentHelp("JSON-RPC address of the node.", valueName: "url"))
+    @Option(help: ArgumentHelp("JSON-RPC URL of the node.", valueName: "url"))
     var rpc = "http://127.0.0.1:8545"
 
     @Flag(help: "Print JSON, for scripts.")
@@ -19,7 +19,7 @@ struct RPCTarget: ParsableArguments {
     /// Runs `body` with a client of the node. Failures become messages with a remedy.
     func withClient<Value>(_ body: (RPCClient) async throws -> Value) async throws -> Value {
         guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
-            throw ValidationError("--rpc \(rpc): write http://<host>:<port>")
+            throw ValidationError("--rpc \(rpc): use http://<host>:<port>")
         }
         do {
             return try await body(RPCClient(url: url))

@@ -11,38 +11,38 @@ struct ReachFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
-            How others find this node behind a router. any, upnp, pmp or pcp ask the router to forward the port; \
-            pmp:<ip> and pcp:<ip> name the router. \
-            stun:<host>[:<port>] asks a STUN server for the address. extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, gives \
-            it. none announces the address that ten other nodes see, and that of --addr until then.
+            NAT traversal method. any, upnp, pmp or pcp request a port mapping from the router; pmp:<ip> and \
+            pcp:<ip> set the router's address. stun:<host>[:<port>] gets the external address from a STUN server. \
+            extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, sets it explicitly. none advertises the address that \
+            ten other nodes report, and --addr until then.
             """, valueName: "method"))
     var nat = "none"
 
     @Flag(
         name: .customLong("no-hole-punching"),
-        help: "Don't connect to nodes that peers introduce, neither directly nor by a relay.")
+        help: "Disable hole punching and relayed connections to nodes that peers introduce.")
     var isWithoutHolePunching = false
 
-    @Flag(help: "Relay between peers that can't connect to each other, at most 2 GiB an hour.")
+    @Flag(help: "Relay traffic between peers that can't connect directly, up to 2 GiB per hour.")
     var relay = false
 
     @Option(
         help: ArgumentHelp(
             """
-            SOCKS5 proxy for all dials and for the host names of peers, such as Tor at socks5://127.0.0.1:9050. Needs \
+            SOCKS5 proxy for all outbound connections and peer name resolution, such as Tor at socks5://127.0.0.1:9050. Needs \
             --nodiscover and --addr 127.0.0.1.
             """, valueName: "url"))
     var proxy: String?
 
     @Flag(
         name: .customLong("proxy.reveal"),
-        help: "Start with --proxy even if discovery, the listener or DNS give this machine's address away.")
+        help: "Start with --proxy even if discovery, the listener or DNS reveal this machine's IP address.")
     var reveals = false
 
     @Flag(
         name: .customLong("private-transactions"),
         help:
-            "Send transactions from JSON-RPC to one dialed peer first, so that others can't tell that they come from here."
+            "Send local transactions to one outbound peer first, to hide that they originate from this node."
     )
     var hasPrivateTransactions = false
 
@@ -57,7 +57,7 @@ struct ReachFlags: ParsableArguments {
         try setAddresses(in: &configuration)
         let isLocal = listening?.isLoopback ?? (configuration.bindHost == "localhost")
         if let proxy { try setProxy(proxy, isLocal: isLocal, in: &configuration) }
-        guard proxy != nil || !reveals else { throw SetupError("--proxy.reveal is for a node with --proxy") }
+        guard proxy != nil || !reveals else { throw SetupError("--proxy.reveal needs --proxy") }
         guard isLocal || proxy != nil else {
             var options = ReachOptions()
             (options.punchesHoles, options.relays) = (!isWithoutHolePunching, relay)
@@ -67,8 +67,8 @@ struct ReachFlags: ParsableArguments {
         guard let option = relay ? "--relay" : configuration.portMapping.map({ _ in "--nat \(nat)" }) else { return }
         throw SetupError(
             proxy != nil
-                ? "\(option) and --proxy exclude each other; use only one"
-                : "\(option) is for a node that others can reach, and this one listens on \(configuration.bindHost); add --addr ::"
+                ? "\(option) and --proxy are mutually exclusive"
+                : "\(option) needs a node that others can reach, but this one listens on \(configuration.bindHost); add --addr ::"
         )
     }
 
@@ -116,10 +116,11 @@ struct ReachFlags: ParsableArguments {
         // The URL may have a password, so it isn't repeated.
         guard !url.contains("@") else {
             throw SetupError(
-                "--proxy: names and passwords aren't supported; let the proxy admit this machine by its address")
+                "--proxy: user names and passwords aren't supported; allow this machine's IP address in the proxy instead"
+            )
         }
         guard let (host, port) = scheme.flatMap({ Self.server(url.dropFirst($0.count), port: 1080) }) else {
-            throw SetupError("--proxy \(url): write socks5://HOST:PORT, such as socks5://127.0.0.1:9050")
+            throw SetupError("--proxy \(url): use socks5://HOST:PORT, such as socks5://127.0.0.1:9050")
         }
         configuration.proxy = SOCKSProxy(host: host, port: port)
         // A round trip through Tor may take seconds.
@@ -130,7 +131,7 @@ struct ReachFlags: ParsableArguments {
             (!isLocal, "the listener", "add --addr 127.0.0.1"),
             (!node.hearsay.nodeLists.isEmpty, "DNS", "remove --dns"),
             (node.hearsay.localNetwork, "multicast", "remove --lan"),
-            (nat != "none", "the node's record", "remove --nat"),
+            (nat != "none", "the node record", "remove --nat"),
         ].filter(\.isOpen)
         guard leaks.isEmpty || reveals else {
             throw SetupError(

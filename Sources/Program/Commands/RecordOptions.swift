@@ -6,14 +6,15 @@ import Primitives
 /// The endpoint in a record that an operator signs.
 struct RecordOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("IP address of the node; or one of IPv4 and one of IPv6, comma-separated.", valueName: "ip"))
+        help: ArgumentHelp(
+            "IP address of the node, or one IPv4 and one IPv6 address separated by a comma.", valueName: "ip"))
     var ip = "127.0.0.1"
 
     @Option(
-        help: ArgumentHelp("TCP port for peers; 0 for a node that only takes part in discovery.", valueName: "port"))
+        help: ArgumentHelp("TCP port for peers; 0 for a discovery-only node.", valueName: "port"))
     var tcp: UInt16 = 30303
 
-    @Option(help: ArgumentHelp("UDP port of discovery.", valueName: "port"))
+    @Option(help: ArgumentHelp("UDP port for discovery.", valueName: "port"))
     var udp: UInt16 = 30303
 
     func validate() throws { _ = try addresses }
@@ -24,7 +25,7 @@ struct RecordOptions: ParsableArguments {
             let addresses = texts.compactMap { IPAddress($0) }
             guard (1...2).contains(texts.count), addresses.count == texts.count,
                 Set(addresses.map(\.isV4)).count == addresses.count
-            else { throw ValidationError("--ip \(ip): write an IPv4 address, an IPv6 address, or one of each") }
+            else { throw ValidationError("--ip \(ip): use an IPv4 address, an IPv6 address, or one of each") }
             return addresses
         }
     }

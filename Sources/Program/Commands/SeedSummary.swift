@@ -33,7 +33,7 @@ struct SeedSummary {
 
     /// The number of runs that hold, the worst delivery, and the number of failures per checker.
     var text: String {
-        var parts = ["\(holding) of \(count) seeds hold"]
+        var parts = ["\(holding) of \(count) seeds pass"]
         if inconclusive > 0 { parts.append("\(inconclusive) inconclusive") }
         if let (share, seed) = worstDelivery { parts.append("worst delivery \(Self.percent(share)) (seed \(seed))") }
         if let (recovery, seed) = longestRecovery {

@@ -10,29 +10,29 @@ import Simulator
 struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
-        abstract: "Run a scenario in the simulator: whole nodes, virtual time, faults, adversaries.",
+        abstract: "Run a scenario in the deterministic simulator: full nodes, virtual time, faults and adversaries.",
         discussion: """
-            The same scenario, seed and program give the same run, byte for byte, if the libraries are the same too. \
-            The trace hash shows it.
+            Runs are deterministic: the same scenario, seed, binary and libraries give the same trace hash.
 
             Exit codes:
-            0  All checkers hold.
-            1  An expectation of the file is broken, the run failed, or a comparison found a difference.
-            3  Safety is violated: agreement, charges, bans, limits, discovery tables.
-            4  Liveness is violated: progress, propagation, nodes that fall behind.
-            5  Nothing is violated, but the run was too short for a checker.
+              0  All invariant checks pass.
+              1  An assertion in the file failed, the run failed, or a comparison found a difference.
+              3  Safety violation: agreement, penalties, bans, limits, discovery tables.
+              4  Liveness violation: progress, propagation, lagging nodes.
+              5  Inconclusive: no violation, but the run was too short for a check.
+            With several seeds, the worst result counts. A failed run is printed with the command that reproduces \
+            it.
 
-            With several seeds, the worst result counts. A failed run is printed with the command that repeats it.
+            --nodes 120 --max-peers 12 turns any scenario into a sparse network.
 
-            With --nodes 120 --max-peers 12 any scenario becomes a sparse network, in which few nodes are neighbours.
+            'simulate twins --consensus <name>' runs Twins tests of validator agreement. Two instances share one \
+            validator key, so they equivocate like a Byzantine validator. Each case duplicates different validators \
+            and drops different messages.
 
-            simulate twins --consensus <name> tests the agreement between validators. Two validators with one key make \
-            contradictory proposals and votes, like the worst attacker. In each case other ones run twice and other \
-            messages are lost.
-
-            simulate crawl has the crawler of 'discv5 crawl' map a network of 50000 discv5 nodes (or --nodes), from the \
-            record of one. All packets are real and encrypted. Tables are complete at the beginning; what the nodes send \
-            to each other isn't simulated. Exit code 4 means that less than 99 % of the live nodes were found.
+            'simulate crawl' runs the crawler of 'discv5 crawl' on a network of 50000 discv5 nodes (or --nodes), \
+            starting from one ENR. All packets are real and encrypted. Routing tables start full, and traffic \
+            between the crawled nodes isn't simulated. Exit code 4 means that less than 99 % of the live nodes were \
+            found.
             """)
 
     @Argument(
@@ -41,7 +41,7 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: that of the scenario, or clique.",
+            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: the scenario's, or clique.",
             valueName: "name"),
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
@@ -49,15 +49,15 @@ struct SimulateCommand: ParsableCommand {
     @Option(help: ExternalConsensus.help, completion: .file())
     var consensusProgram: String?
 
-    @Option(help: ArgumentHelp("Number of nodes. Default: that of the scenario.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of nodes. Default: the scenario's.", valueName: "count"))
     var nodes: Int?
 
     @Option(
         name: .customLong("max-peers"),
-        help: ArgumentHelp("Maximum number of peers of a node. Default: that of the scenario.", valueName: "count"))
+        help: ArgumentHelp("Maximum number of peers of a node. Default: the scenario's.", valueName: "count"))
     var maxPeers: Int?
 
-    @Option(help: ArgumentHelp("Seed of all randomness.", valueName: "number"))
+    @Option(help: ArgumentHelp("Random seed.", valueName: "number"))
     var seed: UInt64 = 1
 
     @Option(
@@ -66,7 +66,7 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of seeds that run at a time. Default: the number of cores. It doesn't affect the results.",
+            "Number of seeds that run in parallel. Default: the number of cores. It doesn't affect the results.",
             valueName: "count"))
     var jobs: Int?
 
@@ -74,29 +74,29 @@ struct SimulateCommand: ParsableCommand {
         help: ArgumentHelp(
             """
             Number of threads for a single seed. Default: the number of cores, at most \(mostThreads). It doesn't affect \
-            the results. Scenarios with NAT, reach or failing disks take one.
+            the results. Scenarios with NAT, NAT traversal or disk faults use one thread.
             """, valueName: "count"))
     var threads: Int?
 
     /// One thread carries all that nodes send, so more bring little.
     private static let mostThreads = 8
 
-    @Option(help: ArgumentHelp("Duration in virtual time. Default: that of the scenario.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("Duration in virtual time. Default: the scenario's.", valueName: "seconds"))
     var duration: Double?
 
     @Option(
         name: .customLong("disk-faults"),
         help: ArgumentHelp(
             """
-            Probability that a write fails, on half of the disks; a tenth as many writes end the node, half of these by \
-            a power cut.
+            Probability that a write fails, on half of the disks. A tenth as many writes crash the node, half of \
+            them by power loss.
             """, valueName: "share"))
     var diskFaults: Double?
 
     @Option(
         help: ArgumentHelp(
             """
-            real: as on sockets. plain: sessions and discovery packets are neither encrypted nor signed, but keep \
+            real: the same cryptography as on real sockets. plain: sessions and discovery packets are neither encrypted nor signed, but keep \
             their sizes, which is faster. Blocks and transactions are always signed and checked.
             """, valueName: "mode"))
     var crypto = Crypto.plain
@@ -118,7 +118,7 @@ struct SimulateCommand: ParsableCommand {
         completion: .file())
     var json: String?
 
-    @Option(help: ArgumentHelp("Write the report to this file as a web page.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Write the report to this file as HTML.", valueName: "file"), completion: .file())
     var html: String?
 
     @Option(
@@ -205,7 +205,7 @@ struct SimulateCommand: ParsableCommand {
         if let nodes {
             guard nodes >= chosen.nodes || !chosen.namesNodes else {
                 throw ScenarioError(
-                    "--nodes \(nodes): the faults and expectations of \(chosen.name) are for \(chosen.nodes) nodes")
+                    "--nodes \(nodes): the faults and assertions of \(chosen.name) are for \(chosen.nodes) nodes")
             }
             chosen.nodes = nodes
             chosen.signers = min(chosen.signers, nodes)
@@ -217,6 +217,12 @@ struct SimulateCommand: ParsableCommand {
         chosen.contender = external.contender(chosen.consensus)
         if let duration { chosen.seconds = duration }
         if let diskFaults { chosen.addDiskFaults(diskFaults) }
+        guard consensusProgram == nil || !chosen.faults.contains(where: { $0.kind == .disk || $0.kind == .writes })
+        else {
+            throw ValidationError(
+                "--consensus-program can't be simulated with disk faults, because a simulated node doesn't reconnect to its plugin "
+                    + "after a failed write; remove them, or use '\(StarlingProgram.name) cluster run'")
+        }
         return chosen
     }
 
@@ -309,7 +315,7 @@ extension SimulateCommand {
     }
 
     private static func text(_ record: Trace.Record) -> String {
-        let kinds = ["", "datagram", "bytes", "end of a connection", "connection", "crash", "start"]
+        let kinds = ["", "datagram", "bytes", "connection closed", "connection", "crash", "start"]
         let seconds = Double(record.moment.nanoseconds % 1_000_000_000_000) / 1e9
         return "event \(record.number) at …\(String(format: "%.9f", seconds)) s, node \(record.node): "
             + "\(kinds[Int(record.kind)]), \(record.byteCount) bytes, \(record.hash.hex.prefix(18))"

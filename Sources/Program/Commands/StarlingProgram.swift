@@ -62,8 +62,8 @@ public enum StarlingProgram {
     static func validate(consensus: String) throws {
         guard !pluginNames.contains(consensus) else { return }
         throw ValidationError(
-            "--consensus \(consensus) is unknown; this program has \(pluginNames.joined(separator: ", ")). "
-                + "README.md shows how to add your own")
+            "--consensus \(consensus) is unknown; this binary supports \(pluginNames.joined(separator: ", ")). "
+                + "See docs/guides/extending.md to add your own")
     }
 
     /// The namespaces of JSON-RPC, those of `plugins` included.
@@ -80,9 +80,9 @@ public enum StarlingProgram {
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: StarlingProgram.name,
-        abstract: "Run a devp2p node, a local cluster or a simulation.",
+        abstract: "A devp2p networking stack with an Ethereum execution client, local devnets and a consensus fuzzer.",
         discussion: """
-            To begin, '\(StarlingProgram.name) cluster' runs four nodes on this machine, with JSON-RPC and ten funded \
+            To get started, '\(StarlingProgram.name) cluster' runs four nodes on this machine, with JSON-RPC and ten funded \
             test accounts.
             """,
         version: Version.full,

@@ -57,7 +57,7 @@ struct TakenPorts: Error, CustomStringConvertible {
         let list =
             names.count == 1 ? names[0] : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
         description =
-            "\(list) \(names.count == 1 ? "is" : "are") in use, perhaps by another node: stop that, or choose another with "
+            "\(list) \(names.count == 1 ? "is" : "are") in use, perhaps by another node: stop that node, or choose another port with "
             + advice.joined(separator: " ")
     }
 

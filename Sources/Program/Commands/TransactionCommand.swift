@@ -8,7 +8,7 @@ struct TransactionCommand: AsyncParsableCommand {
         commandName: "tx", abstract: "Show the status of a transaction on a running node.",
         discussion: """
             The status is pending (executable), queued (not executable yet), parked (waiting outside the pool), mined, \
-            replaced or dropped. Ask the node that the transaction was submitted to: only that one tracks it to the end.
+            replaced or dropped. Query the node that the transaction was submitted to: only that one tracks it to the end.
 
             The exit code is 1 if the transaction is replaced, dropped or unknown.
             """)
@@ -20,7 +20,7 @@ struct TransactionCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard let hash = Hash32(hex: hash) else {
-            throw ValidationError("'\(hash)' is not a transaction hash; give 0x and 64 hexadecimal digits")
+            throw ValidationError("'\(hash)' is not a transaction hash; use 0x and 64 hexadecimal digits")
         }
         let result: JSON = try await target.call("starling_transactionStatus", ["\(hash)"]).json
         if target.json {
@@ -41,7 +41,7 @@ struct TransactionCommand: AsyncParsableCommand {
             let number: UInt64? = result["blockNumber"]?.string.flatMap { UInt64($0.dropFirst(2), radix: 16) }
             return status + (number.map { " in block \($0)" } ?? "")
         case "replaced": return "replaced by \(result["replacedBy"]?.string ?? "another transaction with its nonce")"
-        case "unknown": return "unknown: not in this node's chain or pool; ask the node that it was submitted to"
+        case "unknown": return "unknown: not in this node's chain or pool; query the node that it was submitted to"
         default: return status + (result["reason"]?.string.map { ": \($0)" } ?? "")
         }
     }

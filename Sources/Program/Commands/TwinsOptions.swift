@@ -6,7 +6,7 @@ import Scenarios
 struct TwinsOptions: ParsableArguments {
     /// The name that stands in the place of a scenario's.
     static let name = "twins"
-    static let about = "Tests the agreement between validators, of whom some run twice, without the rest of the node."
+    static let about = "Twins tests of the consensus alone: duplicated validators equivocate like Byzantine ones."
 
     @Option(help: ArgumentHelp("Number of validators, 1 to 10.", valueName: "count"))
     var validators = 4
@@ -31,7 +31,7 @@ struct TwinsOptions: ParsableArguments {
         bar.clear()
         guard let failure else {
             return print(
-                "\(count) cases with \(validators) validators: no two final blocks of one height, and all go on")
+                "\(count) cases with \(validators) validators: no conflicting finalized blocks, and no stall")
         }
         print("\(failure)")
         print(

@@ -22,35 +22,37 @@ struct VerdictCommand: ParsableCommand {
             """)
 
     @Option(
-        help: ArgumentHelp("Consensus. Default: the one that this program adds.", valueName: "name"),
+        help: ArgumentHelp("Consensus. Default: the custom consensus of this binary.", valueName: "name"),
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
     @Option(help: ExternalConsensus.help, completion: .file())
     var consensusProgram: String?
 
-    @Option(help: ArgumentHelp("Time for all of it. Default: 60, unless --schedules is given.", valueName: "count"))
+    @Option(help: ArgumentHelp("Time budget in seconds. Default: 60, unless --schedules is given.", valueName: "count"))
     var seconds: Int?
 
-    @Option(help: ArgumentHelp("Number of schedules; the verdict is then the same on any machine.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of schedules; the result is then the same on any machine.", valueName: "count"))
     var schedules: Int?
 
     @Option(help: ArgumentHelp("Seed of the random schedules.", valueName: "number"))
     var seed: UInt64 = 1
 
-    @Option(help: ArgumentHelp("Numbers of validators with which the pace is measured, up to 1000.", valueName: "list"))
+    @Option(help: ArgumentHelp("Numbers of validators for the performance measurement, up to 1000.", valueName: "list"))
     var validators = "4,7,25,100"
 
     @Flag(help: "After a failure, look for other kinds of failures.")
     var keepGoing = false
 
-    @Flag(help: "Draw all schedules at random, without a look at earlier ones, for comparison.")
+    @Flag(help: "Disable coverage guidance and use purely random schedules, for comparison.")
     var plain = false
 
-    @Option(name: .customLong("repeat"), help: ArgumentHelp("Run one schedule, and draw it.", valueName: "schedule"))
+    @Option(
+        name: .customLong("repeat"),
+        help: ArgumentHelp("Run one schedule, and print its sequence chart.", valueName: "schedule"))
     var repeated: String?
 
-    @Flag(help: "With --repeat: let a trap end the program, so that Swift names its line.")
+    @Flag(help: "With --repeat: let a crash terminate the process, so that Swift prints a backtrace.")
     var backtrace = false
 
     private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
@@ -79,7 +81,7 @@ struct VerdictCommand: ParsableCommand {
         let name = consensus ?? external.impliedConsensus ?? (own.count == 1 ? own[0] : nil)
         guard let plugin = StarlingProgram.plugins.first(where: { $0.title == name }) else {
             throw ValidationError(
-                "name a consensus, such as --consensus \(own.first ?? QBFT.title), or a --consensus-program")
+                "choose a consensus, such as --consensus \(own.first ?? QBFT.title), or a --consensus-program")
         }
         guard plugin.title != ProofOfWork.title else {
             throw ValidationError("--consensus \(plugin.title) has no validators, and the fuzzer tests their agreement")
@@ -109,10 +111,10 @@ struct VerdictCommand: ParsableCommand {
         do throws(ScheduleError) {
             result = try ConsensusVerdict.repeat(schedule, with: contender, isUnguarded: backtrace)
         } catch {
-            throw ValidationError("--repeat: \(error); docs/guides/fuzzer.md has the form")
+            throw ValidationError("--repeat: \(error); see docs/guides/fuzzer.md for the syntax")
         }
         guard let failure = result.failure else {
-            return print("\(result.chart)\n\n\(contender.plugin.title) holds in this schedule.")
+            return print("\(result.chart)\n\n\(contender.plugin.title) passes this schedule.")
         }
         print(failure.text(command: command))
         throw ExitCode.failure

@@ -5,7 +5,7 @@ struct WeightsOption: ExpressibleByArgument {
     let values: [UInt64]
 
     static let help = ArgumentHelp(
-        "Comma-separated weights of the signers, in their order, for a consensus that uses weights. Default: 1 each.",
+        "Comma-separated validator weights, in validator order, for a weighted consensus. Default: 1 each.",
         valueName: "weight,…")
 
     init?(argument: String) {

@@ -24,18 +24,18 @@ package enum Ablation: String, CaseIterable, Sendable {
         switch self {
         case .gossipsub: "gossipsub with its defaults"
         case .gossipsubAlike: "gossipsub with the degrees and lazy share of mesh"
-        case .all: "blocks/1 as it is"
+        case .all: "blocks/1 with all features"
         case .noPull: "the mesh alone, as in earlier releases"
-        case .noEarlyPush: "relaying nodes announce, however new the block"
+        case .noEarlyPush: "relaying nodes always announce, and never push early"
         case .noNotices: "no DontWant when a block arrives"
         case .noDistances: "early pushes also to regions that have the block"
         case .noRepair: "no repair symbols"
         case .noPrefill: "no prefilled transactions"
-        case .noPublishToAll: "the producer pushes to its mesh only"
+        case .noPublishToAll: "the proposer pushes to its mesh only"
         case .noMesh: "no grafts"
         case .noHeartbeatAnnouncements: "no announcements at heartbeats"
-        case .noHurry: "requested blocks wait for these announcements too"
-        case .noGrowingRounds: "never more than two announcers asked at a time"
+        case .noHurry: "requested blocks are also announced only at heartbeats"
+        case .noGrowingRounds: "a block is requested from at most two announcers at a time"
         case .noScores: "no scores and penalties"
         }
     }

@@ -14,14 +14,14 @@ public struct ConsensusVerdict: Sendable {
     public struct Failure: Hashable, Sendable {
         /// What can go wrong.
         public enum Kind: String, Hashable, Sendable, CaseIterable {
-            case conflict = "two final blocks of one height"
-            case blame = "an honest validator is blamed"
-            case standstill = "the chain stands still"
-            case trap = "a node traps"
-            case disagreement = "nodes judge the same differently"
-            case unsignedBlock = "anybody can make a block"
-            case unchecked = "signatures count unchecked"
-            case cost = "the work has no bound"
+            case conflict = "conflicting finalized blocks"
+            case blame = "an honest validator is penalized"
+            case standstill = "the chain stalls"
+            case trap = "a node crashes"
+            case disagreement = "nodes disagree on validity"
+            case unsignedBlock = "anyone can produce a block"
+            case unchecked = "unverified signatures are accepted"
+            case cost = "the work is unbounded"
             case endless = "a call never returns"
         }
 
@@ -134,14 +134,14 @@ public struct ConsensusVerdict: Sendable {
         }
         tally = search.tally
         for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
-            progress(1, "shrinking a failure")
+            progress(1, "minimizing a failure")
             let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 400
             let smallest: Schedule = bench.shrink(
                 schedule, failing: finding.kind, attempts: attempts, until: plan.isInterrupted)
             add(finding, in: smallest, number: number, bench)
         }
         guard holds, !plan.sizes.isEmpty, !plan.isInterrupted() else { return }
-        progress(1 - Self.paceShare, "measuring the pace")
+        progress(1 - Self.paceShare, "measuring performance")
         measure(contender, plan.sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
     }
 

@@ -7,22 +7,22 @@ import Synchronization
 struct AttacksCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "attacks",
-        abstract: "Find how many nodes an attacker needs to keep blocks from the others.",
+        abstract: "Measure how many Sybil nodes an attacker needs to disrupt block propagation.",
         usage: "\(StarlingProgram.name) compare attacks [<options>]",
         discussion: """
             In each attack, the attacker's nodes
-            covert-flash         relay normally at first, then all stop at once
-            cold-boot            join the meshes at the start, and relay nothing
-            false-announcements  do the same, but announce each block to all peers
+              covert-flash         relay normally at first, then all stop at once
+              cold-boot            join the meshes at the start, and relay nothing
+              false-announcements  do the same, but announce each block to all peers
 
-            The attacker's nodes dial honest nodes until these have 50 peers. Honest nodes dial random nodes, so some \
-            of these connections go to the attacker too. Honest nodes produce the blocks. A policy holds if 99 % of \
-            the honest nodes get a block within --within seconds, over all seeds. The command searches by bisection \
-            for the number of the attacker's nodes at which it fails.
+            The attacker's nodes dial honest nodes until those have 50 peers. Honest nodes dial at random, so some \
+            of their connections also go to the attacker. Honest nodes produce the blocks. A policy withstands an \
+            attack if 99 % of the honest nodes receive a block within --within seconds, averaged over all seeds. \
+            The command bisects for the number of attacking nodes at which the policy fails.
 
-            Not modelled: the other defences of a node, that is, limits on address ranges, reputation, new dials, and \
-            the downloader, which fetches a missed block once a later one is known. gossipsub has no peer scores, as \
-            by default.
+            Not modelled: a node's other defences, which are subnet limits, reputation, new dials, and the \
+            downloader, which fetches a missed block once a later one is known. gossipsub runs without peer \
+            scoring, as it does by default.
             """)
 
     @Option(help: ArgumentHelp("Number of honest nodes.", valueName: "count"))
@@ -41,7 +41,7 @@ struct AttacksCommand: ParsableCommand {
 
     @Option(
         name: .customLong("pool-share"),
-        help: ArgumentHelp("Share of a block's transactions that a node's pool has.", valueName: "share"))
+        help: ArgumentHelp("Fraction of a block's transactions that are already in a node's pool.", valueName: "share"))
     var poolShare = 0.98
 
     @Option(help: ArgumentHelp("Comma-separated policies to attack.", valueName: "name,…"))
@@ -50,14 +50,14 @@ struct AttacksCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Comma-separated attacks.", valueName: "name,…"))
     var attacks = AttackScenario.Kind.allCases.map(\.rawValue).joined(separator: ",")
 
-    @Option(help: ArgumentHelp("Form of blocks: whole or compact. Default: that of each policy.", valueName: "form"))
+    @Option(help: ArgumentHelp("Block format: whole or compact. Default: each policy's own.", valueName: "form"))
     var form: String?
 
     @Option(
         name: .customLong("lazy-share"),
         help: ArgumentHelp(
             """
-            Share of the peers outside the mesh that get announcements at each heartbeat. Default: 0.25 for gossipsub, \
+            Fraction of non-mesh peers that receive announcements at each heartbeat. Default: 0.25 for gossipsub, \
             0.6 for mesh.
             """, valueName: "share"))
     var lazyShare: Double?
@@ -155,7 +155,7 @@ struct AttackRow: Codable {
             .map { Attempt(attackersPerHonest: $0.ratio, inTime: $0.share) }
     }
 
-    static let titles = ["attack", "policy", "holds at", "fails at", "attackers per honest node: in time %"]
+    static let titles = ["attack", "policy", "passes at", "fails at", "attackers per honest node: in time %"]
 
     var cells: [String] {
         let shares = attempts.map { "\($0.attackersPerHonest.text(2)): \((100 * $0.inTime).text(1))" }

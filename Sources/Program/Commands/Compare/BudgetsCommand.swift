@@ -6,15 +6,15 @@ import Simulator
 struct BudgetsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "budgets",
-        abstract: "Find how many hostile nodes keep honest nodes from reaching each other.",
+        abstract: "Measure how many hostile nodes it takes to disrupt delivery between honest nodes.",
         usage: "\(StarlingProgram.name) compare budgets [<options>] [<scenarios> ...]",
         discussion: """
-            Uses scenarios with adversaries and 'delivery_seconds'. The honest nodes stay as they are. The command \
-            searches by bisection for the number of hostile nodes at which some honest node gets less than the \
-            scenario's share (99 %) of all transactions and blocks in time, with any seed. Other checkers that fail \
-            are listed; they don't end the search.
+            Runs scenarios that have adversaries and 'delivery_seconds', with a fixed number of honest nodes. The \
+            command bisects for the number of hostile nodes at which, with any seed, an honest node receives less \
+            than the scenario's required share (99 %) of all transactions and blocks in time. Other invariant \
+            checks that fail are listed, but don't stop the search.
 
-            Unlike the other comparisons, this one simulates whole nodes, with sessions, chains and reputation.
+            Unlike the other comparisons, this one simulates full nodes, with sessions, chains and reputation.
             """)
 
     @Argument(
@@ -32,7 +32,7 @@ struct BudgetsCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of seeds that run at a time. Default: the number of cores. It doesn't affect the results.",
+            "Number of seeds that run in parallel. Default: the number of cores. It doesn't affect the results.",
             valueName: "count"))
     var jobs: Int?
 
@@ -111,7 +111,7 @@ struct BudgetRow: Codable {
     }
 
     static let titles = [
-        "attack", "honest", "holds at", "fails at", "per honest node", "hostile: delivered to the worst node %",
+        "attack", "honest", "passes at", "fails at", "per honest node", "hostile: delivered to the worst node %",
     ]
 
     var cells: [String] {
@@ -133,7 +133,7 @@ struct BudgetRow: Codable {
         }
         for (name, found) in first.sorted(by: { ($0.value.attackers, $0.key) < ($1.value.attackers, $1.key) }) {
             print(
-                "\(scenario): with \(found.attackers) hostile nodes and \(found.seeds) of \(seeds) seeds fails: \(name)"
+                "\(scenario): with \(found.attackers) hostile nodes, \(found.seeds) of \(seeds) seeds fail the check '\(name)'"
             )
         }
     }

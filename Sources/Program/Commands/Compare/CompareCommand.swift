@@ -5,7 +5,7 @@ import Foundation
 struct CompareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "compare",
-        abstract: "Compare ways to relay blocks and to find nodes, and attacks on them.",
+        abstract: "Compare block propagation and node lookup algorithms, and their resistance to attacks.",
         discussion: """
             All comparisons except 'budgets' simulate messages only: nodes have no sessions, chains or encryption, and \
             messages have the real sizes but no content. The same seed gives the same results.

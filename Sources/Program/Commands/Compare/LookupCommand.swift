@@ -5,7 +5,7 @@ import Swarm
 struct LookupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lookup",
-        abstract: "Compare five methods to find nodes and rare items.",
+        abstract: "Compare five algorithms for looking up nodes and rare items.",
         usage: "\(StarlingProgram.name) compare lookup [<options>]",
         discussion: """
             To find the node nearest to a key:
@@ -13,11 +13,11 @@ struct LookupCommand: ParsableCommand {
             chord         a ring with fingers at powers of two and 16 successors
             pastry        prefixes of 4 bits and a leaf set of 16
             To find any node with a rare item:
-            flooding      a random graph of some 25 peers, in which a query goes 3 hops
+            flooding      a random graph of degree about 25, with queries of 3 hops
             random-walks  the same graph, with 16 walkers of at most 1024 steps
 
             Kademlia searches for the 16 nearest nodes and queries them all; chord and pastry stop at the nearest. \
-            Their responses have up to 4 nodes, in case some are dead. All tables are complete when the dead nodes \
+            Their responses have up to 4 nodes, in case some are dead. All routing tables are full when those nodes \
             die, and aren't repaired. Messages have the sizes of discv4's FindNode and Neighbors, with IPv4 and UDP.
 
             Not modelled: endpoint proofs, loss, distances between nodes (a query takes 100 ms, or 500 ms to a dead \
@@ -30,7 +30,7 @@ struct LookupCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Comma-separated methods.", valueName: "name,…"))
     var methods = SearchMethod.allCases.map(\.rawValue).joined(separator: ",")
 
-    @Option(help: ArgumentHelp("Seed of all randomness.", valueName: "number"))
+    @Option(help: ArgumentHelp("Random seed.", valueName: "number"))
     var seed: UInt64 = 1
 
     @Option(help: ArgumentHelp("Number of searches.", valueName: "count"))
@@ -41,7 +41,7 @@ struct LookupCommand: ParsableCommand {
 
     @Option(
         name: .customLong("item-share"),
-        help: ArgumentHelp("Share of the nodes that have the rare item.", valueName: "share"))
+        help: ArgumentHelp("Fraction of the nodes that have the rare item.", valueName: "share"))
     var itemShare = 0.001
 
     @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())

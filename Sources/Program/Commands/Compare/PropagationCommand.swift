@@ -5,37 +5,39 @@ import Swarm
 struct PropagationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "propagation",
-        abstract: "Compare how fast four policies bring blocks to all nodes, and at what cost.",
+        abstract: "Compare the latency and bandwidth of four block propagation policies.",
         usage: "\(StarlingProgram.name) compare propagation [<options>]",
         discussion: """
-            flooding   blocks to all peers
-            eth        eth/68: blocks to the square root of the peers, hashes to others
-            gossipsub  gossipsub v1.1 with its default parameters and without peer scores
-            mesh       blocks/1, the protocol of this node
+              flooding   blocks to all peers
+              eth        eth/68: blocks to the square root of the peers, hashes to others
+              gossipsub  gossipsub v1.1 with its default parameters and without peer scores
+              mesh       blocks/1, Starling's own protocol
 
-            The form of blocks is separate: flooding, eth and gossipsub send whole blocks, mesh sends compact ones \
-            (short ids, prefilled transactions, repair symbols). With --form all policies use the same form.
+            The block format is independent of the policy: flooding, eth and gossipsub send whole blocks, and mesh \
+            sends compact blocks (short IDs, prefilled transactions, repair symbols). With --form, all policies use \
+            the same format.
 
-            Modelled: delays between regions of the world, jitter, bandwidth and queues of both ends, the order of \
-            messages on a connection, validation times, missing transactions in the pools, and the size of every \
-            message with its frame. All policies get the same graph, blocks and pools.
+            Modelled: latency between world regions, jitter, bandwidth and queues at both ends, message order on a \
+            connection, validation time, transactions missing from the pools, and the framed size of every message. \
+            All policies get the same graph, blocks and pools.
 
-            Not modelled: loss, TCP's slow start (except with --slow-start), headers of TCP and IP, compression, CPU \
-            load, transaction gossip, nodes that join and leave. All connections exist from the start.
+            Not modelled: packet loss, TCP slow start (except with --slow-start), TCP and IP headers, compression, \
+            CPU load, transaction gossip, and churn. All connections exist from the start.
 
-            A node has a block once the block is complete there. Times don't include the producer. Bytes and messages \
-            are counted from the first block on, per block and node, and include the upkeep of meshes. Duplicates are \
-            further copies of a block, whole or compact.
+            A block counts as received once a node has all of it. Times exclude the proposer. Bytes and messages \
+            are counted from the first block on, per block and node, and include mesh maintenance. Duplicates are \
+            additional copies of a block, whole or compact.
 
-            Beside each time is its physical limit: the same percentile of the shortest paths from the producer to each \
-            node, over all connections of the same graph. A hop costs its latency and one copy of the block on the \
-            sender's line: all bytes of a whole block, or the header and the short ids of a compact one. Validation, \
-            missing transactions, jitter and queues cost nothing, so no node can have a block earlier. With \
-            --validation 0 the policies are free of validation too. The JSON also has validatedLimit, the same limit \
-            with the validation at each hop.
+            Each time is shown with its physical limit: the same percentile of the shortest paths from the proposer \
+            to each node in the same graph. A hop costs its latency plus the time to upload one copy of the block: \
+            all bytes of a whole block, or the header and short IDs of a compact one. The limit ignores validation, \
+            missing transactions, jitter and queues, so no node can receive a block earlier. --validation 0 removes \
+            validation from the policies too. The JSON also has validatedLimit, which is the same limit with \
+            validation at each hop.
 
-            --ablate runs these variants instead of the policies, all with compact blocks. Its last columns are the \
-            share of blocks that reach 100 honest nodes among 300 attackers within 4 s (see 'compare attacks').
+            --ablate runs the following variants instead of the policies, all with compact blocks. Its last columns \
+            are the share of blocks that reach 100 honest nodes among 300 attackers within 4 s (see 'compare \
+            attacks').
 
             \(Ablation.allCases.map { "\($0.rawValue): \($0.summary)" }.joined(separator: "\n"))
             """)
@@ -43,7 +45,7 @@ struct PropagationCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Number of nodes.", valueName: "count"))
     var nodes = 1_000
 
-    @Option(help: ArgumentHelp("Seed of all randomness.", valueName: "number"))
+    @Option(help: ArgumentHelp("Random seed.", valueName: "number"))
     var seed: UInt64 = 1
 
     @Option(help: ArgumentHelp("Number of blocks, one every 12 seconds.", valueName: "count"))
@@ -58,13 +60,13 @@ struct PropagationCommand: ParsableCommand {
 
     @Option(
         name: .customLong("pool-share"),
-        help: ArgumentHelp("Share of a block's transactions that a node's pool has.", valueName: "share"))
+        help: ArgumentHelp("Fraction of a block's transactions that are already in a node's pool.", valueName: "share"))
     var poolShare = 0.98
 
     @Option(
         name: .customLong("fresh-share"),
         help: ArgumentHelp(
-            "Share of the missing transactions that only the producer has. The others are missing at random.",
+            "Fraction of the missing transactions that only the proposer has. The others are missing at random.",
             valueName: "share"))
     var freshShare = 0.0
 
@@ -88,21 +90,21 @@ struct PropagationCommand: ParsableCommand {
             """, valueName: "bytes/s"))
     var bandwidth: Double?
 
-    @Option(help: ArgumentHelp("Form of blocks: whole or compact. Default: that of each policy.", valueName: "form"))
+    @Option(help: ArgumentHelp("Block format: whole or compact. Default: each policy's own.", valueName: "form"))
     var form: String?
 
     @Option(
         name: .customLong("lazy-share"),
         help: ArgumentHelp(
             """
-            Share of the peers outside the mesh that get announcements at each heartbeat. Default: 0.25 for gossipsub, \
+            Fraction of non-mesh peers that receive announcements at each heartbeat. Default: 0.25 for gossipsub, \
             0.6 for mesh.
             """, valueName: "share"))
     var lazyShare: Double?
 
     @Flag(
         name: .customLong("slow-start"),
-        help: "Begin each message with a closed congestion window, as after an idle time.")
+        help: "Model TCP slow start: send each message with the congestion window of an idle connection.")
     var slowStart = false
 
     @Option(help: ArgumentHelp("Comma-separated policies to run.", valueName: "name,…"))
@@ -111,11 +113,11 @@ struct PropagationCommand: ParsableCommand {
     @Option(
         name: .customLong("pull-share"),
         help: ArgumentHelp(
-            "Share of the nodes of mesh that pull. The others relay by the mesh alone, as earlier releases do.",
+            "Fraction of mesh nodes that pull blocks. The others only push to their mesh, as earlier releases do.",
             valueName: "share"))
     var pullShare = 1.0
 
-    @Flag(help: "Show what each part of blocks/1 brings, beside gossipsub.")
+    @Flag(help: "Run an ablation study of blocks/1, with gossipsub as the baseline.")
     var ablate = false
 
     @Option(
@@ -127,7 +129,7 @@ struct PropagationCommand: ParsableCommand {
     var json: String?
 
     @Option(
-        help: ArgumentHelp("Write the results to this file as a web page with plots.", valueName: "file"),
+        help: ArgumentHelp("Write the results to this file as HTML with plots.", valueName: "file"),
         completion: .file())
     var html: String?
 

@@ -19,11 +19,11 @@ struct PropagationPage {
 
     var text: String {
         """
-        <!doctype html><html lang="en"><head><meta charset="utf-8"><title>Propagation of blocks</title>
+        <!doctype html><html lang="en"><head><meta charset="utf-8"><title>Block propagation</title>
         <style>\(Plot.style)body{font:15px/1.5 system-ui,sans-serif;margin:2em auto;max-width:1000px;padding:0 1em;
         color:var(--ink);background:var(--card)}:root{color-scheme:light dark}
         .scroll{overflow-x:auto}td,th{padding:2px 10px;text-align:right}</style></head><body>
-        <h1>Propagation of blocks</h1>
+        <h1>Block propagation</h1>
         \(plot.html)
         <div class="scroll"><table><tr>\(PropagationRow.titles(of: rows).map { "<th>\($0)</th>" }.joined())</tr>
         \(rows.map(line).joined(separator: "\n"))
@@ -34,7 +34,7 @@ struct PropagationPage {
 
     private var plot: Plot {
         Plot(
-            title: "Share of the nodes that have a block", xLabel: "milliseconds since its production", yLabel: "%",
+            title: "Nodes that have received a block", xLabel: "milliseconds since the block was produced", yLabel: "%",
             lines: curves.enumerated().map { index, curve in
                 let points = (0...200).map { step in
                     let share = Double(step) / 200

@@ -8,22 +8,22 @@ import Synchronization
 struct SlotsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "slots",
-        abstract: "Find how many addresses an attacker needs for half of the slots that a node dials.",
+        abstract: "Measure how many IP addresses an eclipse attacker needs for half of a node's outbound slots.",
         usage: "\(StarlingProgram.name) compare slots [<options>]",
         discussion: """
-            one-subnet    many ids at addresses of one /24
-            many-subnets  many ids at addresses in distinct /16s
-            node-list     a node list in DNS that names only the attacker's nodes, one at each address
-            unsolicited   many ids that ping the node before it has found anybody
+            one-subnet    many IDs at addresses of one /24
+            many-subnets  many IDs at addresses in distinct /16s
+            node-list     a DNS node list with only the attacker's nodes, one per address
+            unsolicited   many IDs that ping the node before it has found any peer
             slot-hijack   the same after a restart, while most honest nodes have no free slot
 
-            The node's own code decides whom to dial and whom to keep. Discovery finds three honest nodes a second, of \
+            The node's own code selects which peers to dial and keep. Discovery finds three honest nodes a second, of \
             which a fifth has a free slot, a twentieth with slot-hijack. The attacker's nodes always accept. They bring no \
             blocks, and only transactions that no block includes, which cost nothing. An attack fails if on average at \
             least half of the dialed peers are honest in the second half of half an hour, with every seed. 'budget' is \
             the number of addresses in the paper that describes the attack.
 
-            Not modelled: the table of discovery, which limits the attacker's nodes further, and inbound peers.
+            Not modelled: the discovery table, which limits the attacker's nodes further, and inbound peers.
             """)
 
     @Option(help: ArgumentHelp("Number of seeds for each number of addresses.", valueName: "count"))
@@ -44,7 +44,7 @@ struct SlotsCommand: ParsableCommand {
     private var chosen: [SlotScenario.Attack] { get throws { try CompareOutput.cases(attacks, "attacks") } }
 
     func run() throws {
-        var table = TextTable(["attack", "budget", "honest % at budget, worst / median", "holds at", "fails at"])
+        var table = TextTable(["attack", "budget", "honest % at budget, worst / median", "passes at", "fails at"])
         let bar = ProgressBar(isShown: true)
         let attacks = try chosen
         for (index, attack) in attacks.enumerated() {

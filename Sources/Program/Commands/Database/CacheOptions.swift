@@ -9,8 +9,8 @@ struct CacheOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Size of the database's read cache in MiB. Default: on a public network 2048, or an eighth of the machine's memory "
-                + "if that is less; otherwise 64.", valueName: "MiB"))
+            "Size of the database's read cache in MiB. Default: 2048 on a public network, limited to an eighth "
+                + "of the system's memory; otherwise 64.", valueName: "MiB"))
     var cache: Int?
 
     func validate() throws {

@@ -41,8 +41,8 @@ struct ChainFolder {
     func openForReading() throws -> RocksStore {
         guard try !isOfFirstFormat() else {
             throw SetupError(
-                "an earlier version of the program has written the chain, which can't be taken over where nothing can be written: "
-                    + "copy the datadir, and use the copy")
+                "the database was written by an earlier release, and can't be migrated because it is "
+                    + "read-only: copy the data directory, and use the copy")
         }
         return try accept(try RocksStore.openForReading(path: path, columns: columns, options: options))
     }
@@ -66,7 +66,7 @@ struct ChainFolder {
 
     private func takeOver(_ isStopped: () -> Bool) throws -> Bool {
         say(
-            "an earlier version of the program has written the chain: taking it over; the old data stay until that is done"
+            "migrating the database from an earlier release; the old data is kept until the migration completes"
         )
         let progress = TakeoverProgress(say: say)
         defer { progress.end() }
@@ -86,13 +86,15 @@ struct ChainFolder {
             }
             progress.end()
             say(
-                isDone ? "the chain is taken over" : "stopped; the chain is as it was, and the next start takes it over"
+                isDone
+                    ? "database migration complete"
+                    : "migration interrupted; the database is unchanged, and the next start migrates it"
             )
             return isDone
         } catch StorageError.notWritable(let path, let reason) {
             throw StorageError.notWritable(path: path, reason: reason)
         } catch {
-            throw SetupError("the chain of an earlier version can't be taken over, and is as it was: \(error)")
+            throw SetupError("database migration failed, and the database is unchanged: \(error)")
         }
     }
 }
@@ -113,7 +115,7 @@ private final class TakeoverProgress {
         if isScreen {
             bar.update(share, words)
         } else {
-            say("taking over the chain: \(Int(share * 100)) %, \(words)")
+            say("migrating the database: \(Int(share * 100)) %, \(words)")
         }
     }
 

@@ -15,19 +15,20 @@ extension DatabaseCommand {
         }
 
         static let configuration = CommandConfiguration(
-            commandName: "export", abstract: "Write the blocks of the chain to a file.",
+            commandName: "export", abstract: "Export the chain's blocks to a file.",
             usage: "\(StarlingProgram.name) db export [<options>] <path>",
             discussion: """
-                rlp writes one file with all blocks from number 1 on, which 'geth import' reads. era1 writes archives of 8192 \
-                blocks with their receipts into a folder, as 'geth export-history' does; it has only blocks from before the merge.
+                rlp writes one file with all blocks from number 1 on, which 'geth import' reads. era1 writes \
+                archives of 8192 blocks with their receipts into a directory, like 'geth export-history'; it \
+                supports only pre-merge blocks.
 
-                A file gets its name when it is complete. Exit code 2 means that it lacks old blocks, which the node has dropped \
-                (--history).
+                A file gets its final name once it is complete. Exit code 2 means that old blocks are missing \
+                because the node pruned them (--history).
                 """)
 
         @Argument(
             help: ArgumentHelp(
-                "File to write, which must not exist; - for standard output; for era1 a folder.", valueName: "path"),
+                "File to write, which must not exist; - for standard output; a directory for era1.", valueName: "path"),
             completion: .file())
         var path: String
 
@@ -39,8 +40,8 @@ extension DatabaseCommand {
         func validate() throws {
             if let end = [".gz", ".xz", ".zst", ".bz2", ".lz4"].first(where: path.hasSuffix) {
                 throw ValidationError(
-                    "\(path): this command doesn't pack; use '\(StarlingProgram.name) db export - | gzip > \(path)', or the program "
-                        + "for \(end)")
+                    "\(path): this command doesn't compress; use '\(StarlingProgram.name) db export - | gzip > "
+                        + "\(path)', or the compressor for \(end)")
             }
         }
 
@@ -60,7 +61,7 @@ extension DatabaseCommand {
                 let start = try DatabaseCommand.firstBlock(of: chain)
                 guard start > 1 else { return }
                 warn(
-                    "blocks before \(start) are missing: this node has dropped them (--history), or never downloaded them"
+                    "blocks before \(start) are missing: this node pruned them (--history), or never downloaded them"
                 )
                 throw ExitCode.partial
             }
@@ -70,7 +71,7 @@ extension DatabaseCommand {
         private func exportArchives(_ chain: ChainStore, _ network: NetworkDefinition) throws -> UInt64 {
             guard try DatabaseCommand.firstBlock(of: chain) == 0 else {
                 throw SetupError(
-                    "old blocks were dropped (--history) or never downloaded, and an archive needs them: use --format rlp"
+                    "old blocks were pruned (--history) or never downloaded, and an archive needs them: use --format rlp"
                 )
             }
             try Folder.make(path)
@@ -81,7 +82,8 @@ extension DatabaseCommand {
             let count = try DatabaseCommand.forEachBlock(of: chain) { block in
                 guard !block.header.difficulty.isZero else {
                     throw SetupError(
-                        "block \(block.number) is from after the merge, and era1 ends before it: use --format rlp")
+                        "block \(block.number) is post-merge, and era1 supports only pre-merge blocks: use --format rlp"
+                    )
                 }
                 if archive.isFull {
                     try archive.finish()
@@ -114,7 +116,7 @@ private struct ArchiveFile {
         let stored = try chain.receipts(block.hash)
         guard let receipts = stored ?? (block.transactions.isEmpty ? [] : nil) else {
             throw SetupError(
-                "the receipts of block \(block.number) aren't in the database: a running node downloads them")
+                "the receipts of block \(block.number) aren't in the database: run the node to download them")
         }
         first = first ?? block.number
         try file.write(writer.append(block, receipts: receipts, totalDifficulty: total))

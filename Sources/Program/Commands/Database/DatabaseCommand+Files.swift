@@ -12,11 +12,12 @@ import Storage
 extension DatabaseCommand {
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "verify", abstract: "Check that all blocks are there and linked, and that the state is whole.",
+            commandName: "verify", abstract: "Verify the integrity of the stored blocks and state.",
             usage: "\(StarlingProgram.name) db verify [<options>]",
             discussion: """
-                The state is recomputed from its accounts and slots: its root must be that of its block, and each node of the \
-                tries must be the stored one.
+                Every block must be present and link to its parent. The state is recomputed from its accounts and \
+                storage slots: its root must match the block's state root, and each trie node must match the stored \
+                one.
                 """)
 
         @OptionGroup var target: Target
@@ -28,16 +29,18 @@ extension DatabaseCommand {
                 let count = try DatabaseCommand.forEachBlock(of: chain) { block in
                     guard block.header.parentHash == parent else {
                         throw SetupError(
-                            "block \(block.number) doesn't follow its parent: start the node once, which repairs chains of earlier "
-                                + "releases; if this remains, remove the datadir and sync again")
+                            "block \(block.number) doesn't link to its parent: start the node once, which "
+                                + "repairs chains of earlier releases; if the error persists, delete the data "
+                                + "directory and sync again")
                     }
                     if let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
                         throw SetupError(
-                            "block \(block.number) is damaged (\(broken.rawValue)): remove the datadir and sync again")
+                            "block \(block.number) is damaged (\(broken.rawValue)): delete the data directory and sync again"
+                        )
                     }
                     parent = block.hash
                 }
-                let since = start > 1 ? " from block \(start) on; older ones were dropped or never downloaded" : ""
+                let since = start > 1 ? " from block \(start) on; older ones were pruned or never downloaded" : ""
                 print("\(count) blocks are linked and complete\(since)")
                 try verifyState(of: chain)
             }
@@ -56,9 +59,9 @@ extension DatabaseCommand {
                 return !signals.wasCaught
             }
             bar.clear()
-            guard let counts else { throw SetupError("stopped while the state was checked") }
+            guard let counts else { throw SetupError("state verification was interrupted") }
             print(
-                "the state of block \(head.block.number) is whole: \(counts.accounts) accounts, \(counts.slots) slots, "
+                "the state of block \(head.block.number) is intact: \(counts.accounts) accounts, \(counts.slots) slots, "
                     + "\(counts.nodes) trie nodes")
         }
     }
@@ -66,7 +69,7 @@ extension DatabaseCommand {
     struct Stats: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "stats",
-            abstract: "Show the head of the chain, which states are kept, and the size of each table.",
+            abstract: "Show the chain head, the retained states, and the size of each table.",
             usage: "\(StarlingProgram.name) db stats [<options>]")
 
         @OptionGroup var target: Target
@@ -86,7 +89,7 @@ extension DatabaseCommand {
                 }
                 let history = try chain.historyStart()
                 if history > 0 {
-                    print("history      from block \(history) on; older bodies and receipts were dropped")
+                    print("history      from block \(history) on; older bodies and receipts were pruned")
                 }
                 for gap in try ChainHistory(chain).gaps()?.ranges ?? [] where gap.upperBound > history {
                     print("not stored   the history of blocks \(max(gap.lowerBound, history)) to \(gap.upperBound - 1)")
@@ -110,15 +113,15 @@ extension DatabaseCommand {
 
     struct Checkpoint: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "checkpoint", abstract: "Copy the database to a new datadir.",
-            usage: "\(StarlingProgram.name) db checkpoint [<options>] <folder>",
+            commandName: "checkpoint", abstract: "Copy the database to a new data directory.",
+            usage: "\(StarlingProgram.name) db checkpoint [<options>] <directory>",
             discussion: """
-                On the same file system, the copy shares its files with the original, so it takes a moment and hardly any space. A \
-                node can run on it with --datadir. The node's key isn't copied.
+                On the same file system, the copy shares its files with the original, so it is fast and needs \
+                almost no space. A node can run on it with --datadir. The node key isn't copied.
                 """)
 
         @Argument(
-            help: ArgumentHelp("Folder for the copy. It must not have a chain.", valueName: "folder"),
+            help: ArgumentHelp("Directory for the copy. It must not contain a chain.", valueName: "directory"),
             completion: .directory)
         var path: String
 
@@ -127,7 +130,7 @@ extension DatabaseCommand {
         func run() throws {
             let folder = NSString(string: path).expandingTildeInPath
             guard !FileManager.default.fileExists(atPath: folder + "/chain") else {
-                throw CleanExit.failure("db: \(path) has a chain: choose a new folder")
+                throw CleanExit.failure("db: \(path) already contains a chain: choose a new directory")
             }
             try target.withStore(.changing) { store, _ in
                 try Folder.make(folder)
@@ -139,11 +142,11 @@ extension DatabaseCommand {
 
     struct Prune: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "prune", abstract: "Remove old states, and free the space of what was replaced.",
+            commandName: "prune", abstract: "Prune old states and compact the database.",
             usage: "\(StarlingProgram.name) db prune [<options>]",
             discussion: """
-                A node removes old states by itself, and its files shrink in time. This does it now. With fewer --states, less can \
-                be asked about old blocks, and a branch that leaves the chain further back can't replace it.
+                A running node prunes and compacts in the background; this command does it immediately. A lower \
+                --states limits both historical state queries and the depth of a possible reorg.
                 """)
 
         @Option(help: ArgumentHelp("Number of blocks before the head whose states are kept.", valueName: "count"))
@@ -159,13 +162,13 @@ extension DatabaseCommand {
                 let bar = ProgressBar(isShown: true)
                 defer { bar.clear() }
                 for (index, column) in Target.columns.enumerated() {
-                    guard !signals.wasCaught else { throw SetupError("stopped; the database is as usable as before") }
+                    guard !signals.wasCaught else { throw SetupError("interrupted; the database is still usable") }
                     bar.update(Double(index) / Double(Target.columns.count), column.name)
                     try store.compact(column)
                 }
                 bar.clear()
                 let after = DiskUsage(folder: target.folder)?.bytes ?? 0
-                print("the database had \(megabytes(before)) MB, and has \(megabytes(after)) MB now")
+                print("database size: \(megabytes(before)) MB before, \(megabytes(after)) MB after")
             }
         }
     }

@@ -14,36 +14,37 @@ import Storage
 extension DatabaseCommand {
     struct Import: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "import", abstract: "Add the blocks of files to the chain, or the state of its head.",
+            commandName: "import", abstract: "Import blocks from files, or the state of the head block.",
             usage: "\(StarlingProgram.name) db import [<options>] [<file> ...]",
             discussion: """
-                A file has RLP-encoded blocks, as 'geth export' writes them, or is an era1 archive. It may be packed (gzip, xz, \
-                zstd, bzip2, lz4), and - is the standard input. Blocks are executed. Seals are verified if the program knows the consensus \
-                of the chain; otherwise the blocks are trusted. Ctrl-C stops the import between two blocks, with exit code 2; the next \
-                one continues there.
+                A file contains RLP-encoded blocks, as written by 'geth export', or is an era1 archive. It may be \
+                compressed (gzip, xz, zstd, bzip2, lz4), and - reads standard input. Blocks are executed. Seals are \
+                verified if Starling implements the chain's consensus; otherwise the blocks are trusted. Ctrl-C \
+                stops the import between two blocks with exit code 2, and the next import resumes there.
 
-                --unexecuted is faster, and leaves the chain without a state. --state loads that of the head from a file of 'geth dump', \
-                and checks it against the head's state root. Then the node answers questions about accounts.
+                --unexecuted is faster, but leaves the chain without state. --state loads the head's state from a \
+                'geth dump' file and checks it against the head's state root, so that the node can serve state \
+                queries.
                 """)
 
         @Argument(
-            help: ArgumentHelp("Files with blocks, those with lower numbers first.", valueName: "file"),
+            help: ArgumentHelp("Block files, in ascending block order.", valueName: "file"),
             completion: .file())
         var paths: [String] = []
 
         @Option(
             help: ArgumentHelp(
-                "File with the state after the last block, as 'geth dump' writes it; may be packed.",
+                "File with the state after the last block, as 'geth dump' writes it; may be compressed.",
                 valueName: "file"), completion: .file())
         var state: String?
 
         @Option(
             help: ArgumentHelp(
-                "Unix socket of a program that executes transactions, as for '\(StarlingProgram.name) node'.",
+                "Unix socket of an external executor plugin, as for '\(StarlingProgram.name) node'.",
                 valueName: "path"), completion: .file())
         var executor: String?
 
-        @Flag(help: "Keep the blocks of a chain that is decided elsewhere without executing them.")
+        @Flag(help: "Store the blocks of a proof-of-stake or proof-of-work chain without executing them.")
         var unexecuted = false
 
         @OptionGroup var states: StateHistoryOptions
@@ -52,7 +53,7 @@ extension DatabaseCommand {
 
         func validate() throws {
             guard paths.isEmpty, state == nil else { return }
-            throw ValidationError("name files with blocks, or a file with a state after --state")
+            throw ValidationError("nothing to import; pass block files, or a state dump with --state")
         }
 
         func run() throws {
@@ -92,7 +93,7 @@ extension DatabaseCommand {
                 }
                 print("head \(head.number) \(head.hash)")
                 if signals.wasCaught {
-                    print("stopped; the same command continues")
+                    print("interrupted; run the same command to resume")
                     throw ExitCode.partial
                 }
             }
@@ -127,7 +128,8 @@ private struct FileImport {
             do throws(BlockFileError) { next = try file.next() } catch { failure = error }
             if let next, next.block.number > 0 { batch.append(next) }
             if let next, next.block.number == 0, try importer.chain.canonicalHash(0) != next.block.hash {
-                throw SetupError("\(path) is of a chain with another genesis block: choose the network with --network")
+                throw SetupError(
+                    "\(path) belongs to a chain with a different genesis block: choose the network with --network")
             }
             guard batch.count == Self.batchCount || next == nil else { continue }
             try add(batch, isLast: next == nil, areChecked: file.hasCheckedBodies)
@@ -164,7 +166,7 @@ private struct FileImport {
         }
         for (head, filed) in zip(outcome.imported, batch) {
             guard filed.totalDifficulty.map({ $0 == head.totalDifficulty }) ?? true else {
-                throw SetupError("\(path) has another total difficulty at block \(head.number) than the chain")
+                throw SetupError("\(path) disagrees with the chain about the total difficulty at block \(head.number)")
             }
         }
         count += batch.count - outcome.knownCount

@@ -14,7 +14,7 @@ import Storage
 
 struct DatabaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "db", abstract: "Import, export and check the chain and the state of a stopped node.",
+        commandName: "db", abstract: "Import, export, verify and prune the database of a stopped node.",
         subcommands: [
             Import.self, Export.self, Verify.self, Stats.self, Checkpoint.self, Prune.self,
         ])
@@ -61,7 +61,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         private func open(_ access: Access) throws -> RocksStore {
             guard FileName.isExact(network.datadir) else {
                 throw SetupError(
-                    "the name of the folder \(network.datadir) isn't UTF-8: make a link to it with another name, and use that"
+                    "the name of the directory \(network.datadir) isn't valid UTF-8: use a symbolic link with another name"
                 )
             }
             let chain = ChainFolder(path: folder, columns: Self.columns) { line in
@@ -77,7 +77,7 @@ struct DatabaseCommand: AsyncParsableCommand {
                     signals = trap
                     return trap.wasCaught
                 })
-                guard let store else { throw SetupError("stopped while the chain was taken over") }
+                guard let store else { throw SetupError("the database migration was interrupted") }
                 return store
             } catch StorageError.notWritable where access == .reading {
                 return try chain.openForReading()
@@ -85,7 +85,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         }
 
         private var missing: SetupError {
-            SetupError("there is no chain in \(network.folder): choose the folder of a node with --datadir")
+            SetupError("there is no chain in \(network.folder): pass a node's data directory with --datadir")
         }
     }
 

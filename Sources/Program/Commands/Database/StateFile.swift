@@ -19,14 +19,14 @@ struct StateFile {
     /// Makes this the state after the head, if it has the root that the head's header says.
     func load(into chain: ChainStore, after head: ChainHead) throws {
         guard try chain.stateHead()?.block.hash != head.hash else {
-            return print("the state of the head is there already")
+            return print("the state of the head is already stored")
         }
         // First only the root: a wrong file changes nothing.
         let root = try load(into: nil, "checked").root
         guard root == head.stateRoot else {
             throw SetupError(
                 "\(path) isn't the state after block \(head.number): its root is \(root), the block's is \(head.stateRoot). "
-                    + "A dump must have all accounts and slots, also those without a preimage")
+                    + "A dump must have all accounts and slots, including those without a preimage")
         }
         var (_, batch) = try load(into: chain, "written")
         batch.finishState(after: BlockID(number: head.number, hash: head.hash), root: root)
@@ -41,7 +41,7 @@ struct StateFile {
         var loader = StateLoader(into: chain)
         for (index, entry) in dump.accounts.enumerated() {
             guard !signals.wasCaught else {
-                throw SetupError("stopped; there is no state until the import is repeated")
+                throw SetupError("interrupted; there is no state until the import is repeated")
             }
             try loader.add(entry.account, at: entry.hash, code: entry.code, slots: entry.slots)
             if index % 4096 == 0 {

@@ -8,11 +8,12 @@ import NodeRPC
 struct DevCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dev",
-        abstract: "Run a chain for tests of contracts.",
+        abstract: "Run a local development chain for testing contracts.",
         usage: "\(StarlingProgram.name) dev [<options>]",
         discussion: """
-            One node with a chain of its own, in memory, and JSON-RPC as test suites know it from anvil, hardhat and ganache. A \
-            transaction is in a block at once. Ten accounts have test ether; the node signs for them. It has no peers. Ctrl-C ends it.
+            Runs a single in-memory node with the JSON-RPC methods that test suites know from anvil, Hardhat and \
+            Ganache. Transactions are mined instantly (automine). Ten accounts are funded with test ether, and the \
+            node signs for them. The node has no peers. Ctrl-C stops it.
             """)
 
     @Option(
@@ -23,20 +24,20 @@ struct DevCommand: AsyncParsableCommand {
     @Option(
         name: [.customLong("host"), .customLong("http.addr")],
         help: ArgumentHelp(
-            "Address to listen on for JSON-RPC. Whoever reaches it can change everything in the chain.",
+            "Address to listen on for JSON-RPC. Anyone who can connect has full control of the chain.",
             valueName: "host"))
     var host = "127.0.0.1"
 
     @Option(
         name: .customLong("block-time"),
         help: ArgumentHelp(
-            "Time between blocks. With 0, each transaction gets a block at once, and there are no others.",
+            "Time between blocks. With 0, a block is mined for each transaction (automine).",
             valueName: "seconds"))
     var blockTime: UInt32 = 0
 
     @Option(
         name: .customLong("chain-id"),
-        help: ArgumentHelp("Chain id, which transactions are signed for.", valueName: "id"))
+        help: ArgumentHelp("Chain ID.", valueName: "id"))
     var chainID = Genesis.devnetChainID
 
     @Option(help: Fork.help(), completion: Fork.completion, transform: Fork.option)
@@ -44,7 +45,7 @@ struct DevCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Folder to keep the chain in. Default: it is in memory, and ends with the program.", valueName: "folder"),
+            "Data directory. Default: none; the chain is kept in memory and lost on exit.", valueName: "directory"),
         completion: .directory)
     var datadir: String?
 

@@ -100,7 +100,7 @@ struct DevRun {
             JSON-RPC \(url)
             chain id \(command.chainID), \(command.fork.name), \(blocks), \(command.datadir.map { "kept in \($0)" } ?? "in memory")
 
-            Accounts with a million test ether each. EVERYBODY KNOWS THEIR KEYS: never send anything of value to them.
+            Accounts with 1,000,000 test ether each. THESE KEYS ARE PUBLIC: never send anything of value to them.
             \(accounts.joined(separator: "\n"))
             """
     }

@@ -42,7 +42,7 @@ final class ChaosCampaign: Sendable {
             }
         }
         let (holding, failing) = tally.withLock { ($0.holding, $0.failing) }
-        say("\(holding) of \(holding + failing) playbooks hold \(cluster == nil ? "in the simulator" : "on processes")")
+        say("\(holding) of \(holding + failing) playbooks pass \(cluster == nil ? "in the simulator" : "on processes")")
         return ExitCode(failing > 0 ? 1 : isStopped ? 130 : 0)
     }
 
@@ -77,7 +77,7 @@ final class ChaosCampaign: Sendable {
             scenario.contender = external.contender(scenario.consensus)
             return try await verdicts(of: scenario, seed: playbook.seed)?.filter { !$0.holds }
         } catch {
-            return isStopped ? nil : [.safe("the run comes to its end", false, "\(error)", "")]
+            return isStopped ? nil : [.safe("the run completes", false, "\(error)", "")]
         }
     }
 
@@ -97,7 +97,8 @@ final class ChaosCampaign: Sendable {
     private func tick() {
         tally.withLock {
             $0.seconds += 1
-            $0.progress.show("\($0.holding) of \(count) hold, \($0.failing) fail; \($0.seconds / 60) minutes played")
+            $0.progress.show(
+                "\($0.holding) of \(count) passed, \($0.failing) failed; \($0.seconds / 60) minutes of scenario time")
         }
     }
 

@@ -7,17 +7,19 @@ import Scenarios
 
 struct ChaosCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "chaos", abstract: "Run random playbooks, and shrink those that fail.",
+        commandName: "chaos", abstract: "Run chaos tests with random playbooks, and minimize those that fail.",
         discussion: """
-            Each seed gives a network, a load and storms of faults. Most nodes aren't validators; topologies, pool sizes, \
-            gas limits and hard forks vary. The load mixes transaction sizes, blobs, long nonce chains and replacements. \
-            Storms last seconds or minutes, with partitions, bad links, kills, pauses, clock skew, and full or lost disks.
+            Each seed generates a network, a transaction load and bursts of faults. Most nodes aren't validators; \
+            topologies, pool sizes, gas limits and hard forks vary. The load mixes transaction sizes, blobs, long \
+            nonce chains and replacements. A burst lasts seconds or minutes, with partitions, degraded links, \
+            kills, pauses, clock skew, and full or wiped disks.
 
-            Safety must hold all the time, and the network must recover after each storm. Every accepted transaction must \
-            be mined, replaced or dropped for a true reason, and no honest node may record an offence against another.
+            Safety invariants must hold at all times, and the network must recover after each burst. Every accepted \
+            transaction must be mined, replaced or dropped for a valid reason, and no honest node may penalize \
+            another.
 
-            A playbook that fails is run again with fewer and fewer faults. The smallest that fails the same checker is written to \
-            chaos-SEED.json5, for 'simulate' and 'cluster run'. The exit code is then 1.
+            A failing playbook is rerun with fewer and fewer faults. The smallest one that fails the same check is \
+            written to chaos-SEED.json5, for 'simulate' and 'cluster run'. The exit code is then 1.
             """)
 
     @Option(help: ArgumentHelp("Seeds, such as 7 or 1..200.", valueName: "from..to"))
@@ -28,11 +30,12 @@ struct ChaosCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("for"),
-        help: ArgumentHelp("Time to fill with storms, up to 24h. There is at least one.", valueName: "time"))
+        help: ArgumentHelp(
+            "Duration of each playbook, up to 24h. It has at least one burst of faults.", valueName: "time"))
     var duration = "\(ChaosPlaybook.minSeconds)s"
 
     @Option(
-        help: ArgumentHelp("Consensus. Default: clique and qbft by turns.", valueName: "name"),
+        help: ArgumentHelp("Consensus. Default: alternate between clique and qbft.", valueName: "name"),
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
@@ -44,10 +47,11 @@ struct ChaosCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of playbooks at a time. Default: one for each core, or four with --processes.", valueName: "count"))
+            "Number of playbooks that run in parallel. Default: one per core, or four per core with --processes.",
+            valueName: "count"))
     var jobs: Int?
 
-    @Flag(inversion: .prefixedNo, help: "Leave out the faults that a failure doesn't need.")
+    @Flag(inversion: .prefixedNo, help: "Minimize a failing playbook by removing the faults that it doesn't need.")
     var shrink = true
 
     @Flag(help: "Print the playbook of the first seed, and run nothing.")
@@ -76,7 +80,11 @@ struct ChaosCommand: AsyncParsableCommand {
     }
 
     private func playbook(_ seed: UInt64) -> ChaosPlaybook {
-        ChaosPlaybook(seed: seed, consensus: consensusNames, nodes: nodes, seconds: seconds)
+        var playbook: ChaosPlaybook = ChaosPlaybook(
+            seed: seed, consensus: consensusNames, nodes: nodes, seconds: seconds)
+        // A failed write disconnects a plugin, and only a real node reconnects to it.
+        if consensusProgram != nil, !processes { playbook.removeDiskFaults() }
+        return playbook
     }
 
     func run() async throws {

@@ -7,24 +7,26 @@ import Scenarios
 extension ClusterCommand {
     struct Assert: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check what must hold in a running cluster.",
+            abstract: "Check assertions against a running cluster.",
             discussion: """
                 Example: 'height >= 20 && agree && peers >= 3 within 30s'
 
-                height, final  the head, and the newest final block
-                blocks         above the highest head when the assertion began
-                lag            blocks behind the highest head
-                peers, pool    numbers of peers and of waiting transactions
-                up             number of nodes that answer
-                agree          all have the same block at the lowest head
+                  height, final  number of the head, and of the latest finalized block
+                  blocks         new blocks since the assertion started
+                  lag            blocks behind the highest head
+                  peers, pool    number of peers, and of transactions in the pool
+                  up             number of nodes that respond
+                  agree          all nodes have the same block at the lowest head
 
-                A comparison must hold at every node that isn't stopped or paused on purpose, or at those in brackets: \
-                height(node1,4-6). Join them with &&, || and !. With 'within' it must hold once in that time, with 'for' all the time.
+                A comparison applies to every node that wasn't deliberately stopped or paused, or to the nodes in \
+                parentheses: height(node1,4-6). Combine conditions with &&, || and !. With 'within', the condition \
+                must become true in that time. With 'for', it must stay true for that time.
 
-                Exit codes: 0 if all hold, 1 if one doesn't, 2 if the cluster doesn't answer, 64 for a mistake in an assertion.
+                Exit codes: 0 if all assertions pass, 1 if one fails, 2 if the cluster doesn't respond, 64 for a \
+                syntax error.
                 """)
 
-        @Argument(help: "Assertions. Their times run side by side.")
+        @Argument(help: "Assertions. They are evaluated concurrently.")
         var assertion: [String]
 
         @OptionGroup var report: JUnitOption

@@ -9,26 +9,26 @@ extension ClusterCommand {
         private static let kinds = FaultOrder.Kind.allCases.map(\.rawValue) + ["clear", "apply"]
 
         static let configuration = CommandConfiguration(
-            abstract: "Break a running cluster on purpose, or list its faults.",
+            abstract: "Inject faults into a running cluster, or list the active ones.",
             discussion: """
-                partition 1-3               these nodes don't reach the others
-                partition 1,2 3,4 5         these groups don't reach each other
-                isolate 3,4                 each of them reaches nobody
-                link 3 --loss 5%            all links of a node are bad
-                link 1 2 --delay 80ms       the links between two groups are bad
+                partition 1-3               cut these nodes off from the rest
+                partition 1,2 3,4 5         cut these groups off from each other
+                isolate 3,4                 cut each node off from all others
+                link 3 --loss 5%            degrade all links of a node
+                link 1 2 --delay 80ms       degrade the links between two groups
                 kill 3, pause 3             SIGKILL or SIGSTOP, until the fault ends
-                restart 3                   SIGKILL, and a start at once
-                wipe 3                      kill, and remove its database
-                skew 3 --by -30s            its clock is off
-                disk 3                      its database finds the disk full
+                restart 3                   SIGKILL, then restart immediately
+                wipe 3                      kill a node and delete its database
+                skew 3 --by -30s            shift a node's clock
+                disk 3                      simulate a full disk
                 clear [NAME]                end one fault, or all
-                apply FILE                  exactly the faults of a file for disruptoor
+                apply FILE                  replace all faults with those of a disruptoor file
 
                 Nodes are node3 or 3, 2-5, all, signers, a region of --regions, or another client's name; commas join them. \
                 Faults act on TCP and UDP between nodes, not on JSON-RPC.
                 """)
 
-        @Argument(help: "What to do. Default: list the faults.", completion: .list(kinds))
+        @Argument(help: "Fault or action. Default: list the faults.", completion: .list(kinds))
         var action: String?
 
         @Argument(help: ArgumentHelp("Groups of nodes.", valueName: "nodes"))
@@ -39,26 +39,27 @@ extension ClusterCommand {
             help: ArgumentHelp("Duration, such as 20s. Default: until cleared.", valueName: "time"))
         var lasts: String?
 
-        @Option(help: "Name of the fault. It replaces one that has this name.")
+        @Option(help: "Name of the fault. It replaces an active fault with the same name.")
         var name: String?
 
-        @Flag(help: "Only what the first group sends suffers.")
+        @Flag(help: "Affect only the traffic that the first group sends.")
         var oneWay = false
 
         @Option(help: ArgumentHelp("Delay in each direction, such as 80ms.", valueName: "time"))
         var delay: String?
 
-        @Option(help: ArgumentHelp("Largest deviation from the delay.", valueName: "time"))
+        @Option(help: ArgumentHelp("Maximum deviation from the delay.", valueName: "time"))
         var jitter: String?
 
-        @Option(help: ArgumentHelp("Share of lost packets, such as 5%.", valueName: "percent"))
+        @Option(help: ArgumentHelp("Packet loss, such as 5%.", valueName: "percent"))
         var loss: String?
 
-        @Option(help: ArgumentHelp("Of each link and direction, such as 1mbit or 500KB/s.", valueName: "rate"))
+        @Option(help: ArgumentHelp("Bandwidth per link and direction, such as 1mbit or 500KB/s.", valueName: "rate"))
         var bandwidth: String?
 
         @Option(
-            parsing: .unconditional, help: ArgumentHelp("How far clocks are ahead; -30s is behind.", valueName: "time"))
+            parsing: .unconditional,
+            help: ArgumentHelp("Clock offset; a negative value such as -30s sets the clock back.", valueName: "time"))
         var by: String?
 
         @OptionGroup var target: Target
@@ -67,7 +68,7 @@ extension ClusterCommand {
         func run() async throws {
             let reply = try target.ask(change().map(ControlRequest.init) ?? ControlRequest(.status), parent)
             let faults = reply.faults ?? []
-            if faults.isEmpty { print("No fault is in force.") }
+            if faults.isEmpty { print("No active faults.") }
             let width = faults.map(\.name.count).max() ?? 0
             for fault in faults {
                 print(
@@ -84,7 +85,7 @@ extension ClusterCommand {
             guard words.count <= 1, !oneWay,
                 [lasts, name, delay, jitter, loss, bandwidth, by].allSatisfy({ $0 == nil })
             else {
-                throw ValidationError("options and groups belong to a fault, as in 'disrupt link node1 --delay 80ms'")
+                throw ValidationError("options and node groups need a fault, as in 'disrupt link node1 --delay 80ms'")
             }
         }
 
@@ -110,8 +111,8 @@ extension ClusterCommand {
         static let configuration = CommandConfiguration(
             commandName: "join-info", abstract: "Print what another client needs to join a running cluster, as JSON.",
             discussion: """
-                Start the client without discovery, with the genesis file and the static nodes. They lead through proxies, \
-                so 'cluster disrupt' can choose the client by its name.
+                Start the client with discovery disabled, and with the genesis file and static nodes from this \
+                output. The static nodes are proxies, so 'cluster disrupt' can target the client by its name.
                 """)
 
         @Argument(help: "Name of the client.")

@@ -8,17 +8,17 @@ import Synchronization
 extension ClusterCommand {
     struct Run: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Run a playbook on a new cluster: faults, load, and what must hold.",
+            abstract: "Run a playbook of faults, load and assertions on a new cluster.",
             discussion: """
-                '\(StarlingProgram.name) simulate' runs the same file in virtual time. Options of the cluster apply, such as \
-                --consensus, --seed, --datadir and --with.
+                '\(StarlingProgram.name) simulate' runs the same file in virtual time. Cluster options such as \
+                --consensus, --seed, --datadir and --with apply.
 
                 Exit codes:
-                0  All holds.
-                1  An expectation of the file is broken, or the run failed.
-                3  Safety is violated: two chains, false blame, a node that dies.
-                4  Liveness is violated: no progress, a node behind, a lost transaction.
-                5  Nothing is violated, but the run was too short for a checker.
+                  0  All checks pass.
+                  1  An assertion in the file failed, or the run failed.
+                  3  Safety violation: conflicting chains, a penalized honest node, a crash.
+                  4  Liveness violation: a stall, a lagging node, a lost transaction.
+                  5  Inconclusive: no violation, but the run was too short for a check.
                 """)
 
         @Argument(help: "A file, or the name of a playbook. Default: list the playbooks.", completion: .file())
@@ -48,7 +48,7 @@ extension ClusterCommand {
             ]
             if let (option, _) = decided.first(where: { $0.1 != nil }) {
                 throw ValidationError(
-                    "\(option) can't be used with a playbook, which describes its own network and its end")
+                    "\(option) can't be used with a playbook, which defines its own network and duration")
             }
             if scenario.needsPublicAddresses { PublicAddresses.enter() }
             let view = PlaybookView(scenario)
@@ -56,7 +56,7 @@ extension ClusterCommand {
             view.say("\(scenario.name): \(scenario.about)")
             let (signals, began) = (SignalTrap(alsoAtHangUp: true), Date())
             guard let outcome = try await run.run(stop: { signals.wasCaught }) else {
-                view.say("Stopped before the end; nothing was judged.")
+                view.say("Interrupted; no checks were evaluated.")
                 throw ExitCode(130)
             }
             view.show(outcome)
@@ -87,7 +87,7 @@ private final class PlaybookView: Sendable {
             say(
                 "\(scenario.nodes) nodes for up to \(Int(scenario.seconds)) s in \(folder)\n"
                     // Inside its network namespace, no browser could reach the dashboard.
-                    + ((PublicAddresses.areAvailable ? nil : page).map { "Page: \($0)\n" } ?? ""))
+                    + ((PublicAddresses.areAvailable ? nil : page).map { "Dashboard: \($0)\n" } ?? ""))
         case .event(let text, let second): say(time(second) + text)
         case .survey(let survey, let second):
             let heights = survey.lowest == survey.highest ? "" : "\(survey.lowest) to "
@@ -100,7 +100,7 @@ private final class PlaybookView: Sendable {
     func show(_ outcome: PlaybookRun.Outcome) {
         var lines = [""] + outcome.verdicts.map { "  " + $0.line } + [""]
         if !scenario.limitsOfSimulator.isEmpty {
-            lines.append("  judged in the simulator only: " + scenario.limitsOfSimulator.joined(separator: ", "))
+            lines.append("  checked only in the simulator: " + scenario.limitsOfSimulator.joined(separator: ", "))
         }
         lines.append("  " + outcome.verdicts.summary + (outcome.keptFolder.map { "; the logs are in \($0)" } ?? ""))
         say(lines.joined(separator: "\n"))

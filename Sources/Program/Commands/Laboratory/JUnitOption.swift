@@ -4,7 +4,7 @@ import Scenarios
 
 struct JUnitOption: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Write the verdicts to this file as JUnit's XML.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Write the results to this file as JUnit XML.", valueName: "file"), completion: .file())
     var junit: String?
 
     func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {

@@ -8,13 +8,14 @@ import Links
 struct LaboratoryOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Comma-separated regions that the nodes take in turn; their links get the delays between these. Of: "
+            "Comma-separated regions, assigned to the nodes round-robin. Links get the latency between their regions. One of: "
                 + RegionTable.world.regions.map(\.name).joined(separator: ", ") + ".", valueName: "names"))
     var regions: String?
 
     @Option(
         help: ArgumentHelp(
-            "Run go-ethereum beside the nodes, and tell it each head. The fork is then london.", valueName: "geth=path")
+            "Run go-ethereum alongside the nodes, and send it each head over the Engine API. Implies --fork london.",
+            valueName: "geth=path")
     )
     var with: String?
 
@@ -39,7 +40,7 @@ struct LaboratoryOptions: ParsableArguments {
         get throws {
             guard let with else { return nil }
             guard with.hasPrefix("geth=") else {
-                throw ValidationError("--with \(with): write geth=PATH; other clients join by 'cluster join-info'")
+                throw ValidationError("--with \(with): use geth=PATH; for other clients, see 'cluster join-info'")
             }
             let path = URL(fileURLWithPath: NSString(string: String(with.dropFirst(5))).expandingTildeInPath).path
             guard FileManager.default.isExecutableFile(atPath: path) else {

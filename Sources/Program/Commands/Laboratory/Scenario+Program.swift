@@ -7,7 +7,7 @@ extension Scenario {
         guard let title = chosen ?? consensusName else { return }
         guard let plugin = StarlingProgram.plugins.first(where: { $0.title == title }) else {
             throw ScenarioError(
-                "the consensus \(title) is unknown; this program has \(StarlingProgram.pluginNames.joined(separator: ", "))"
+                "the consensus \(title) is unknown; this binary supports \(StarlingProgram.pluginNames.joined(separator: ", "))"
             )
         }
         consensus = plugin

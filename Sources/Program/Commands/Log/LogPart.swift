@@ -54,7 +54,7 @@ struct LogLevels: Equatable {
                 numbered.indices.contains(number)
             else {
                 let names = LogPart.allCases.map(\.rawValue).joined(separator: ", ")
-                throw InvalidText(words: "write part=level, with levels from 0 to 5; the parts are \(names)")
+                throw InvalidText(words: "use module=level, with levels from 0 to 5; the modules are \(names)")
             }
             parts[part] = numbered[number]
         }

@@ -41,7 +41,7 @@ struct NodeLog {
         let output = output
         return [
             RPCMethod(
-                "debug_verbosity", "Changes the level of the log, as --verbosity.", parameters: ["level"],
+                "debug_verbosity", "Sets the log level, like --verbosity.", parameters: ["level"],
                 changesNode: true
             ) { arguments in
                 let level = try arguments.count(0)
@@ -52,7 +52,7 @@ struct NodeLog {
                 return .null
             },
             RPCMethod(
-                "debug_vmodule", "Gives parts of the node log levels of their own, such as peers=4,sync=5.",
+                "debug_vmodule", "Sets log levels per module, such as peers=4,sync=5.",
                 parameters: ["levels"], changesNode: true
             ) { arguments in
                 let text = try arguments.text(0)
@@ -74,21 +74,21 @@ struct NodeLog {
         }
         logger.info("\(node.enode)")
         logger.info("\(node.status.record)")
-        if let producer = setup.chain.producer { logger.info("making blocks as \(producer.checksummed)") }
+        if let producer = setup.chain.producer { logger.info("producing blocks as \(producer.checksummed)") }
         if let engine { logger.info("Engine API \(engine)") }
         if setup.chain.trust == .nobody {
             logger.log(
                 level: engine == nil ? .warning : .info,
                 """
-                the blocks of \(setup.network.name) are decided elsewhere: the chain stays where it is until a consensus \
-                client connects to the Engine API; or use --checkpoint HASH, or --unsafe-follow
+                \(setup.network.name) needs a fork choice source: the node won't sync until a consensus client \
+                connects to the Engine API; or use --checkpoint HASH, or --unsafe-follow
                 """)
         }
         if setup.chain.executor == nil {
             logger.warning(
                 """
-                this node doesn't execute the blocks of \(setup.network.name): unless they have access lists, or the state of its \
-                head was loaded, it passes transactions on without a check of nonce and balance
+                this node doesn't execute the blocks of \(setup.network.name): it relays transactions without \
+                checking nonce and balance, unless the blocks have access lists or the head's state was imported
                 """)
         }
         for note in setup.network.notes + setup.warnings { logger.warning("\(note)") }
@@ -98,7 +98,7 @@ struct NodeLog {
         if setup.network.hasPublicSigners, IPAddress(setup.node.bindHost)?.isLoopback != true || !setup.isAddressGiven {
             logger.warning(
                 """
-                the keys of signers of this network are public: anyone who can connect to the node can rewrite its \
+                the validator keys of this network are public: anyone who can connect to the node can rewrite its \
                 chain; it listens on \(setup.node.bindHost); use --addr to change that
                 """)
         }
@@ -106,8 +106,8 @@ struct NodeLog {
 
     /// - Parameter error: why the database can't be written; nil if it can again.
     func storeChanged(_ error: StorageError?) {
-        guard let error else { return logger.info("there is room on the disk again; the node goes on") }
-        logger.error("\(error); \(error.isTemporary ? "until then the chain stands still" : "the node stops")")
+        guard let error else { return logger.info("disk space is available again; the node resumes") }
+        logger.error("\(error); \(error.isTemporary ? "the chain is stalled until then" : "the node stops")")
     }
 
     func stopping() { logger.info("stopping") }
@@ -152,13 +152,13 @@ struct NodeLog {
                 "peer \(peer) connected (\(peer.direction)): \(peer.clientID) "
                     + capabilities.map(\.description).joined(separator: " "))
         case .peerDisconnected(let peer, let cause):
-            .limited(.info, "\(peer.direction) peer left", of: peer, "peer \(peer) left: \(cause)")
+            .limited(.info, "\(peer.direction) peer disconnected", of: peer, "peer \(peer) disconnected: \(cause)")
         case .connectionRefused(let endpoint, let reason):
             .limited(.debug, "connection refused", "connection with \(endpoint) refused: \(reason)")
         case .offence(let peer, .wrongFork):
             .limited(
                 .warning, Offence.wrongFork.words, of: peer,
-                "peer \(peer): \(Offence.wrongFork.words): its network id, genesis block or fork schedule differs; if it "
+                "peer \(peer): \(Offence.wrongFork.words): its network ID, genesis block or fork schedule differs; if it "
                     + "belongs to this network, compare --network, --genesis and --networkid")
         case .offence(let peer, let offence):
             .limited(.warning, offence.words, of: peer, "peer \(peer): \(offence.words)")
@@ -170,14 +170,14 @@ struct NodeLog {
         case .capability(_, let event as ReachEvent): line(of: event)
         case .capability(let name, let event): .limited(.info, "\(name)", "\(name): \(event)")
         case .sidecar(let name, let isAttached):
-            .limited(.info, "\(name)", "\(name): \(isAttached ? "a program has attached" : "the program has detached")")
-        case .peersForgotten(let text): .limited(.warning, "peers are lost", "\(text)")
-        case .clockSet(let change): .unlimited(.warning, "the system clock was set by \(Self.seconds(change))")
+            .limited(.info, "\(name)", "\(name): \(isAttached ? "sidecar attached" : "sidecar detached")")
+        case .peersForgotten(let text): .limited(.warning, "peer database failed", "\(text)")
+        case .clockSet(let change): .unlimited(.warning, "the system clock jumped by \(Self.seconds(change))")
         case .clockDiffers(let difference, let subnets):
             .limited(.warning, "clock", Self.clockWarning(difference, subnets))
         case .descriptorsLacking(let limit):
             .unlimited(
-                .warning, "no file descriptors are left for connections (\(limit) in all): raise the limit (ulimit -n)")
+                .warning, "no file descriptors are left for connections (limit \(limit)): raise the limit (ulimit -n)")
         case .nameNotFound(let why, let again):
             .limited(
                 .warning, "name lookup failed",
@@ -191,7 +191,7 @@ struct NodeLog {
             .limited(
                 .info, "head", about: .block(head), isOfChain: true,
                 "head \(head.number) \(head.hash.hex.prefix(8)), gas \(head.header.gasUsed)"
-                    + (dropped > 0 ? ", \(dropped) \(dropped == 1 ? "block" : "blocks") of another branch undone" : ""))
+                    + (dropped > 0 ? ", \(dropped) \(dropped == 1 ? "block" : "blocks") undone by a reorg" : ""))
         case .sealed(let head, let transactions, let inTurn):
             .unlimited(
                 .info, about: .block(head),
@@ -216,7 +216,7 @@ struct NodeLog {
         case .syncFinished(let number):
             .limited(.info, "in sync", about: .block(number), "in sync at block \(number)")
         case .stateFetched(let number):
-            .limited(.info, "state", about: .block(number), "the state of block \(number) is here")
+            .limited(.info, "state", about: .block(number), "the state of block \(number) is synced")
         case .stateStopped(let why): .limited(.warning, "no state", "\(why)")
         case .failed(let text): .limited(.error, "the disk failed", "\(text)")
         }
@@ -232,7 +232,7 @@ extension NodeLog {
         let side = difference > .zero ? "behind" : "ahead of"
         let amount = seconds(max(difference, .zero - difference))
         return
-            "this node's clock is \(amount) \(side) those of others (\(subnets) subnets); check the time service (NTP)"
+            "this node's clock is \(amount) \(side) other nodes' clocks (\(subnets) subnets); check the time service (NTP)"
     }
 
     fileprivate static func seconds(_ duration: Duration) -> String {

@@ -63,11 +63,11 @@ struct CrawlRun {
         if file == "-" { printJSON(String(decoding: json, as: UTF8.self)) } else { try write(entries, json) }
         guard open > 0 || signals.wasCaught || reports.isEmpty else { return }
         if open > 0 {
-            warn("the search was stopped with \(open) nodes left to visit: these are a part only")
+            warn("the crawl stopped with \(open) nodes left to visit: the result is incomplete")
         } else if reports.isEmpty {
-            warn("none of the nodes to begin with has answered")
+            warn("no bootnode responded; check --bootnodes and your firewall")
         } else {
-            warn("not all nodes were asked for their client")
+            warn("interrupted before all client IDs were collected")
         }
         throw ExitCode.partial
     }
@@ -93,7 +93,7 @@ struct CrawlRun {
         for await step in try await ProbeTarget.client().crawl(from: start, by: version, for: duration) {
             if let report = step.report { reports.append(report) } else { silent += 1 }
             open = step.open
-            progress.show("nodes that answered: \(reports.count), that didn't: \(silent), to visit: \(step.open)")
+            progress.show("\(reports.count) nodes responded, \(silent) didn't, \(step.open) left to visit")
             if signals.wasCaught { break }
         }
         return (reports, open)
@@ -116,7 +116,7 @@ struct CrawlRun {
             for await (index, name) in group {
                 entries[index].client = name
                 done += 1
-                progress.show("\(done) of \(nodes.count) nodes asked for their client")
+                progress.show("\(done) of \(nodes.count) nodes queried for their client ID")
                 dialNext()
             }
         }

@@ -30,7 +30,7 @@ struct CrawlSummary {
         count = nodes.count
         let clients = nodes.compactMap { $0.client.map { $0.prefix { $0 != "/" } }.map(String.init) }
         charts = [
-            Self.chart("Clients", clients), Self.chart("Fork ids", nodes.map { $0.forkID ?? "none in the record" }),
+            Self.chart("Clients", clients), Self.chart("Fork IDs", nodes.map { $0.forkID ?? "none in the record" }),
             Self.latencies(nodes.map(\.latencyMs)),
             Self.chart("Addresses", nodes.map { $0.isIPv4 ? "IPv4" : "IPv6" }),
         ].filter { !$0.bars.isEmpty }
@@ -47,7 +47,7 @@ struct CrawlSummary {
         var counts = [Int](repeating: 0, count: latencyLimits.count + 1)
         for value in values { counts[latencyLimits.firstIndex { value < Double($0) } ?? latencyLimits.count] += 1 }
         let names = latencyLimits.map { "below \($0) ms" } + ["\(latencyLimits.last ?? 0) ms and more"]
-        return Chart(title: "Time from ping to pong", bars: Array(zip(names, counts)).filter { $0.1 > 0 })
+        return Chart(title: "Ping latency", bars: Array(zip(names, counts)).filter { $0.1 > 0 })
     }
 
     var svg: String {

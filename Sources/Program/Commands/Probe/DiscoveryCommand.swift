@@ -9,13 +9,13 @@ import Primitives
 
 struct DiscV4Command: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "discv4", abstract: "Examine nodes over UDP (Node Discovery v4).",
+        commandName: "discv4", abstract: "Probe nodes over UDP (Node Discovery v4).",
         subcommands: DiscoveryTools<NodeDiscoveryV4>.subcommands)
 }
 
 struct DiscV5Command: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "discv5", abstract: "Examine nodes over UDP (Node Discovery v5.1).",
+        commandName: "discv5", abstract: "Probe nodes over UDP (Node Discovery v5.1).",
         subcommands: DiscoveryTools<NodeDiscoveryV5>.subcommands)
 }
 
@@ -40,7 +40,7 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
 
     struct Ping: AsyncParsableCommand {
         static var configuration: CommandConfiguration {
-            CommandConfiguration(commandName: "ping", abstract: "Ping a node and request its record.")
+            CommandConfiguration(commandName: "ping", abstract: "Ping a node and request its ENR.")
         }
 
         @OptionGroup var target: ProbeTarget
@@ -57,8 +57,9 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
     struct Resolve: AsyncParsableCommand {
         static var configuration: CommandConfiguration {
             CommandConfiguration(
-                commandName: "resolve", abstract: "Find a node by its key, and show its present endpoint and record.",
-                discussion: "The address in the URL or record isn't used: other nodes are asked for the node.")
+                commandName: "resolve",
+                abstract: "Look up a node by its public key, and show its current endpoint and ENR.",
+                discussion: "The address in the URL or ENR is ignored: the node is looked up through other nodes.")
         }
 
         @OptionGroup var target: ProbeTarget
@@ -78,10 +79,10 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
         static var configuration: CommandConfiguration {
             CommandConfiguration(
                 commandName: "listen",
-                abstract: "Run a node that only takes part in discovery, and show the nodes that it finds.",
+                abstract: "Run a discovery-only node, and show the nodes that it finds.",
                 discussion: """
-                    It can serve as a bootnode. Ctrl-C stops it. With --count there is a whole network of such nodes in one \
-                    process, to try other tools on.
+                    It can serve as a bootnode. Ctrl-C stops it. --count runs a network of such nodes in one \
+                    process, for testing other tools.
                     """)
         }
 
@@ -90,7 +91,8 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
         @Option(help: ArgumentHelp("UDP port.", valueName: "port"))
         var port: UInt16 = 30303
 
-        @Option(help: ArgumentHelp("Number of nodes to run, on the ports from --port on.", valueName: "count"))
+        @Option(
+            help: ArgumentHelp("Number of nodes to run, on consecutive ports starting at --port.", valueName: "count"))
         var count = 1
 
         @Option(help: ArgumentHelp("IP address to listen on.", valueName: "ip"))
@@ -103,7 +105,7 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
 
         func validate() throws {
             guard count >= 1, Int(port) + count - 1 <= UInt16.max, port > 0 || count == 1 else {
-                throw ValidationError("--count: there must be so many ports from --port on")
+                throw ValidationError("--count: the port range starting at --port must be within 1 to 65535")
             }
         }
 
@@ -129,11 +131,11 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
     struct Crawl: AsyncParsableCommand {
         static var configuration: CommandConfiguration {
             CommandConfiguration(
-                commandName: "crawl", abstract: "Visit all nodes that can be found, and write them to a JSON file.",
+                commandName: "crawl", abstract: "Crawl the network, and write all reachable nodes to a JSON file.",
                 discussion: """
-                    Each node has its enode URL, record, latency in milliseconds, fork id and client id. A summary is \
-                    written beside the file as a picture (SVG). Ctrl-C ends the search early and writes what was found. \
-                    Exit code 2 means that nodes were left to visit then or after --seconds, or that nobody has answered.
+                    Each entry has the node's enode URL, ENR, latency in milliseconds, fork ID and client ID. An \
+                    SVG summary is written next to the file. Ctrl-C stops the crawl early and writes the results so \
+                    far. Exit code 2 means that Ctrl-C or --seconds cut the crawl short, or that no node responded.
                     """)
         }
 
@@ -142,10 +144,10 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
 
         @OptionGroup var start: StartOptions
 
-        @Option(help: ArgumentHelp("Maximum duration of the search, in seconds.", valueName: "seconds"))
+        @Option(help: ArgumentHelp("Maximum duration of the crawl, in seconds.", valueName: "seconds"))
         var seconds = 1800
 
-        @Flag(inversion: .prefixedNo, help: "Connect to each node over TCP to learn its client id.")
+        @Flag(inversion: .prefixedNo, help: "Connect to each node over TCP to learn its client ID.")
         var clients = true
 
         func validate() throws {
@@ -167,11 +169,11 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
 struct StartOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs to begin with. Default: the bootnodes of --network.",
+            "Comma-separated enode URLs or ENRs of bootnodes. Default: the bootnodes of --network.",
             valueName: "enode,…"))
     var bootnodes: String?
 
-    @Option(help: ArgumentHelp("Network whose bootnodes to begin with.", valueName: "name"))
+    @Option(help: ArgumentHelp("Network whose bootnodes are used.", valueName: "name"))
     var network: String?
 
     /// - Parameter isOptional: whether there may be none.
@@ -179,7 +181,7 @@ struct StartOptions: ParsableArguments {
         var nodes = try HTTPOptions.list(bootnodes ?? "").map { try ProbeTarget.parse($0) }
         if let network, bootnodes == nil { nodes = try NodeSetup.bootnodes(of: network) }
         guard !nodes.isEmpty || isOptional else {
-            throw ValidationError("name nodes to begin with: --bootnodes enode://…, or --network mainnet")
+            throw ValidationError("no bootnodes; use --bootnodes enode://…, or --network mainnet")
         }
         return nodes
     }

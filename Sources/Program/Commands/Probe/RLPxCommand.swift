@@ -58,7 +58,7 @@ struct RLPxCommand: AsyncParsableCommand {
 }
 
 struct ProbeTarget: ParsableArguments {
-    @Argument(help: "enode URL or record (enr:…) of the node.", transform: { try ProbeTarget.parse($0) })
+    @Argument(help: "enode URL or ENR (enr:…) of the node.", transform: { try ProbeTarget.parse($0) })
     var enode: EnodeURL
 
     var client: ProbeClient { Self.client() }
@@ -74,7 +74,7 @@ struct ProbeTarget: ParsableArguments {
             guard text.hasPrefix("enr:") else { return try EnodeURL(text) }
         } catch {
             throw ValidationError(
-                "'\(text)' is not an enode URL: \(error); write enode://<128 hex digits>@127.0.0.1:30303")
+                "'\(text)' is not an enode URL: \(error); use enode://<128 hex digits>@127.0.0.1:30303")
         }
         do {
             if let contact = NodeContact(try NodeRecord(text: text)) { return contact.enode }

@@ -9,19 +9,19 @@ struct RecordingOptions: ParsableArguments {
     @Option(
         name: .customLong("record"),
         help: ArgumentHelp(
-            "Record all inputs of the node, for the subcommand replay. A relative name is in --datadir. The record of an earlier start "
-                + "is renamed to FILE.1, FILE.2 and so on.", valueName: "file"), completion: .file())
+            "Record all of the node's inputs for 'replay'. A relative path is in --datadir. Earlier recordings "
+                + "are renamed to FILE.1, FILE.2 and so on.", valueName: "file"), completion: .file())
     var file: String?
 
     @Option(
         name: .customLong("record-limit"),
-        help: ArgumentHelp("Size in MiB at which recording stops. The node goes on.", valueName: "size"))
+        help: ArgumentHelp("Size in MiB at which recording stops. The node keeps running.", valueName: "size"))
     var limit = 1024
 
     @Flag(
         name: .customLong("record-keys"),
         help:
-            "Put the private keys of node and signer into the record, so that anybody can replay it. For test networks."
+            "Include the node key and the validator key in the recording, so that anyone can replay it. For test networks only."
     )
     var includesKeys = false
 
@@ -42,7 +42,8 @@ struct RecordingOptions: ParsableArguments {
         guard !["", "-"].contains(file) else { throw ValidationError("--record needs the name of a file") }
         for (option, path) in [("--executor", node.programs.executorPath), ("--blob-verifier", node.pool.blobVerifier)]
         where path != nil {
-            throw ValidationError("--record can't keep what the program of \(option) answers; leave out one of the two")
+            throw ValidationError(
+                "--record can't capture the responses of the \(option) plugin; remove one of the two options")
         }
     }
 
@@ -55,7 +56,7 @@ struct RecordingOptions: ParsableArguments {
         (options.signer, options.includesKeys) = (setup.signer, includesKeys)
         logger.info("recording to \(path), up to \(limit) MiB, \(includesKeys ? "with" : "without") private keys")
         return Recorder(options) {
-            logger.warning("recording has stopped: \($0); the node goes on, and a restart begins a new record")
+            logger.warning("recording has stopped: \($0); the node keeps running, and a restart begins a new recording")
         }
     }
 }

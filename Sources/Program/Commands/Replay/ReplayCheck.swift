@@ -14,9 +14,9 @@ enum ReplayCheck: String, CaseIterable, ExpressibleByArgument {
     /// How the event breaks it; nil if it doesn't.
     func breach(by event: NodeEvent) -> String? {
         switch (self, event, event.event(of: EthNode.self)) {
-        case (.noOffence, .offence(let peer, let offence), _): "peer \(peer) is blamed for \(offence.rawValue)"
+        case (.noOffence, .offence(let peer, let offence), _): "peer \(peer) is penalized for \(offence.rawValue)"
         case (.noReorganization, _, .newHead(let head, let dropped)?) where dropped > 0:
-            "head \(head.number) undoes \(dropped) of the chain's blocks"
+            "head \(head.number) reverts \(dropped) of the chain's blocks"
         case (.noRefusedBlock, _, .blockRejected(let number, _, let why)?): "block \(number) is refused: \(why)"
         case (.noFailure, _, .failed(let why)?), (.noFailure, _, .sealingFailed(let why)?),
             (.noFailure, _, .stateStopped(let why)?):

@@ -12,33 +12,36 @@ import Recording
 struct ReplayCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replay",
-        abstract: "Run a recorded node again, and compare what it does with the record.",
+        abstract: "Replay a node's recording, and check that the node behaves identically.",
         discussion: """
-            The record is the file of a node's --record. The replay opens no socket and no database, and crashes where the node has \
-            crashed. Exit status: 0 if all steps are equal; 1 at the first difference or failed check; 2 if all are equal, but recording \
-            has stopped before the node did.
+            The recording is the file written by 'node --record'. A replay opens no socket or database, and crashes \
+            at the step where the node crashed.
+
+            Exit codes: 0 if all steps match; 1 at the first difference or failed check; 2 if all steps match, but \
+            recording stopped before the node did.
             """)
 
-    @Argument(help: "The record, packed or not.", completion: .file())
+    @Argument(help: "The recording, optionally compressed.", completion: .file())
     var file: String
 
     @Option(
         help: ArgumentHelp(
-            "File with the node's private key. Default: the key in the record, or nodekey beside it.", valueName: "file"
+            "File with the node's private key. Default: the key in the recording, or nodekey next to it.",
+            valueName: "file"
         ), completion: .file())
     var nodekey: String?
 
     @Option(
         name: .customLong("miner.key"),
         help: ArgumentHelp(
-            "File with the signer's private key. Default: the key in the record, or signerkey beside it.",
+            "File with the validator's private key. Default: the key in the recording, or signerkey next to it.",
             valueName: "file"), completion: .file())
     var signerKey: String?
 
     @Flag(help: "Print each step with its effects.")
     var trace = false
 
-    @Option(help: ArgumentHelp("Stop at the first step that breaks this check. Can be repeated.", valueName: "name"))
+    @Option(help: ArgumentHelp("Stop at the first step that fails this check. Can be repeated.", valueName: "name"))
     var check: [ReplayCheck] = []
 
     @Option(help: ArgumentHelp("Stop after this step.", valueName: "step"))
@@ -58,7 +61,7 @@ struct ReplayCommand: ParsableCommand {
     func validate() throws {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         guard until ?? 1 > 0, breakStep ?? 1 > 0 else {
-            throw ValidationError("--until and --break take a step from 1 on")
+            throw ValidationError("--until and --break must be at least 1")
         }
     }
 
@@ -100,7 +103,7 @@ struct ReplayCommand: ParsableCommand {
         if let path {
             let key = try KeyFile.read(path)
             guard key.publicKey == wanted else {
-                throw SetupError("\(option) \(path) is another key than the recorded one; give \(whose)")
+                throw SetupError("\(option) \(path) doesn't match the recorded key; pass \(whose)")
             }
             return key
         }
@@ -108,7 +111,7 @@ struct ReplayCommand: ParsableCommand {
         guard let key = known.first(where: { $0.publicKey == wanted }) ?? (try? KeyFile.read(neighbour)),
             key.publicKey == wanted
         else {
-            throw SetupError("the record has no private keys; give \(whose) with \(option) FILE")
+            throw SetupError("the recording has no private keys; pass \(whose) with \(option) FILE")
         }
         return key
     }

@@ -28,7 +28,7 @@ struct ReplayRun {
         let program = replay.steps.header.program
         if program != RecordingOptions.program {
             log.logger.warning(
-                "the record is of \(program), and this is \(RecordingOptions.program); other code may act differently")
+                "the recording was made by \(program), but this is \(RecordingOptions.program); the replay may differ")
         }
         while let step = try replay.next() {
             try run(step)
@@ -36,17 +36,17 @@ struct ReplayRun {
             showProgress()
         }
         switch replay.steps.ending {
-        case .stopped: say("\(result) The node was stopped in order.")
+        case .stopped: say("\(result) The node shut down cleanly.")
         case .open, nil:
-            say("\(result) The node was killed, is still running, or had a crash that this replay doesn't repeat.")
+            say("\(result) The node was killed, is still running, or had a crash that this replay doesn't reproduce.")
         case .abandoned(let why):
-            say("\(result) The node went on without a record: \(why).")
+            say("\(result) Recording stopped while the node kept running: \(why).")
             throw ExitCode.partial
         }
     }
 
     private var result: String {
-        "\(equalSteps) steps with \(replay.effectCount) effects in \(seconds) s equal the record (trace \(String(replay.trace, radix: 16)))."
+        "\(equalSteps) steps with \(replay.effectCount) effects in \(seconds) s match the recording (trace \(String(replay.trace, radix: 16)))."
     }
 
     private var seconds: String { String(format: "%.3f", elapsed / .seconds(1)) }
@@ -54,7 +54,7 @@ struct ReplayRun {
     private mutating func run(_ step: RecordedStep) throws {
         elapsed = step.time - replay.steps.header.start
         if !step.isFinished {
-            say("\(result) The record ends within step \(step.number), which runs now: \(replay.summary(of: step))")
+            say("\(result) The recording ends within step \(step.number), which runs now: \(replay.summary(of: step))")
         } else if command.trace {
             say("\(step.number) +\(seconds) \(replay.summary(of: step))")
         }
@@ -80,7 +80,7 @@ struct ReplayRun {
         log.report(event, &limit, now: step.time)
         for check in command.check {
             guard let breach = check.breach(by: event) else { continue }
-            throw SetupError("step \(step.number) (\(replay.summary(of: step))) breaks \(check.rawValue): \(breach)")
+            throw SetupError("step \(step.number) (\(replay.summary(of: step))) fails \(check.rawValue): \(breach)")
         }
     }
 

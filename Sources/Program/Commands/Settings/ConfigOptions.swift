@@ -8,8 +8,9 @@ struct ConfigOptions: ParsableArguments {
     @Option(
         name: .customLong(name),
         help: ArgumentHelp(
-            "File with options in TOML, such as port = 30303. Variables such as STARLING_PORT are stronger, and options on the "
-                + "command line are strongest. Can be repeated; a later file is stronger.", valueName: "file"),
+            "TOML config file, with keys such as port = 30303. Environment variables such as STARLING_PORT "
+                + "override it, and command-line flags override both. Can be repeated; later files override earlier "
+                + "ones.", valueName: "file"),
         completion: .file())
     var files: [String] = []
 }

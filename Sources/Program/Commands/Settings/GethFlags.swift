@@ -34,7 +34,7 @@ enum GethFlags {
         while let word = rest.popFirst() {
             let parts: [String] = word.split(separator: "=", maxSplits: 1).map(String.init)
             if let equivalent = parts.first.flatMap({ equivalents[$0] }) {
-                throw ValidationError("\(parts[0]) is an option of go-ethereum; use \(equivalent)")
+                throw ValidationError("\(parts[0]) is a go-ethereum option; use \(equivalent)")
             }
             guard parts.first == "--gcmode" else {
                 words += aliases[word] ?? [word]

@@ -47,11 +47,11 @@ struct OptionTable {
 
     /// The sentence about a key or variable that the subcommand doesn't know.
     func unknown(_ key: String, nearest: String?) -> String {
-        let start = "\(key) is no option of '\(StarlingProgram.name) \(name)'"
+        let start = "\(key) is not an option of '\(StarlingProgram.name) \(name)'"
         if let nearest { return start + "; did you mean \(nearest)?" }
         let others = Self.commands.lazy.map { OptionTable($0) }
         let owner = others.first { $0.entry(key) != nil || $0.entry(variable: key) != nil }
-        return start + (owner.map { ", but of '\($0.name)'." } ?? ".")
+        return start + (owner.map { "; it belongs to '\($0.name)'." } ?? ".")
     }
 
     /// The key that is most like a wrong one; nil if none is.

@@ -19,7 +19,7 @@ struct ProgramOption: Hashable {
     var name: String { names[0] }
     var isList: Bool { isRepeating || valueName.hasSuffix(",…") }
     /// Whether the value names a file or folder, so that `~` may be the user's.
-    var isPath: Bool { ["file", "folder", "path"].contains(valueName) }
+    var isPath: Bool { ["file", "directory", "path"].contains(valueName) }
     /// Whether the value is nobody else's business.
     var isSecret: Bool { name == "nodekeyhex" }
 

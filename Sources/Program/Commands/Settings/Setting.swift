@@ -52,7 +52,7 @@ struct Setting: Hashable {
         let option = entry.option
         (self.option, self.source) = (option, source)
         guard !option.isFlag else {
-            guard case .boolean(let isSet) = value else { throw wrong("is true or false, without quotes") }
+            guard case .boolean(let isSet) = value else { throw wrong("must be true or false, without quotes") }
             let isOn = isSet != entry.isOpposite
             self.value = .boolean(isOn)
             words = isOn ? ["--\(option.name)"] : option.opposite.map { ["--\($0)"] } ?? []
@@ -60,12 +60,12 @@ struct Setting: Hashable {
         }
         let values: [TOMLValue]
         if case .list(let list) = value { values = list } else { values = [value] }
-        guard option.isList || value == values.first else { throw wrong("has one value, and no list") }
+        guard option.isList || value == values.first else { throw wrong("takes one value, not a list") }
         guard !option.isRepeating || !values.isEmpty else {
-            throw wrong("is an empty list, which changes nothing; leave it out")
+            throw wrong("is an empty list, which has no effect; remove it")
         }
         let texts = values.compactMap { $0.text(isPath: option.isPath) }
-        guard texts.count == values.count else { throw wrong("has a value (\(option.valueName)), not true or false") }
+        guard texts.count == values.count else { throw wrong("takes a value (\(option.valueName)), not true or false") }
         self.value = value
         words = option.words(option.isRepeating ? texts : [texts.joined(separator: ",")])
     }

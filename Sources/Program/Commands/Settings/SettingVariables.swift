@@ -29,7 +29,7 @@ struct SettingVariables {
             if name == Self.genesis {
                 switch Self.isFolder(value) {
                 case nil:
-                    warnings.append("\(name) names \(value), which isn't there. It has no effect.")
+                    warnings.append("\(name) names \(value), which doesn't exist. It has no effect.")
                     continue
                 case true?: continue
                 case false?: break
@@ -38,7 +38,8 @@ struct SettingVariables {
             do throws(SettingMistake) {
                 if let earlier = settings.first(where: { $0.option == entry.option }) {
                     throw SettingMistake(
-                        source: .variable(name), problem: "it is the same option as \(earlier.source); set one of them")
+                        source: .variable(name),
+                        problem: "it is the same option as \(earlier.source); set only one of them")
                 }
                 let typed = Self.value(value, of: entry.option)
                 settings.append(try Setting(entry, typed, as: "it", from: .variable(name)))

@@ -54,10 +54,11 @@ struct SettingsFile {
             throw SettingMistake(source: source, problem: table.unknown(key, nearest: table.nearestKey(to: key)))
         }
         guard found.option.name != ConfigOptions.name else {
-            throw SettingMistake(source: source, problem: "a file can't name another one; give --config for each")
+            throw SettingMistake(
+                source: source, problem: "a config file can't include another one; pass --config once per file")
         }
         if let earlier = settings.first(where: { $0.option == found.option }) {
-            throw SettingMistake(source: source, problem: "\(key) is the same option as that of \(earlier.source)")
+            throw SettingMistake(source: source, problem: "\(key) is the same option as the one at \(earlier.source)")
         }
         settings.append(try Setting(found, entry.value, as: key, from: source))
     }

@@ -8,8 +8,8 @@ enum SettingsText {
     static func template(_ table: OptionTable) -> String {
         let command = "\(StarlingProgram.name) \(table.name)"
         var text = """
-            # Options of '\(command)'. Remove the # before a key to set it, then see what
-            # '\(StarlingProgram.name) config check\(table.name == "node" ? "" : " --for \(table.name)") FILE' says. \
+            # Options of '\(command)'. Remove the # before a key to set it, then validate with
+            # '\(StarlingProgram.name) config check\(table.name == "node" ? "" : " --for \(table.name)") FILE'. \
             '\(command) --config FILE' reads the file.
 
             """
@@ -26,7 +26,8 @@ enum SettingsText {
 
     /// What a start would use, and where each value is from. Options without a default that aren't set are left out.
     static func current(_ settings: Settings) -> String {
-        var text = "# What '\(StarlingProgram.name) \(settings.table.name)' would use. A # is before defaults.\n"
+        var text =
+            "# Effective configuration of '\(StarlingProgram.name) \(settings.table.name)'. Defaults are commented out.\n"
         for section in sections(settings.table.options) {
             let lines = section.options.compactMap { line($0, settings) }
             if !lines.isEmpty { text += "\n# \(section.title)\n" + lines.joined(separator: "\n") + "\n" }

@@ -15,7 +15,7 @@ package struct Assertion: Hashable, Sendable {
 
     package init(_ text: String, _ roster: Roster) throws(Misstatement) {
         guard text.count <= Self.maxLength else {
-            throw Misstatement("an assertion has \(Self.maxLength) characters at most; split it")
+            throw Misstatement("an assertion is limited to \(Self.maxLength) characters; split it")
         }
         var parser = Parser(rest: text[...], roster: roster)
         self.text = text
@@ -42,7 +42,7 @@ package struct Assertion: Hashable, Sendable {
         }
 
         private mutating func term(depth: Int) throws(Misstatement) -> Condition {
-            guard depth < Self.maxDepth else { throw Misstatement("too many brackets inside each other") }
+            guard depth < Self.maxDepth else { throw Misstatement("parentheses are nested too deeply") }
             if skip("!") { return .not(try term(depth: depth + 1)) }
             if skip("(") {
                 let inner = try alternatives(depth: depth + 1)

@@ -16,7 +16,7 @@ package struct AssertionWatch: Sendable {
         (self.assertion, self.roster, self.start) = (assertion, roster, start)
         verdict = Report.Verdict(
             name: assertion.text, kind: assertion.isLasting ? .safety : .liveness, outcome: .inconclusive,
-            found: "the run ended before", limit: "", place: place)
+            found: "the run ended before the result was known", limit: "", place: place)
     }
 
     package var isDecided: Bool { verdict.outcome != .inconclusive }

@@ -92,7 +92,8 @@ indirect enum Condition: Hashable, Sendable {
             let finding = test(readings)
             if finding.holds == false || missing.isEmpty { return finding }
         }
-        return Finding(holds: nil, text: missing.isEmpty ? "no node runs" : "no answer from " + roster.text(missing))
+        return Finding(
+            holds: nil, text: missing.isEmpty ? "no node is running" : "no response from " + roster.text(missing))
     }
 
     private static func agreement(_ readings: [Int: Survey.Reading], _ roster: Roster) -> Finding {

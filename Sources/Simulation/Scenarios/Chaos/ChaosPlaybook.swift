@@ -71,6 +71,9 @@ package struct ChaosPlaybook: Sendable {
             "kind: \"\(wiped == nil ? "crash" : "wipe")\", nodes: \"\(Roster.name(wiped ?? nodes - 1))\"")
     }
 
+    /// Removes the faults that fill a disk.
+    package mutating func removeDiskFaults() { faults.removeAll { $0.contains("kind: \"disk\"") } }
+
     package var fileName: String { "chaos-\(seed).json5" }
 
     /// The file.

@@ -58,7 +58,7 @@ extension Scenario {
         let isMeasured: Bool = !adversaries.isEmpty || Self.uniformLimits.contains { given.contains("limits.\($0)") }
         let usual: Mix = isMeasured || members["data_bytes"] != nil ? .uniform : .mixed
         load.isMixed = try members["mix"]?.choice(Mix.self) ?? usual == .mixed
-        if load.isMixed, let size = members["data_bytes"] { throw size.error("is for the mix 'uniform'") }
+        if load.isMixed, let size = members["data_bytes"] { throw size.error("applies only to the mix 'uniform'") }
         if let named = members["nodes"] {
             let (text, roster): (String, Roster) = (try named.nodes(), roster)
             load.nodes = try named.checking { () throws(Misstatement) in try roster.groups([text], for: .isolation) }

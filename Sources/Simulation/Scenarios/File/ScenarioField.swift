@@ -38,7 +38,7 @@ struct ScenarioField {
     }
 
     func string() throws(ScenarioError) -> String {
-        guard case .string(let string) = value else { throw error("must be a text") }
+        guard case .string(let string) = value else { throw error("must be a string") }
         return string
     }
 
@@ -60,7 +60,7 @@ struct ScenarioField {
     func members(_ known: [String]) throws(ScenarioError) -> [String: ScenarioField] {
         guard case .object(let members) = value else { throw error("must be an object") }
         for key in members.keys.sorted() where !known.contains(key) {
-            throw error("has no '\(key)': what it can have is \(known.joined(separator: ", "))")
+            throw error("has an unknown key '\(key)'; valid keys are \(known.joined(separator: ", "))")
         }
         let prefix = place.hasSuffix(":") ? place + " " : place + "."
         return Dictionary(uniqueKeysWithValues: members.map { ($0, ScenarioField(place: prefix + $0, value: $1)) })
@@ -77,7 +77,7 @@ struct ScenarioField {
 
     /// Gives an error of `body` this value's position.
     func checking<Value>(_ body: () throws(Misstatement) -> Value) throws(ScenarioError) -> Value {
-        do { return try body() } catch { throw self.error("is wrong: \(error)") }
+        do { return try body() } catch { throw self.error("is invalid: \(error)") }
     }
 
     private static func short(_ number: Double) -> String {

@@ -40,7 +40,7 @@ public enum ScenarioFile {
             let isDrawn = fault.groups.isEmpty && ![.partition, .loss, .link, .heal, .restart].contains(fault.kind)
             // Files of earlier releases, which have no expectations, keep running.
             guard !isDrawn || scenario.signers < scenario.nodes || members["expect"] == nil else {
-                throw field.error("needs 'nodes': where all nodes sign, a share has none to choose from")
+                throw field.error("needs 'nodes': 'share' selects only non-validators, and every node is a validator")
             }
             scenario.faults.append(fault)
         }
@@ -59,7 +59,7 @@ public enum ScenarioFile {
         guard let text = try members["that"]?.string() else {
             throw field.error("needs 'that', such as \"height >= 10 within 30s\"")
         }
-        let line = ScenarioField(place: "\(place): the expectation", value: field.value)
+        let line = ScenarioField(place: "\(place): the assertion", value: field.value)
         let assertion = try line.checking { () throws(Misstatement) in try Assertion(text, roster) }
         let at = try members.number("at", 0...seconds, 0)
         guard at + assertion.seconds <= seconds else {
@@ -146,7 +146,7 @@ public enum ScenarioFile {
         var links = LinkModel(regions: .world)
         if let delays = try members["delay_ms"]?.list() {
             guard delays.count == 2, members["regions"] == nil else {
-                throw field.error("needs either 'regions', or 'delay_ms' with the least and the largest delay")
+                throw field.error("needs either 'regions', or 'delay_ms' with the minimum and maximum delay")
             }
             let bounds = (try delays[0].number(0...60_000), try delays[1].number(0...60_000))
             links.distance = .uniform(.seconds(bounds.0 / 1000), .seconds(max(bounds.0, bounds.1) / 1000))
@@ -212,7 +212,7 @@ public enum ScenarioFile {
             breakdown: try members.number("breakdowns", 0...1, 0.005),
             powerCut: try members.number("power_cuts", 0...1, 0.005), outage: .seconds(fault.away))
         for key in ["delay_ms", "jitter_ms", "loss", "bandwidth"] where fault.kind != .link {
-            if let value = members[key] { throw value.error("is for the kind 'link'") }
+            if let value = members[key] { throw value.error("applies only to the kind 'link'") }
         }
         guard (fault.kind == .skew) == (members["by"] != nil) else {
             throw field.error("needs both the kind 'skew' and 'by', in seconds, or neither")
@@ -235,7 +235,7 @@ public enum ScenarioFile {
         of fault: Scenario.Fault, _ members: [String: ScenarioField], _ roster: Roster
     ) throws(ScenarioError) -> [Set<Int>] {
         guard let field = members["nodes"] ?? members["between"] else { return [] }
-        guard let effect = fault.effect else { throw field.error("isn't for the kind '\(fault.kind)'") }
+        guard let effect = fault.effect else { throw field.error("doesn't apply to the kind '\(fault.kind)'") }
         let choices = ["nodes", "between"] + (fault.kind == .loss ? [] : ["share"])
         guard choices.count(where: { members[$0] != nil }) == 1 else {
             throw field.error("must be the only one of \(choices.joined(separator: ", "))")

@@ -17,9 +17,9 @@ public enum ScenarioFolder {
         if let document = embedded(nameOrPath) {
             return try ScenarioFile.parse(document, file: "\(nameOrPath).json5")
         }
-        if isFolder(nameOrPath) { throw ScenarioError("\(nameOrPath) is a folder; name a scenario file") }
+        if isFolder(nameOrPath) { throw ScenarioError("\(nameOrPath) is a directory; pass a scenario file") }
         throw ScenarioError(
-            "there is no file \(nameOrPath), and no scenario of this name; there are "
+            "there is no file \(nameOrPath), and no scenario with this name; available: "
                 + (try names() + playbooks).joined(separator: ", "))
     }
 
@@ -28,7 +28,7 @@ public enum ScenarioFolder {
         var names = Set(embeddedNames)
         if let folder {
             guard let files = try? FileManager.default.contentsOfDirectory(atPath: folder) else {
-                throw ScenarioError("the scenario folder \(folder) doesn't exist or can't be read")
+                throw ScenarioError("the scenario directory \(folder) doesn't exist or can't be read")
             }
             names.formUnion(files.filter { $0.hasSuffix(".json5") }.map { String($0.dropLast(6)) })
         }

@@ -17,14 +17,14 @@ struct ScenarioReader {
         value: ScenarioValue, lines: [String: Int]
     ) {
         guard let text = String(validating: document, as: UTF8.self) else {
-            throw ScenarioError("\(file) is no text in UTF-8; save it so, if it is a scenario file")
+            throw ScenarioError("\(file) isn't valid UTF-8; save the scenario file as UTF-8")
         }
         var reader = ScenarioReader(text: Array(text.drop { $0 == "\u{feff}" }), file: file)
         try reader.skipSpace()
         let value = try reader.value("", depth: 0)
         try reader.skipSpace()
         guard reader.offset == reader.text.count else {
-            throw reader.error("something follows the end of the document")
+            throw reader.error("unexpected text after the end of the document")
         }
         return (value, reader.lines)
     }
@@ -43,8 +43,8 @@ struct ScenarioReader {
 
     /// The text at the current offset, for error messages.
     private var found: String {
-        guard let next else { return "the file ends" }
-        return next.isNewline ? "the line ends" : "there is '\(next)'"
+        guard let next else { return "found the end of the file" }
+        return next.isNewline ? "found the end of the line" : "found '\(next)'"
     }
 
     private var next: Character? { offset < text.count ? text[offset] : nil }
@@ -62,7 +62,7 @@ struct ScenarioReader {
                 let start = offset
                 offset += 2
                 while offset < text.count, !follows("*/") { offset += 1 }
-                guard offset < text.count else { throw error("this comment has no end; write */", at: start) }
+                guard offset < text.count else { throw error("unterminated comment; add */", at: start) }
                 offset += 2
             } else {
                 return
@@ -71,7 +71,7 @@ struct ScenarioReader {
     }
 
     private mutating func value(_ path: String, depth: Int) throws(ScenarioError) -> ScenarioValue {
-        guard depth < Self.maxDepth else { throw error("too many brackets inside each other") }
+        guard depth < Self.maxDepth else { throw error("brackets are nested too deeply") }
         counted = (offset, counted.line + text[counted.offset..<offset].count(where: \.isNewline))
         if depth <= 3 { lines[path] = counted.line }
         switch next {
@@ -80,7 +80,7 @@ struct ScenarioReader {
         case "\"", "'": return .string(try string())
         case let character? where character.isNumber || "+-.".contains(character): return .number(try number())
         case let character? where character.isLetter: return try word()
-        default: throw error("a value is missing here; \(found)")
+        default: throw error("expected a value; \(found)")
         }
     }
 
@@ -94,12 +94,12 @@ struct ScenarioReader {
                 offset += 1
                 return .object(members)
             }
-            guard next != nil else { throw error("this { has no }", at: start) }
+            guard next != nil else { throw error("unclosed {", at: start) }
             let place = offset
             let name = try name()
-            guard members[name] == nil else { throw error("'\(name)' is there already", at: place) }
+            guard members[name] == nil else { throw error("duplicate key '\(name)'", at: place) }
             try skipSpace()
-            guard next == ":" else { throw error("a colon must follow '\(name)'; \(found)") }
+            guard next == ":" else { throw error("expected a colon after '\(name)'; \(found)") }
             offset += 1
             try skipSpace()
             members[name] = try value((path.isEmpty ? "" : path + ".") + name.prefix(32), depth: depth + 1)
@@ -117,7 +117,7 @@ struct ScenarioReader {
                 offset += 1
                 return .list(elements)
             }
-            guard next != nil else { throw error("this [ has no ]", at: start) }
+            guard next != nil else { throw error("unclosed [", at: start) }
             elements.append(try value("\(path)[\(elements.count)]", depth: depth + 1))
             try expectCommaOr("]", opened: start)
         }
@@ -129,9 +129,9 @@ struct ScenarioReader {
         if next == "," {
             offset += 1
         } else if next == nil {
-            throw error("this \(text[opened]) has no \(end)", at: opened)
+            throw error("unclosed \(text[opened])", at: opened)
         } else if next != end {
-            throw error("a comma or \(end) must stand here; \(found)")
+            throw error("expected a comma or \(end); \(found)")
         }
     }
 
@@ -139,7 +139,7 @@ struct ScenarioReader {
         if next == "\"" || next == "'" { return try string() }
         let start = offset
         while let character = next, character.isLetter || character.isNumber || "_$".contains(character) { offset += 1 }
-        guard offset > start, !text[start].isNumber else { throw error("a name is missing here; \(found)", at: start) }
+        guard offset > start, !text[start].isNumber else { throw error("expected a key; \(found)", at: start) }
         return String(text[start..<offset])
     }
 
@@ -153,7 +153,7 @@ struct ScenarioReader {
         case "null": return .null
         case "Infinity": return .number(.infinity)
         case "NaN": return .number(.nan)
-        default: throw error("'\(word)' is no value; a text needs quotation marks", at: start)
+        default: throw error("'\(word)' is not a valid value; strings need quotes", at: start)
         }
     }
 
@@ -174,7 +174,7 @@ struct ScenarioReader {
             value = Double(plain.hasSuffix(".") ? plain + "0" : plain)
         default: value = nil
         }
-        guard let value else { throw error("'\(word)' is no number", at: start) }
+        guard let value else { throw error("'\(word)' is not a number", at: start) }
         return isNegative ? -value : value
     }
 
@@ -188,7 +188,7 @@ struct ScenarioReader {
             if character == quote { return string }
             string += character == "\\" ? try escaped() : String(character)
         }
-        throw error("this text has no end; a \(quote) is missing", at: start)
+        throw error("unterminated string; a \(quote) is missing", at: start)
     }
 
     private mutating func escaped() throws(ScenarioError) -> String {
@@ -214,7 +214,7 @@ struct ScenarioReader {
         let end = offset + digits
         guard end <= text.count, let code = UInt32(String(text[offset..<end]), radix: 16),
             let scalar = Unicode.Scalar(code)
-        else { throw error("\(digits) hexadecimal digits of a character must stand here") }
+        else { throw error("expected \(digits) hexadecimal digits of a Unicode character") }
         offset = end
         return String(Character(scalar))
     }

@@ -26,19 +26,19 @@ extension Report {
     private static let badge: [Int32: String] = [0: "good", 5: "open"]
 
     private static func time(_ spread: Spread, _ value: Double) -> String {
-        spread.count > 0 ? Text.time(value) : "not judged"
+        spread.count > 0 ? Text.time(value) : "not measured"
     }
 
     private static func quantiles(_ spread: Spread) -> String {
-        spread.count > 0 ? "p50 \(Text.time(spread.p50)), p99 \(Text.time(spread.p99))" : "no time for it"
+        spread.count > 0 ? "p50 \(Text.time(spread.p50)), p99 \(Text.time(spread.p99))" : "the run was too short"
     }
 
     private var cards: String {
         var cards: [(String, String, String)] = [
-            ("nodes", "\(nodes)", adversaries > 0 ? "\(adversaries) misbehave" : "all honest"),
+            ("nodes", "\(nodes)", adversaries > 0 ? "\(adversaries) adversarial" : "all honest"),
             (
                 "simulated", "\(Text.short(seconds)) s",
-                "in \(Text.short(realSeconds)) s, \(Text.short(realSeconds / max(seconds, 0.001))) s each"
+                "in \(Text.short(realSeconds)) s, \(Text.short(realSeconds / max(seconds, 0.001))) s per simulated second"
             ),
             (
                 "height", "\(height)",
@@ -74,7 +74,7 @@ extension Report {
                 + "<td>\(verdict.title.escaped)</td><td>\(verdict.kind.rawValue)</td>"
                 + "<td>\(verdict.found.escaped)</td><td>\(verdict.limit.escaped)</td></tr>"
         }
-        return "<div class=\"scroll\"><table><thead><tr><th></th><th>checker</th><th>kind</th><th>found</th>"
+        return "<div class=\"scroll\"><table><thead><tr><th></th><th>check</th><th>kind</th><th>found</th>"
             + "<th>limit</th></tr></thead><tbody>\(rows.joined())</tbody></table></div>"
     }
 
@@ -86,20 +86,20 @@ extension Report {
         let windows = faults.map { Plot.Window(name: $0.name, from: $0.from, to: $0.to) }
         let all = [
             Plot(
-                title: "Propagation", xLabel: "seconds after it was sent or sealed", yLabel: "% of the nodes",
+                title: "Propagation", xLabel: "seconds since submission or sealing", yLabel: "% of the nodes",
                 lines: [
                     Plot.Line(name: "blocks", colour: 1, points: curve(blocks)),
                     Plot.Line(name: "transactions", colour: 2, points: curve(transactions)),
                 ], yEnd: 100),
             Plot(
-                title: "Height of the chain", xLabel: "seconds", yLabel: "blocks",
+                title: "Chain height", xLabel: "seconds", yLabel: "blocks",
                 lines: [line("highest node", 1) { Double($0.highest) }, line("lowest node", 2) { Double($0.lowest) }],
                 windows: windows),
             Plot(
                 title: "Upload per node", xLabel: "seconds", yLabel: "mean per second",
                 lines: [line("bytes", 1, \.bytesPerNode)], windows: windows, yFormat: Text.rate),
             Plot(
-                title: "Nodes that run, and their peers", xLabel: "seconds", yLabel: "nodes, mean of peers",
+                title: "Running nodes and their peers", xLabel: "seconds", yLabel: "nodes, mean peer count",
                 lines: [line("running", 1) { Double($0.running) }, line("peers", 2, \.peers)],
                 windows: windows),
         ]
@@ -115,10 +115,10 @@ extension Report {
             Bars(
                 title: "Duplicates per node",
                 bars: [
-                    ("of a block", blockDuplicates, Text.short(blockDuplicates)),
-                    ("of a transaction", transactionDuplicates, Text.short(transactionDuplicates)),
+                    ("per block", blockDuplicates, Text.short(blockDuplicates)),
+                    ("per transaction", transactionDuplicates, Text.short(transactionDuplicates)),
                 ]),
-            Bars(title: "Scores of peers at the end (0 is good)", bars: zip(names, scores).map { whole($0, $1) }),
+            Bars(title: "Final peer scores (0 is best)", bars: zip(names, scores).map { whole($0, $1) }),
         ]
         if !offences.isEmpty {
             let sorted = offences.sorted { ($1.value, $0.key) < ($0.value, $1.key) }

@@ -9,21 +9,22 @@ extension Report {
         func line(_ name: String, _ value: String) {
             lines.append("  " + name + String(repeating: " ", count: max(1, 22 - name.count)) + value)
         }
-        line("nodes", "\(nodes)" + (adversaries > 0 ? ", of which \(adversaries) misbehave" : ""))
+        line("nodes", "\(nodes)" + (adversaries > 0 ? ", of which \(adversaries) are adversarial" : ""))
         line(
             "crypto", crypto == "plain" ? "plain (sessions and discovery; blocks and transactions are signed)" : "real")
         line(
             "time",
             "\(Text.short(seconds)) s simulated in \(Text.short(realSeconds)) s, "
-                + "\(Text.short(realSeconds / max(seconds, 0.001))) s for each"
-                + (processorSeconds > 0 ? " (\(Text.short(processorSeconds / max(seconds, 0.001))) s of a core)" : ""))
+                + "\(Text.short(realSeconds / max(seconds, 0.001))) s per simulated second"
+                + (processorSeconds > 0 ? " (\(Text.short(processorSeconds / max(seconds, 0.001))) s of CPU time)" : "")
+        )
         line("events", Text.grouped(Double(events)))
         line("height", "\(height)")
         line("blocks", Self.text(blocks))
         line("transactions", Self.text(transactions))
         line(
             "duplicates",
-            "\(Text.short(blockDuplicates)) of a block, \(Text.short(transactionDuplicates)) of a transaction, per node"
+            "\(Text.short(blockDuplicates)) per block and \(Text.short(transactionDuplicates)) per transaction, at each node"
         )
         if let delivery { line("delivered", "\(delivery.text), in \(Text.short(delivery.seconds)) s") }
         if let recovery { line("recovered", recovery.text) }
@@ -54,9 +55,9 @@ extension Report {
     }
 
     private static func text(_ spread: Spread) -> String {
-        guard spread.count > 0 else { return "nothing to judge" }
+        guard spread.count > 0 else { return "no samples" }
         return
-            "\(spread.count) judged, \(Text.percent(spread.reached)) of nodes reached; p50 \(Text.time(spread.p50)), "
+            "\(spread.count) samples, \(Text.percent(spread.reached)) of nodes reached; p50 \(Text.time(spread.p50)), "
             + "p95 \(Text.time(spread.p95)), p99 \(Text.time(spread.p99))"
     }
 
@@ -74,8 +75,8 @@ extension Report.Delivery {
 
 extension Report.Flood {
     var text: String {
-        "\(included) of \(users) users' transactions are in blocks; of the adversaries' \(mined), for "
-            + "\(Text.short(ether)) ether"
+        "\(included) of \(users) honest transactions mined; \(mined) of the attackers' mined, for "
+            + "\(Text.short(ether)) ether in fees"
     }
 }
 

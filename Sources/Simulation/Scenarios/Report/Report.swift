@@ -251,10 +251,10 @@ extension [Report.Verdict] {
     /// The overall result in a few words.
     package var summary: String {
         switch exitCode {
-        case 0: "all holds"
-        case 1: "broken: " + filter { $0.outcome == .fails }.compactMap(\.place).joined(separator: ", ")
-        case 3: "safety doesn't hold"
-        case 4: "liveness doesn't hold"
+        case 0: "all checks pass"
+        case 1: "assertion failed: " + filter { $0.outcome == .fails }.compactMap(\.place).joined(separator: ", ")
+        case 3: "safety violated"
+        case 4: "liveness violated"
         default: "inconclusive"
         }
     }

@@ -95,6 +95,6 @@ package struct Blame {
 
 extension Blame.Case: CustomStringConvertible {
     package var description: String {
-        "\(Roster.name(by)) charges \(Roster.name(of)) with \(offence) at \(Text.short(at)) s"
+        "\(Roster.name(by)) penalizes \(Roster.name(of)) for \(offence) at \(Text.short(at)) s"
     }
 }

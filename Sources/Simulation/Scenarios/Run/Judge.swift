@@ -5,7 +5,7 @@ package import Faults
 package struct Judge {
     package typealias Verdict = Report.Verdict
 
-    static let inclusionName: String = "nothing acknowledged is lost"
+    static let inclusionName: String = "no acknowledged transaction is lost"
 
     private let scenario: Scenario
     package var agreement: Agreement
@@ -48,13 +48,13 @@ package struct Judge {
         var verdicts = [
             oneChain,
             .safe(
-                "no honest node is charged with a fact by an honest one", blame.facts == 0,
-                found(blame.facts, blame.firstFact, "charges"), "0"),
+                "no honest node penalizes another for a protocol violation", blame.facts == 0,
+                found(blame.facts, blame.firstFact, "penalties"), "0"),
             .safe(
-                "no honest node records an offence against an honest one", blame.facts + blame.judgements == 0,
+                "no honest node records an offence against another", blame.facts + blame.judgements == 0,
                 found(blame.facts + blame.judgements, blame.firstJudgement ?? blame.firstFact, "offences"), "0"),
             .safe(
-                "no honest node ends a session with an honest one for an offence", blame.ended == 0,
+                "no honest node disconnects another for an offence", blame.ended == 0,
                 found(blame.ended, blame.firstEnded, "sessions"), "0"),
         ]
         if let limit = scenario.limits.bans {
@@ -77,7 +77,7 @@ package struct Judge {
         }
         if let limit = scenario.limits.lag {
             let lag = last.highest - last.lowest
-            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't answer")
+            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
             verdicts.append(
                 live("every node keeps up", least: scenario.leastForLag, found: found, limit: "\(limit)") {
                     lag <= limit && last.silent.isEmpty
@@ -94,10 +94,10 @@ package struct Judge {
             "\(audit.vanished.count) are unknown to their nodes, the first: \($0)"
         }
         let untrue: String? = audit.falseReasons.first.map {
-            "\(audit.falseReasons.count) have a false reason, the first: \($0)"
+            "\(audit.falseReasons.count) have an incorrect drop reason, the first: \($0)"
         }
         let honest: Verdict = .safe(
-            "no accepted transaction is dropped without a true reason", vanished == nil && untrue == nil,
+            "no accepted transaction is dropped without a valid reason", vanished == nil && untrue == nil,
             vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
         guard let limit = scenario.limits.lost else { return [honest] }
         let found: String? = audit.accepted > 0 ? audit.summary : nil
@@ -119,11 +119,11 @@ package struct Judge {
                 name: name, kind: .liveness, outcome: holds() ? .holds : .fails, found: found, limit: limit)
         }
         if let least, elapsed >= least {
-            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "nothing to judge", limit: limit)
+            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "no samples", limit: limit)
         }
         let why = least.map { "too short: needs at least \(Text.short($0.rounded(.up))) s" }
         return Verdict(
-            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "nothing to judge outside the faults",
+            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "no samples outside the fault windows",
             limit: limit)
     }
 

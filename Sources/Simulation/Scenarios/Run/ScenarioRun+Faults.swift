@@ -114,7 +114,7 @@ extension ScenarioRun {
             try simulation.disrupt(director.disruptions)
             for node in stopped where startingAll && !node.isRunning { try simulation.restart(node) }
         } catch {
-            throw ScenarioError("a node can't start again at \(Text.short(elapsed)) s: \(error)")
+            throw ScenarioError("a node can't restart at \(Text.short(elapsed)) s: \(error)")
         }
     }
 }

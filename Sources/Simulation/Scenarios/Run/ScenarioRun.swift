@@ -52,7 +52,8 @@ public final class ScenarioRun {
     /// - Throws: if the scenario is impossible, for instance with more signers than nodes.
     public init(_ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto) throws(ScenarioError) {
         guard scenario.signers <= scenario.nodes else {
-            throw ScenarioError("\(scenario.name) needs \(scenario.signers) signers and has \(scenario.nodes) nodes")
+            throw ScenarioError(
+                "\(scenario.name) needs \(scenario.signers) validators but has only \(scenario.nodes) nodes")
         }
         self.scenario = scenario
         self.seed = seed

@@ -14,8 +14,8 @@ public struct TwinsCampaign: Sendable {
     public struct Failure: Hashable, Sendable, CustomStringConvertible {
         /// The kinds of mistakes.
         public enum Kind: String, Hashable, Sendable {
-            case safety = "two final blocks of one height"
-            case liveness = "no new block although no more messages are lost"
+            case safety = "conflicting finalized blocks"
+            case liveness = "the chain stalls after message loss ends"
         }
 
         /// The number of the case, counted from 1.

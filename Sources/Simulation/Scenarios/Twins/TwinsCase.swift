@@ -49,7 +49,7 @@ extension TwinsCase: CustomStringConvertible {
                 + (loss.kind == .split
                     ? "don't pass between {\(list(loss))} and the others" : "only reach {\(list(loss))}")
         }
-        return "validators \(doubled.map(String.init).joined(separator: ", ")) run twice; "
+        return "validators \(doubled.map(String.init).joined(separator: ", ")) run as twins; "
             + (losses.isEmpty ? "nothing is lost" : losses.joined(separator: "; "))
     }
 }

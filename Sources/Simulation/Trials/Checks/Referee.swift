@@ -37,7 +37,7 @@ struct Referee {
         if case .emitted(let fault as ProgramFault) = observation {
             find(
                 replica.network.committee.contender.isLost() ? .endless : .trap,
-                "the program of \(replica.name) fails: \(fault)")
+                "the plugin of \(replica.name) failed: \(fault)")
         }
         guard replica.isHonest else { return }
         switch observation {
@@ -45,12 +45,12 @@ struct Referee {
             if let (forgery, time) = swallowed[replica.index], replica.network.elapsed - time < Wave.length / 2,
                 block.number > replica.chain.finalized?.number ?? 0, !signatures.seenThrough.contains(forgery.number)
             {
-                let text = "\(replica.name) declares \(MessageNames.words(for: block.header)) final on taking a block"
-                find(.unchecked, text + " whose quoted signatures no node has checked: \(forgery.text)")
+                let text = "\(replica.name) finalizes \(MessageNames.words(for: block.header)) on importing a block"
+                find(.unchecked, text + " whose embedded signatures no node has verified: \(forgery.text)")
             }
             finalized(block, at: replica)
         case .blamed(let other, let clause) where other.isHonest:
-            find(.blame, "\(replica.name) blames \(other.name) \(clause), though \(other.name) is honest")
+            find(.blame, "\(replica.name) penalizes \(other.name) \(clause), though \(other.name) is honest")
         case .emitted(let event as any Accusation):
             let network = replica.network
             guard let index = event.accused.flatMap(network.committee.addresses.firstIndex),
@@ -66,8 +66,8 @@ struct Referee {
             guard forgery.isUnsigned else { return }
             find(
                 .unsignedBlock,
-                "\(replica.name) takes a block \(block.number) that anybody could have made: \(forgery.text)")
-        case .complained(let why): complaint = "\(replica.name) says: \(why)"
+                "\(replica.name) accepts a block \(block.number) that anyone could have produced: \(forgery.text)")
+        case .complained(let why): complaint = "\(replica.name) reports: \(why)"
         default: break
         }
     }
@@ -89,7 +89,7 @@ struct Referee {
             guard first.hash != block.hash else { continue }
             let (one, other) = (MessageNames.words(for: first.header), MessageNames.words(for: block.header))
             return index == replica.index
-                ? find(.conflict, "\(one) was final at \(replica.name), which undoes it for \(other)")
+                ? find(.conflict, "\(one) was final at \(replica.name), which reverts it for \(other)")
                 : find(
                     .conflict,
                     "\(one) is final at \(replica.network.replicas[index].name), and \(other) at \(replica.name)")
@@ -106,7 +106,7 @@ struct Referee {
         } else if let relay = message.sender.isHonest ? message.sender : message.acceptedBy {
             find(
                 .disagreement,
-                "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and blames it for relaying")
+                "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and penalizes it for relaying")
         }
     }
 
@@ -125,6 +125,6 @@ struct Referee {
         guard let failure = importer.importBlocks(blocks, now: replica.unixTime + .seconds(86_400)).failure else {
             return
         }
-        find(.disagreement, "a node that comes a day later refuses the chain of \(replica.name) at \(failure.error)")
+        find(.disagreement, "a node that syncs a day later rejects the chain of \(replica.name) at \(failure.error)")
     }
 }

@@ -90,9 +90,12 @@ final class Trial: @unchecked Sendable {
         switch Int(ending) {
         case guard_returned: break
         case guard_no_thread: play()
-        case guard_stuck: referee.find(.endless, "a driver or its rules are stuck at \(Words.time(network.elapsed))")
+        case guard_stuck:
+            referee.find(.endless, "a consensus engine or its rules hang at \(Words.time(network.elapsed))")
         default:
-            referee.find(.trap, "signal \(ending) ends a driver, its rules or a job at \(Words.time(network.elapsed))")
+            referee.find(
+                .trap,
+                "signal \(ending) crashes a consensus engine, its rules or a job at \(Words.time(network.elapsed))")
         }
         (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
         (outcome.schedule, outcome.forgeries) = (saboteur.schedule, saboteur.forger.made.count)
@@ -144,7 +147,7 @@ final class Trial: @unchecked Sendable {
         }
         if network.steps > limits.steps {
             referee.find(
-                .cost, "the nodes never come to rest: \(network.steps) events by \(Words.time(network.elapsed))")
+                .cost, "the nodes livelock: \(network.steps) events by \(Words.time(network.elapsed))")
         }
         return referee.finding != nil || isEnough()
     }
@@ -179,7 +182,7 @@ final class Trial: @unchecked Sendable {
                         + (terms.needsFinality ? ", final \(height(replica))" : "")
                 }
                 let what = terms.needsFinality ? "new final block" : "new block"
-                let text = "not all have a \(what) in \(Self.patience) s without faults: "
+                let text = "not all nodes have a \(what) in \(Self.patience) s without faults: "
                 return referee.find(
                     .standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
             }

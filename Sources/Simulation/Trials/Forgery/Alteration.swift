@@ -138,7 +138,7 @@ struct Alteration {
     }
 
     private mutating func address() -> ([UInt8], String) {
-        guard random.below(4) > 0 else { return (random.bytes(Address.byteCount), "is a stranger") }
+        guard random.below(4) > 0 else { return (random.bytes(Address.byteCount), "is a non-validator") }
         let index = random.below(committee.addresses.count)
         return (committee.addresses[index].bytes, "is \(Instances.name(of: index))")
     }

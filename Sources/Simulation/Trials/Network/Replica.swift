@@ -69,7 +69,7 @@ package final class Replica {
         let committee = network.committee
         guard !isRunning else { return }
         guard let driver = committee.contender.driver(committee.genesis, key) else {
-            return observe(.complained("init?(genesis:key:) refuses the genesis that the consensus has configured"))
+            return observe(.complained("init?(genesis:key:) rejects the genesis that the consensus has configured"))
         }
         host = chain.open(for: driver)
         call(.started)

@@ -21,15 +21,16 @@ extension ConsensusVerdict: CustomStringConvertible {
 
     private var summary: String {
         let recovery = recovery.map {
-            "all have a new \(hasFinalBlocks ? "final block" : "block, and one head,") \(Words.seconds($0.p50)) s after healing "
+            "all nodes have a new \(hasFinalBlocks ? "final block" : "block, and one head,") \(Words.seconds($0.p50)) s after the faults end "
                 + "(p95 \(Words.seconds($0.p95)) s, at most \(Words.seconds($0.max)) s)"
         }
-        let safety = hasFinalBlocks ? "no two final blocks of a height, none undone" : "IT DECLARES NO BLOCK FINAL"
+        let safety =
+            hasFinalBlocks ? "no conflicting or reverted finalized blocks" : "THIS CONSENSUS FINALIZES NO BLOCKS"
         let rules =
-            "\(Words.count(tally.forgeries)) forgeries: no trap, equal verdicts, at most \(tally.signatureChecks) checks of "
-            + "a forger's signatures for one"
+            "\(Words.count(tally.forgeries)) forgeries: no crash, no disagreement on validity, at most "
+            + "\(tally.signatureChecks) signature checks per forgery"
         let rows: [(name: String, kinds: [Failure.Kind], text: String)] = [
-            ("safety", [.conflict, .blame], safety + "; no honest validator blamed"),
+            ("safety", [.conflict, .blame], safety + "; no honest validator penalized"),
             ("liveness", [.standstill], recovery ?? ""),
             ("rules", [.trap, .disagreement, .unsignedBlock, .unchecked, .cost, .endless], rules),
         ]
@@ -48,7 +49,7 @@ extension ConsensusVerdict: CustomStringConvertible {
         func cell(_ times: Percentiles?) -> String {
             times.map { [$0.p50, $0.p95, $0.p99].map(Words.seconds).joined(separator: " / ") } ?? "-"
         }
-        let titles = ["validators", "blocks", "s between blocks", "s until final", "messages a block", "bytes a block"]
+        let titles = ["validators", "blocks", "block time (s)", "finality (s)", "messages/block", "bytes/block"]
         let rows =
             [titles]
             + paces.map { pace in
@@ -61,7 +62,7 @@ extension ConsensusVerdict: CustomStringConvertible {
         let isCut = paces.contains { $0.interval == nil || hasFinalBlocks && $0.finality == nil }
         return
             (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
-            + (isCut ? ["There was no time for all of it: give more --seconds, or --schedules in their place."] : []))
+            + (isCut ? ["The measurement ran out of time: raise --seconds, or use --schedules instead."] : []))
             .joined(separator: "\n")
     }
 }
@@ -79,7 +80,7 @@ extension ConsensusVerdict.Failure {
         let again = "To repeat it:\n  \(command) " + options.map(Self.quoted).joined(separator: " ")
         let hint =
             kind == .trap && options.contains("--repeat")
-            ? "\nWith --backtrace the trap ends the program, and Swift names its line." : ""
+            ? "\nWith --backtrace the crash terminates the process, and Swift prints its source line." : ""
         return [
             "\(kind.rawValue.prefix(1).uppercased())\(kind.rawValue.dropFirst()): \(finding).",
             numbered.joined(separator: "\n"),

@@ -8,11 +8,12 @@ extension Schedule {
         if !faulty.isEmpty {
             setup += " \(faulty.words) \(faulty.count == 1 ? "is" : "are") faulty"
             setup +=
-                hasTwins ? ", and \(faulty.count == 1 ? "runs" : "run") twice: also as \(faulty.twins.words)." : "."
+                hasTwins ? ", and \(faulty.count == 1 ? "runs" : "run") as twins: also as \(faulty.twins.words)." : "."
         }
         let sorted = faults.filter { $0.time.lowerBound < healing }.sorted { $0.time.lowerBound < $1.time.lowerBound }
-        let silence = "the faulty are silent, unless the rules need them"
-        let end = "From \(Words.time(healing)) on the network works" + (faulty.isEmpty ? "." : ", and \(silence).")
+        let silence = "the faulty validators are silent, unless the rules need them"
+        let end =
+            "From \(Words.time(healing)) on, the network is healthy" + (faulty.isEmpty ? "." : ", and \(silence).")
         return [setup] + sorted.map(sentence) + (faults.isEmpty && faulty.isEmpty ? [] : [end])
     }
 
@@ -35,15 +36,15 @@ extension Schedule {
             switch fault.action {
             case .lose: "\(way) are lost"
             case .hold: "\(way) are held back"
-            case .replay: "\(way) arrive, and again at the end"
-            case .forge: "the faulty send forged copies of \(way)"
+            case .replay: "\(way) are delivered, and replayed at the end"
+            case .forge: "the faulty validators send forged copies of \(way)"
             case .stop: "\(whom) \(nodes.count == 1 ? "is" : "are") stopped"
             case .cut: "\(whom) \(nodes.count == 1 ? "has" : "have") no power"
-            case .wipe: "the disk of \(whom) is replaced"
+            case .wipe: "the disk of \(whom) is wiped"
             case .clock(let offset):
                 "the clock of \(whom) is \(Words.time(abs(offset))) \(offset < 0 ? "behind" : "ahead")"
-            case .slowJobs: "no job of \(whom) ends"
-            case .slowChain: "the chain of \(whom) is busy"
+            case .slowJobs: "background jobs of \(whom) are suspended"
+            case .slowChain: "chain requests of \(whom) are delayed"
             }
         return "\(when) \(clause)."
     }

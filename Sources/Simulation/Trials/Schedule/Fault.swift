@@ -41,11 +41,11 @@ struct Fault: Hashable, Sendable {
 
         func words(_ faulty: String) -> String {
             switch self {
-            case .nobody: "not signed again"
+            case .nobody: "not re-signed"
             case .faulty: "signed by \(faulty)"
             case .faultyThroughout: "each signature by \(faulty)"
-            case .faultyQuotingStrangers: "signed by \(faulty), who quotes strangers"
-            case .strangers: "signed by strangers"
+            case .faultyQuotingStrangers: "signed by \(faulty), quoting non-validators"
+            case .strangers: "signed by non-validators"
             }
         }
     }

@@ -54,14 +54,14 @@ final class Saboteur {
             network.at(end + .microseconds(-250)) {
                 self.outages[replica.index] -= 1
                 guard self.outages[replica.index] == 0 else { return }
-                replica.observe(.suffered("starts again"))
+                replica.observe(.suffered("restarts"))
                 replica.start()
             }
         case .clock(let offset):
             replica.observe(.suffered("its clock is set \(offset < 0 ? "back" : "ahead")"))
             replica.moveClock(by: .milliseconds(offset))
             network.at(end) {
-                replica.observe(.suffered("its clock is set right"))
+                replica.observe(.suffered("its clock is corrected"))
                 replica.moveClock(by: .milliseconds(-offset))
             }
         case .slowJobs: replica.jobsStalled = max(replica.jobsStalled, end)

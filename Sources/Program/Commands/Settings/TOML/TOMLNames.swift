@@ -26,7 +26,7 @@ struct TOMLNames {
             guard place.kind != .value else { throw Self.valueAsTable(key, of: place.line, line) }
             throw TOMLError(
                 line: line,
-                problem: "the table [\(Self.text(key))] is in line \(place.line) already; write its keys there")
+                problem: "the table [\(Self.text(key))] is already defined in line \(place.line); move its keys there")
         }
         places[key] = (.table, line)
     }
@@ -47,11 +47,13 @@ struct TOMLNames {
             guard place.kind == .dotted(section: section) else {
                 throw TOMLError(
                     line: line,
-                    problem: "the table \(Self.text(parent)) is in line \(place.line) already; write its keys there")
+                    problem:
+                        "the table \(Self.text(parent)) is already defined in line \(place.line); move its keys there")
             }
         }
         if let place = places[key] {
-            throw TOMLError(line: line, problem: "\(Self.text(key)) is in line \(place.line) already; write it once")
+            throw TOMLError(
+                line: line, problem: "\(Self.text(key)) is already set in line \(place.line); remove one of them")
         }
         places[key] = (.value, line)
     }

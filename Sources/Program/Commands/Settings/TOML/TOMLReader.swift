@@ -16,7 +16,7 @@ struct TOMLReader {
     static func read(_ text: [UInt8]) throws(TOMLError) -> [TOMLEntry] {
         if let control = text.firstIndex(where: { $0 < 0x20 && $0 != 0x09 && $0 != 0x0a || $0 == 0x7f }) {
             let line = 1 + text[..<control].count { $0 == 0x0a }
-            throw TOMLError(line: line, problem: "a control character is there; save the file as plain text")
+            throw TOMLError(line: line, problem: "unexpected control character; save the file as plain text")
         }
         var reader = TOMLReader(text)
         try reader.readAll()
@@ -36,7 +36,7 @@ struct TOMLReader {
             skipSpaces()
             skipComment()
             guard position == text.count || text[position] == UInt8(ascii: "\n") else {
-                throw wrong("'\(word())' follows; write one key a line")
+                throw wrong("unexpected '\(word())'; write one key per line")
             }
             skipBlank()
         }
@@ -45,9 +45,9 @@ struct TOMLReader {
     // MARK: Keys
 
     private mutating func header() throws(TOMLError) -> [String] {
-        guard !take("[") else { throw wrong("no option is a list of tables; write [name]") }
+        guard !take("[") else { throw wrong("arrays of tables aren't supported; use [name]") }
         let key = try key()
-        guard take("]") else { throw wrong("the table [\(key.joined(separator: ".")) lacks its ]") }
+        guard take("]") else { throw wrong("the table [\(key.joined(separator: ".")) is missing its closing ]") }
         try names.addTable(key, line: line)
         return key
     }
@@ -55,8 +55,8 @@ struct TOMLReader {
     /// `key = value`.
     private mutating func pair(in table: [String]) throws(TOMLError) {
         let key = table + (try key())
-        guard key.count <= Self.maxDepth else { throw wrong("too many tables are in each other") }
-        guard take("=") else { throw wrong("a line has the form key = value, and = is missing") }
+        guard key.count <= Self.maxDepth else { throw wrong("tables are nested too deeply") }
+        guard take("=") else { throw wrong("= is missing; use key = value") }
         let start = line
         try names.addValue(key, depth: table.count, section: section, line: start)
         skipSpaces()
@@ -75,7 +75,7 @@ struct TOMLReader {
         skipSpaces()
         guard !take("}") else { return }
         repeat { try pair(in: key) } while takeSeparator()
-        guard take("}") else { throw wrong("} is missing; a table in braces is on one line") }
+        guard take("}") else { throw wrong("} is missing; an inline table must be on one line") }
     }
 
     private mutating func takeSeparator() -> Bool {
@@ -96,7 +96,7 @@ struct TOMLReader {
 
     private mutating func keyPart() throws(TOMLError) -> String {
         if let quote = next, quote == UInt8(ascii: "\"") || quote == UInt8(ascii: "'") {
-            guard !isNext([quote, quote, quote]) else { throw wrong("a key has one quote at each end") }
+            guard !isNext([quote, quote, quote]) else { throw wrong("a key can't be a multi-line string") }
             return try string()
         }
         let start = position
@@ -104,7 +104,8 @@ struct TOMLReader {
         guard position > start else {
             let found = word()
             throw wrong(
-                found.isEmpty || found.hasPrefix("=") ? "a key is missing" : "'\(found)' is no key; it needs quotes")
+                found.isEmpty || found.hasPrefix("=")
+                    ? "a key is missing" : "'\(found)' is not a valid key; put it in quotes")
         }
         return String(decoding: text[start..<position], as: UTF8.self)
     }
@@ -126,9 +127,11 @@ struct TOMLReader {
         var values: [TOMLValue] = []
         skipBlank()
         while !take("]") {
-            guard position < text.count else { throw TOMLError(line: start, problem: "the list lacks its ]") }
+            guard position < text.count else {
+                throw TOMLError(line: start, problem: "the list is missing its closing ]")
+            }
             guard next != UInt8(ascii: "["), next != UInt8(ascii: "{") else {
-                throw wrong("no option has lists or tables in a list")
+                throw wrong("a list can't contain lists or tables")
             }
             values.append(try single())
             skipBlank()
@@ -138,7 +141,8 @@ struct TOMLReader {
             }
             guard next == UInt8(ascii: "]") else {
                 throw position == text.count
-                    ? TOMLError(line: start, problem: "the list lacks its ]") : wrong("a comma is missing in the list")
+                    ? TOMLError(line: start, problem: "the list is missing its closing ]")
+                    : wrong("a comma is missing in the list")
             }
         }
         return .list(values)
@@ -149,7 +153,7 @@ struct TOMLReader {
         let word = word()
         guard !word.isEmpty else { throw wrong("a value is missing") }
         guard let value = TOMLValue(word: word) else {
-            throw wrong("'\(word)' is no value; text needs quotes")
+            throw wrong("'\(word)' is not a valid value; strings need quotes")
         }
         position += word.utf8.count
         return value
@@ -173,12 +177,13 @@ struct TOMLReader {
                 guard isLong, count < 3 else {
                     content += Array(repeating: quote, count: isLong ? count - 3 : 0)
                     guard let string = String(validating: content, as: UTF8.self) else {
-                        throw TOMLError(line: start, problem: "the text isn't UTF-8")
+                        throw TOMLError(line: start, problem: "the string isn't valid UTF-8")
                     }
                     return string
                 }
                 content += Array(repeating: quote, count: count)
-            case UInt8(ascii: "\n") where !isLong: throw TOMLError(line: start, problem: "the text lacks its end quote")
+            case UInt8(ascii: "\n") where !isLong:
+                throw TOMLError(line: start, problem: "the string is missing its closing quote")
             case UInt8(ascii: "\\") where quote == UInt8(ascii: "\""):
                 position += 1
                 content += try escape(isLong: isLong)
@@ -187,7 +192,7 @@ struct TOMLReader {
                 advance()
             }
         }
-        throw TOMLError(line: start, problem: "the text lacks its end quote")
+        throw TOMLError(line: start, problem: "the string is missing its closing quote")
     }
 
     /// What the characters after a backslash mean.
@@ -213,7 +218,7 @@ struct TOMLReader {
         // At the end of a line, it joins the next one.
         let rest = text[position...].drop { $0 == 0x20 || $0 == 0x09 }
         guard isLong, rest.first == UInt8(ascii: "\n") else {
-            throw wrong("a backslash begins a special character; write \\\\, or put the text in single quotes")
+            throw wrong("invalid escape sequence; write \\\\, or put the string in single quotes")
         }
         while let byte = next, [0x20, 0x09, 0x0a].contains(byte) { advance() }
         return []
