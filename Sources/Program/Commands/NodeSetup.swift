@@ -77,9 +77,7 @@ struct NodeSetup {
             executor: choice.executor)
         chain.trust = try Self.trust(command.following, choice, network)
         guard command.following.givenSync != .headers || choice.isFollowing else {
-            throw SetupError(
-                "--sync headers: this node executes the blocks of \(network.name), so it needs their bodies; remove the option"
-            )
+            throw SetupError("--sync headers: \(network.name) needs block bodies for execution; use --sync full")
         }
         chain.sync = command.following.sync(isFollowing: choice.isFollowing)
         chain.history = command.history.length

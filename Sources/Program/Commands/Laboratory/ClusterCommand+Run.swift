@@ -1,5 +1,6 @@
 import ArgumentParser
 import Cluster
+import Consensus
 import Files
 import Foundation
 import Scenarios
