@@ -72,14 +72,14 @@ struct OwnConsensusTests {
     @Test(arguments: ["rotation", "hotstuff", "stake", "lottery"])
     func theExamplesHold(program: String) throws {
         let (status, text) = try run(program, ["verdict", "--schedules", "200", "--validators", "4,7"])
-        #expect(status == 0 && text.hasPrefix("\(program) holds: 200 schedules"), "\(text)")
+        #expect(status == 5 && text.hasPrefix("\(program) is inconclusive: 200 schedules"), "\(text)")
     }
 
     /// The example as it is, with all validators for a quorum, and with an exception.
     @Test(
         arguments: [
-            ("", "", "program holds"),
-            ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stands still"),
+            ("", "", "program is inconclusive"),
+            ("self.has_quorum(seals)", "len(seals) == len(self.validators)", "the chain stalls"),
             ("len(blocks) == 3 and ", "", "IndexError"),
         ] as [(String, String, String)])
     func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
@@ -92,13 +92,13 @@ struct OwnConsensusTests {
         try with("python3", file.path) { socket in
             let (status, text) = try run(
                 "starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
-            #expect(status == (old.isEmpty ? 0 : 1) && text.contains(expected), "\(text)")
+            #expect(status == (old.isEmpty ? 5 : 1) && text.contains(expected), "\(text)")
         }
     }
 
     @Test(
         arguments: [
-            ([], "name a consensus"), (["--consensus", "pow"], "no validators"),
+            ([], "choose a consensus"), (["--consensus", "pow"], "no validators"),
             (["--consensus", "external"], "own clocks"),
             (["--consensus", "program"], "needs --consensus-program"),
             (["--consensus-program", "/"], "isn't a socket"),
@@ -107,6 +107,44 @@ struct OwnConsensusTests {
     func whatCannotBeJudgedIsRefused(options: [String], reason: String) throws {
         let (status, text) = try run("starling", ["verdict"] + options)
         #expect(status != 0 && text.contains(reason), "\(text)")
+    }
+
+    @Test(
+        arguments: [
+            ["simulate", "no-quorum", "--consensus", "program"], ["simulate", "no-quorum", "--consensus", "external"],
+            ["chaos", "--seeds", "1", "--consensus", "program-solo"], ["cluster", "--consensus", "external"],
+            ["cluster", "run", "no-quorum", "--consensus", "program"],
+            ["simulate", "no-quorum", "--consensus", "qbft", "--consensus-program", "/"],
+        ] as [[String]])
+    func aMissingPluginIsRefusedUpFront(arguments: [String]) throws {
+        let (status, text) = try run("starling", arguments)
+        #expect(status == 64 && text.contains("--consensus-program"), "\(text)")
+    }
+
+    @Test func aPluginsExceptionEndsTheSimulation() throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID()).py")
+        let source = """
+            import sys; sys.path.insert(0, '\(Self.root.path)/Examples/consensus-program')
+            from starling_consensus import *
+            class Broken(Consensus):
+                def on_started(self, *arguments, **members): raise ValueError("a bug")
+            serve(Broken)
+            """
+        try Data(source.utf8).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        try with("python3", file.path) { socket in
+            let (status, text) = try run("starling", ["simulate", "no-quorum", "--consensus-program", socket])
+            #expect(
+                status == 1 && text.contains("consensus plugin of node1 failed") && text.contains("a bug"), "\(text)")
+        }
+    }
+
+    @Test func aPluginRunsInTheSimulator() throws {
+        try with("python3", Self.root.path + "/Examples/consensus-program/streamlet.py") { socket in
+            let (status, text) = try run("starling", ["simulate", "no-quorum", "--consensus-program", socket])
+            #expect(status != 3 && text.contains("ok   all chains agree"), "\(text)")
+            #expect(text.contains(/up to block [1-9]/), "\(text)")
+        }
     }
 
     /// Runs a consensus program for the time of `body`, which gets its socket.
@@ -160,7 +198,7 @@ struct OwnConsensusTests {
 
     @Test func whatAProgramDoesNotKnowIsRefused() throws {
         let (status, output) = try run("starling", ["cluster", "--consensus", "rotation"])
-        #expect(status == 64 && output.contains("this program has clique, qbft"))
+        #expect(status == 64 && output.contains("this binary supports clique, qbft"))
     }
 
     /// Four of twelve nodes agree on blocks while half of the network is cut off, loses power, or loses packets.

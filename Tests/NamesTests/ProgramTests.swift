@@ -168,10 +168,10 @@ final class ProgramTests {
         try #require(try Child.names(new).result().status == 0)
         let cases = [
             ([], "the genesis requires the application votes, which this binary doesn't include"),
-            (["--application", "more@\(socket)"], "--application more: the genesis doesn't name it"),
+            (["--application", "more@\(socket)"], "--application more: the genesis doesn't list this application"),
             (["--application", "votes@\(socket)"], "this program has only the application names"),
             (["--application", "votes@\(folder)/none"], "no plugin is listening at \(folder)/none"),
-            (["--application", "votes"], "write NAME@PATH"),
+            (["--application", "votes"], "use NAME@PATH"),
         ]
         let node = ["node", "--genesis", file, "--datadir", folder, "--addr", "127.0.0.1", "--port", "0", "--no-http"]
         for (options, reason) in cases {

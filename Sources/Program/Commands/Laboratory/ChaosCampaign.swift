@@ -17,14 +17,15 @@ final class ChaosCampaign: Sendable {
 
     /// Nil for the simulator.
     private let cluster: ClusterOptions?
+    private let external: ExternalConsensus
     private let shrinks: Bool
     private let count: Int
     /// Only processes need an orderly end.
     private let signals: SignalTrap?
     private let tally = Mutex(Tally())
 
-    init(cluster: ClusterOptions?, shrinks: Bool, count: Int) {
-        (self.cluster, self.shrinks, self.count) = (cluster, shrinks, count)
+    init(cluster: ClusterOptions?, external: ExternalConsensus, shrinks: Bool, count: Int) {
+        (self.cluster, self.external, self.shrinks, self.count) = (cluster, external, shrinks, count)
         signals = cluster.map { _ in SignalTrap(alsoAtHangUp: true) }
     }
 
@@ -41,7 +42,7 @@ final class ChaosCampaign: Sendable {
             }
         }
         let (holding, failing) = tally.withLock { ($0.holding, $0.failing) }
-        say("\(holding) of \(holding + failing) playbooks hold \(cluster == nil ? "in the simulator" : "on processes")")
+        say("\(holding) of \(holding + failing) playbooks pass \(cluster == nil ? "in the simulator" : "on processes")")
         return ExitCode(failing > 0 ? 1 : isStopped ? 130 : 0)
     }
 
@@ -58,7 +59,9 @@ final class ChaosCampaign: Sendable {
         do throws(FileError) {
             try AtomicFile.write(least.text.utf8, to: least.fileName)
             let command = cluster == nil ? "simulate" : "cluster run"
-            lines.append("to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)")
+            let plugin: String = (cluster != nil && external.socket != nil ? " --" : "") + external.option
+            lines.append(
+                "to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)\(plugin)")
         } catch {
             lines.append("\(error)")
         }
@@ -71,9 +74,10 @@ final class ChaosCampaign: Sendable {
         do {
             var scenario = try playbook.scenario()
             try scenario.chooseConsensus()
+            scenario.contender = external.contender(scenario.consensus)
             return try await verdicts(of: scenario, seed: playbook.seed)?.filter { !$0.holds }
         } catch {
-            return isStopped ? nil : [.safe("the run comes to its end", false, "\(error)", "")]
+            return isStopped ? nil : [.safe("the run completes", false, "\(error)", "")]
         }
     }
 
@@ -93,7 +97,8 @@ final class ChaosCampaign: Sendable {
     private func tick() {
         tally.withLock {
             $0.seconds += 1
-            $0.progress.show("\($0.holding) of \(count) hold, \($0.failing) fail; \($0.seconds / 60) minutes played")
+            $0.progress.show(
+                "\($0.holding) of \(count) passed, \($0.failing) failed; \($0.seconds / 60) minutes of scenario time")
         }
     }
 

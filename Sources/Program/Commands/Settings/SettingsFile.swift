@@ -27,6 +27,9 @@ struct SettingsFile {
     init(_ text: [UInt8], named path: String, _ table: OptionTable) { read(text, path, table) }
 
     private mutating func read(_ text: [UInt8], _ path: String, _ table: OptionTable) {
+        if let foreign = ForeignConfig(text) {
+            return mistakes.append(SettingMistake(source: nil, problem: foreign.message(path: path)))
+        }
         do throws(TOMLError) {
             for entry in try TOMLReader.read(text) {
                 do throws(SettingMistake) {
@@ -51,10 +54,11 @@ struct SettingsFile {
             throw SettingMistake(source: source, problem: table.unknown(key, nearest: table.nearestKey(to: key)))
         }
         guard found.option.name != ConfigOptions.name else {
-            throw SettingMistake(source: source, problem: "a file can't name another one; give --config for each")
+            throw SettingMistake(
+                source: source, problem: "a config file can't include another one; pass --config once per file")
         }
         if let earlier = settings.first(where: { $0.option == found.option }) {
-            throw SettingMistake(source: source, problem: "\(key) is the same option as that of \(earlier.source)")
+            throw SettingMistake(source: source, problem: "\(key) is the same option as the one at \(earlier.source)")
         }
         settings.append(try Setting(found, entry.value, as: key, from: source))
     }

@@ -52,7 +52,8 @@ public final class ScenarioRun {
     /// - Throws: if the scenario is impossible, for instance with more signers than nodes.
     public init(_ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto) throws(ScenarioError) {
         guard scenario.signers <= scenario.nodes else {
-            throw ScenarioError("\(scenario.name) needs \(scenario.signers) signers and has \(scenario.nodes) nodes")
+            throw ScenarioError(
+                "\(scenario.name) needs \(scenario.signers) validators but has only \(scenario.nodes) nodes")
         }
         self.scenario = scenario
         self.seed = seed
@@ -99,6 +100,7 @@ public final class ScenarioRun {
         while let (at, action) = agenda.next(until: scenario.seconds) {
             advance(to: at)
             try perform(action)
+            if let failure = tally.pluginFailure { throw ScenarioError(failure) }
             guard case .sample = action else { continue }
             progress(self)
             if judge.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
