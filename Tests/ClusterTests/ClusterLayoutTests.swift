@@ -81,7 +81,7 @@ struct ClusterLayoutTests {
                 try Self.options(folder) { $0.manifest = folder + "/cluster.json" }.layout()
             } throws: { "\($0)".contains("choose another name") }
             try "{}".write(toFile: folder + "/cluster.json", atomically: true, encoding: .utf8)
-            #expect { try Self.options(folder).layout() } throws: { "\($0)".contains("is not a cluster's") }
+            #expect { try Self.options(folder).layout() } throws: { "\($0)".contains("is not a valid cluster file") }
         }
     }
 
@@ -172,7 +172,7 @@ struct ClusterLayoutTests {
 
     @Test func whatCannotComeTrueIsRefused() throws {
         let refused: [(String, (inout ClusterOptions) -> Void)] = [
-            ("take no part in discovery", { ($0.topology, $0.bootnodes) = (.ring, ["enode://a"]) }),
+            ("discovery is disabled", { ($0.topology, $0.bootnodes) = (.ring, ["enode://a"]) }),
             ("at most 3 peers", { $0.untilPeered = 4 }),
             ("at most 2 peers", { ($0.topology, $0.untilPeered) = (.ring, 3) }),
             ("--maxpeers 3 or more", { ($0.topology, $0.maxPeers) = (.full, 2) }),

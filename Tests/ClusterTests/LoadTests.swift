@@ -117,7 +117,7 @@ extension ClusterControlTests {
         var plan = LoadPlan(
             nodes: nodes.compactMap { URL(string: $0.rpc) }, rate: 50, mix: try LoadMix("blob"), duration: .seconds(2))
         let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
-        #expect(refusal?.description.contains("the kind blob") == true)
+        #expect(refusal?.description.contains("blob transactions need Cancun") == true)
 
         (plan.mix, plan.dataBytes, plan.wait) = (try LoadMix("transfer,contract"), 100, .seconds(90))
         let victim = Mutex(nodes[1].pid)

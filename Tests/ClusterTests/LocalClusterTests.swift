@@ -90,7 +90,7 @@ struct LocalClusterTests {
         options.nodeOptions = ["--verbosity", "9"]
         var cluster = try LocalCluster(options)
         await #expect { try await cluster.run { false } } throws: { error in
-            ["no node is left", "node1 died: exit status 64", "--verbosity must be 0 to 5"].allSatisfy(
+            ["all nodes have exited", "node1 died: exit status 64", "--verbosity must be 0 to 5"].allSatisfy(
                 "\(error)".contains)
         }
     }

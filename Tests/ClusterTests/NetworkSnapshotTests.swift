@@ -1,9 +1,10 @@
+import Faults
 import Foundation
 import Testing
 
 @testable import Cluster
 
-@Suite("What the page of a cluster shows")
+@Suite("The dashboard's snapshot of a cluster")
 struct NetworkSnapshotTests {
     private static let ids = ["a": 0, "b": 1, "c": 2]
 
@@ -25,7 +26,7 @@ struct NetworkSnapshotTests {
         .init(number: 9, milliseconds: milliseconds, isSealedHere: source == nil, source: source)
     }
 
-    @Test("peers are places in the list, a stopped node has none, and a block's way begins at its maker")
+    @Test("peers are indices, a stopped node has none, and propagation starts at the block's origin")
     func network() throws {
         let snapshot = NetworkSnapshot(
             [row("node1", 9), row("node2", 9), row("node3", nil)],
@@ -41,6 +42,49 @@ struct NetworkSnapshotTests {
         let block = try #require(snapshot.blocks.first)
         #expect(block.arrivals.map(\.node) == [1, 0] && block.arrivals.map(\.delayMs) == [0, 5])
         #expect(block.arrivals.map(\.from) == [nil, 1])
+    }
+
+    @Test("a block that several BFT validators complete is listed once, and measured from the first of them")
+    func severalValidatorsCompleteABlock() throws {
+        let arrivals = [arrival(1070, from: nil), arrival(1000, from: nil), arrival(1075, from: "a")].map {
+            ["0x9": $0]
+        }
+        let snapshot = NetworkSnapshot(
+            arrivals.map { _ in row("node", 9) }, arrivals.map { observation(peers: [], hashes: [:], $0) },
+            ids: Self.ids)
+        #expect(snapshot.blocks.count == 1 && snapshot.forks.isEmpty)
+        let block = try #require(snapshot.blocks.first)
+        #expect(block.arrivals.map(\.node) == [1, 0, 2] && block.arrivals.map(\.delayMs) == [0, 70, 75])
+        // The terminal shows the same delays.
+        #expect((0..<3).map { Propagation(arrivals).figures(of: $0)?.last } == [70, nil, 75])
+    }
+
+    @Test("a node with a skewed clock has no propagation time, and competing blocks are a fork")
+    func skewAndForks() {
+        let arrivals = [
+            ["0x9": arrival(1000, from: nil)], ["0x9": arrival(31_000, from: "a"), "0x8": arrival(31_000, from: nil)],
+        ]
+        let snapshot = NetworkSnapshot(
+            arrivals.map { _ in row("node", 9) }, arrivals.map { observation(peers: [], hashes: [:], $0) },
+            ids: Self.ids,
+            wrongClocks: [1])
+        #expect(snapshot.blocks.map { $0.arrivals.map(\.node) } == [[0]])
+        #expect(snapshot.forks == [NetworkSnapshot.Fork(number: 9, hashes: ["0x8", "0x9"])])
+    }
+
+    @Test("faults are marked on the links and nodes that they affect")
+    func faults() {
+        let latest = [["b", "c"], ["a", "c"], ["a", "b"]].map { observation(peers: $0, hashes: [:], [:]) }
+        var snapshot = NetworkSnapshot(latest.map { _ in row("node", 9) }, latest, ids: Self.ids)
+        let links = Reachability(faults: [
+            Disruption("split", .partition, [[2]]), Disruption("slow", .link(LinkFault(delay: 0.2)), [[0]]),
+            Disruption("clock", .skew(-30), [[1]]),
+        ])
+        snapshot.markFaults(links, components: links.components(of: [0, 1, 2]))
+        #expect(snapshot.nodes.map(\.side) == [0, 0, 1])
+        #expect(snapshot.nodes.map(\.cutPeers) == [[2], [2], [0, 1]])
+        #expect(snapshot.nodes.map(\.impairedPeers) == [[1], [0], []])
+        #expect(snapshot.nodes.map(\.faults) == [[], ["clock -30 s"], []])
     }
 
     @Test("a busy node that hasn't named its peers has them nevertheless")

@@ -42,7 +42,7 @@ struct StatusTableTests {
         #expect(lines.contains { $0.hasPrefix("node8 ") && $0.contains("signal 9 (SIGKILL)") && $0.hasSuffix("…") })
         #expect(lines.contains { $0.hasPrefix("node18 ") && $0.contains("paused") })
         #expect(lines.contains { $0.hasPrefix("node20 ") && $0.contains("123400") })
-        #expect(lines.contains("… and 43 more that look better"))
+        #expect(lines.contains("… and 43 more nodes"))
         #expect(lines[0].hasPrefix("50 nodes: 48 up, 1 dead, 1 paused | height 123400-123456 | peers 9"))
     }
 

@@ -52,7 +52,7 @@ package enum Background {
         let log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard log >= 0 else { throw .folder("\(path) can't be written: \(String(cString: strerror(errno)))") }
         defer { close(log) }
-        Console.say("The cluster runs in the background, and writes to \(path). To end it:")
+        Console.say("The cluster is running in the background and logs to \(path). To stop it:")
         Console.say("  \(command) cluster down --cluster \(PrometheusFiles.quoted(folder))")
         dup2(log, STDERR_FILENO)
         Console.write("\0")
@@ -64,7 +64,8 @@ package enum Background {
     /// - Parameter waiting: called now and then, after two seconds.
     package static func end(_ cluster: ControlClient, waiting: () -> Void) throws(ClusterError) {
         guard let process = cluster.process, kill(process, SIGTERM) == 0 else {
-            throw .control("the cluster's process can't be reached from here; end it where it was started")
+            throw .control(
+                "the cluster's process is in another PID namespace or has exited; stop it where it was started")
         }
         let began = ContinuousClock.now
         // proc(5): a process that has ended has no program, even if its parent hasn't noticed.

@@ -62,29 +62,29 @@ public enum ClusterError: Error, CustomStringConvertible {
             "a cluster is already running in \(folder): see 'starling cluster status --datadir \(folder)', or use another "
                 + "--datadir"
         case .otherCluster(let folder, let option, let has, let wanted):
-            "\(folder) holds a cluster that was made with \(option) \(has), and can't become one with \(option) \(wanted): "
-                + "leave \(option) out, or use another --datadir"
+            "\(folder) holds a cluster created with \(option) \(has), which can't be changed to \(option) \(wanted): "
+                + "omit \(option), or use another --datadir"
         case .portRefused(let refusal, let port, let node, let side, let option):
             if let reason = refusal.reason {
                 "port \(port) of \(node) (\(side)) can't be opened: \(reason); choose another one with \(option)"
             } else {
-                "port \(port) of \(node) (\(side)) is in use: stop the program that listens on it "
+                "port \(port) of \(node) (\(side)) is in use: stop the process that listens on it "
                     + "(ss -tulnp 'sport = :\(port)'), or choose another one with \(option)"
             }
         case .noPorts(let count):
-            "there are no \(count) consecutive free ports on 127.0.0.1; stop some programs, or set --port and --http.port"
+            "there are no \(count) consecutive free ports on 127.0.0.1; free some ports, or set --port and --http.port"
         case .spawn(let text): "a node could not be started: \(text)"
-        case .allEnded(let first): "no node is left: \(first)"
+        case .allEnded(let first): "all nodes have exited: \(first)"
         case .died(let nodes): nodes.joined(separator: "\n")
         case .badEnds(let nodes): "not every node stopped cleanly: \(nodes.joined(separator: "; "))"
         case .notUp(let name, let seconds, let log):
-            "\(name) did not answer on its RPC port within \(Int(seconds)) s; see \(log), or set a longer --timeout"
+            "\(name) did not respond on its JSON-RPC port within \(Int(seconds)) s; see \(log), or set a longer --timeout"
         case .untilBlock(let number, let seconds, let why):
             "not every node had block \(number) after \(Int(seconds)) s: \(why)"
         case .untilPeered(let count, let seconds, let why):
             "not every node had \(count) peers after \(Int(seconds)) s: \(why)"
         case .differentHashes(let number, let hashes):
-            "the nodes have different blocks \(number): \(hashes.joined(separator: ", "))"
+            "the nodes disagree on block \(number): \(hashes.joined(separator: ", "))"
         }
     }
 }

@@ -114,7 +114,7 @@ struct ClusterLayout {
         guard let record = try ClusterRecord(folder: folder.path) else {
             guard folder.isEmpty else {
                 throw .folder(
-                    "\(folder.path) has files that don't belong to a cluster; use an empty folder for --datadir")
+                    "\(folder.path) has files that don't belong to a cluster; use an empty directory for --datadir")
             }
             return nil
         }
@@ -127,7 +127,7 @@ struct ClusterLayout {
     ) throws(ClusterError) -> NetworkDefinition {
         guard let plugin = options.plugins.first(where: { $0.title == record.consensusName }) else {
             let known = options.plugins.map { $0.title }.joined(separator: ", ")
-            throw .options("--consensus \(record.consensusName): this program knows only \(known)")
+            throw .options("--consensus \(record.consensusName): this binary supports only \(known)")
         }
         var genesis = Genesis.devnet(signers: signers, period: record.blockTime)
         plugin.configure(&genesis, producers: signers.sorted(), period: record.blockTime)
@@ -135,7 +135,7 @@ struct ClusterLayout {
             throw .options("--weights: \(why)")
         }
         guard let fork = Fork(name: record.forkName) else {
-            throw .options("--fork \(record.forkName): this program knows only \(Fork.namesOfNewChains)")
+            throw .options("--fork \(record.forkName): this binary supports only \(Fork.namesOfNewChains)")
         }
         genesis.begin(with: fork)
         if let (next, time) = options.hardFork { genesis.schedule(next, at: time) }
@@ -161,7 +161,7 @@ struct ClusterLayout {
         }
         let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         guard neighbours == nil || options.bootnodes.isEmpty else {
-            throw .options("--bootnodes: with --topology \(record.wiring) the nodes take no part in discovery")
+            throw .options("--bootnodes: with --topology \(record.wiring) discovery is disabled")
         }
         let degrees = neighbours?.map(\.count)
         if neighbours != nil, options.nodeOptionNames.contains("--maxpeers") {
@@ -196,7 +196,7 @@ struct ClusterLayout {
             }
             if let long = sidecars.first(where: { $0.1.utf8.count > maxSocketPath }) {
                 throw .options(
-                    "--sidecar \(long.0): the path \(long.1) is longer than a socket's may be (\(maxSocketPath) bytes); "
+                    "--sidecar \(long.0): the path \(long.1) exceeds the limit for Unix sockets (\(maxSocketPath) bytes); "
                         + "use a shorter --datadir")
             }
             nodes.append(

@@ -102,12 +102,12 @@ struct ClusterMember {
         }
         let wasStopping = if case .stopping = state { true } else { false }
         state = .dead(ending, lastLine: process.lastLine)
-        let what = "\(name) \(wasStopping ? "was stopped, and ended with" : "died:") \(ending): \(process.lastLine)"
+        let what = "\(name) \(wasStopping ? "failed while stopping:" : "died:") \(ending): \(process.lastLine)"
         guard restart, !wasStopping else { return what + " (log: \(process.log))" }
         quickEnds = now.timeIntervalSince(startedAt) < 10 ? quickEnds + 1 : 0
         let pause = quickEnds == 0 ? 0 : min(30, 1 << min(quickEnds, 5))
         retryAt = now.addingTimeInterval(Double(pause))
-        return what + " (it is started again\(pause > 0 ? " in \(pause) s" : ""))"
+        return what + " (restarting\(pause > 0 ? " in \(pause) s" : ""))"
     }
 
     /// Whether the node will be started again automatically.

@@ -3,7 +3,7 @@ import Foundation
 import NodeRPC
 import Synchronization
 
-/// The page of a cluster. It shows what the cluster's own loop publishes, passes JSON-RPC on to the nodes, and takes requests
+/// The dashboard of a cluster. It shows what the cluster's own loop publishes, passes JSON-RPC on to the nodes, and takes requests
 /// to stop, start and disrupt them.
 final class ClusterPage: Sendable {
     private struct State {
@@ -70,7 +70,7 @@ final class ClusterPage: Sendable {
             return await disruptoor.answer(request, path: String(request.path.dropFirst(key.count + 1)))
         }
         guard !request.path.hasPrefix("/v1/") else {
-            return .refused("the address needs the key: use 'disruptoor' of 'starling cluster info'")
+            return .refused("the URL lacks the access key: use the 'disruptoor' URL from 'starling cluster info'")
         }
         switch (request.path, request.body) {
         case ("/cluster", nil): return await look()
@@ -79,7 +79,9 @@ final class ClusterPage: Sendable {
             guard path.hasPrefix("/node/"), let node = nodes[String(path.dropFirst("/node/".count))] else {
                 return .unknown
             }
-            guard let answer = try? await node.forward(Data(body)) else { return .refused("the node doesn't answer") }
+            guard let answer = try? await node.forward(Data(body)) else {
+                return .refused("the node is not responding")
+            }
             return .json(Array(answer))
         default: return .unknown
         }
@@ -102,9 +104,11 @@ final class ClusterPage: Sendable {
     private func carryOut(_ body: [UInt8]) async -> PageServer.Answer {
         guard let wish = try? JSONDecoder().decode(Wish.self, from: Data(body)),
             let request = wish.request
-        else { return .refused("a request has a command, a node and the key") }
-        guard wish.key == key else { return .refused("open the address that the cluster has printed: it has the key") }
-        guard let control else { return .refused("this cluster runs without control") }
+        else { return .refused("invalid request: expected a command, a node and the access key") }
+        guard wish.key == key else {
+            return .refused("wrong access key: open the dashboard URL that the cluster printed")
+        }
+        guard let control else { return .refused("this cluster has no control socket") }
         do throws(ClusterError) {
             _ = try await control.reply(to: request)
             return .json(Array("{}".utf8))

@@ -53,7 +53,7 @@ struct ClusterRecord: Codable, Equatable {
         let path = folder + "/" + Self.name
         guard let data = FileManager.default.contents(atPath: path) else { return nil }
         guard let record = try? JSONDecoder().decode(Self.self, from: data), record.nodes > 0 else {
-            throw .folder("\(path) is not a cluster's: move that file away, or use another --datadir")
+            throw .folder("\(path) is not a valid cluster file: move it, or use another --datadir")
         }
         self = record
     }

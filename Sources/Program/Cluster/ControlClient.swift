@@ -12,7 +12,7 @@ package struct ControlClient: Sendable {
             guard let found = running.first(where: { Self.isSame($0.folder, wanted) }) else {
                 let others =
                     running.isEmpty
-                    ? "no other is running" : "running: " + running.map(\.folder).joined(separator: ", ")
+                    ? "none is running elsewhere" : "running: " + running.map(\.folder).joined(separator: ", ")
                 throw .control("no cluster is running in \(wanted) (\(others))")
             }
             path = found.path
@@ -23,7 +23,7 @@ package struct ControlClient: Sendable {
         }
         guard running.count == 1 else {
             throw .control(
-                "\(running.count) clusters are running; choose one with --cluster FOLDER: "
+                "\(running.count) clusters are running; choose one with --cluster DIRECTORY: "
                     + running.map(\.folder).joined(separator: ", "))
         }
         path = first.path

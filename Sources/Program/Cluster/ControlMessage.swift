@@ -38,6 +38,9 @@ package struct ControlReply: Codable, Sendable {
         package var pid: Int32?
         package var height: UInt64?
         package var peers: Int?
+        /// `cut off`, `no peers`, `behind` or `stalled` if the node responds but doesn't follow the chain. Views show it
+        /// instead of `state`.
+        package var condition: String?
 
         /// Whether it was stopped or paused on purpose.
         var isAway: Bool { ["paused", "stopping", "stopped"].contains(state) }
@@ -61,12 +64,14 @@ package struct ControlReply: Codable, Sendable {
     package var joinInfo: JoinInfo?
     /// This and the following are missing in the replies of earlier releases.
     package var faults: [Fault]?
+    /// Nil while the chain produces blocks.
+    package var stall: ChainStall?
     var roster: Roster?
     var page: String?
 
     /// - Throws: `control` if there is no reply, or if it is a refusal.
     static func accepted(_ reply: ControlReply?) throws(ClusterError) -> ControlReply {
-        guard let reply else { throw .control("the cluster doesn't answer; it may be ending") }
+        guard let reply else { throw .control("the cluster is not responding; it may be shutting down") }
         if let refusal = reply.refusal { throw .control(refusal) }
         return reply
     }

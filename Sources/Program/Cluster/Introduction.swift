@@ -8,7 +8,7 @@ import Primitives
 /// The message that is printed once all nodes are running, with their addresses and the funded accounts.
 struct Introduction {
     let layout: ClusterLayout
-    /// The address of the page; nil if there is none.
+    /// The address of the dashboard; nil if there is none.
     let pageURL: String?
     let enrs: [String]
     let metrics: Bool
@@ -22,13 +22,13 @@ struct Introduction {
         let fits =
             size.map { size in full.allSatisfy { $0.count <= size.width } && full.count + 20 < size.height } ?? true
         var lines = fits ? full + [""] : []
-        lines.append("Funded TEST accounts (publicly known keys: never send real money to them)")
+        lines.append("Funded TEST accounts (publicly known keys: never send real funds to them)")
         let accounts = DevAccounts.funded.map { key in
             ("  \(key.publicKey.address.checksummed)", "  0x\(Hex.encode(key.bytes))")
         }
         let keys = size.map { size in accounts.allSatisfy { $0.0.count + $0.1.count <= size.width } } ?? true
         lines += accounts.map { keys ? $0.0 + $0.1 : $0.0 }
-        lines.append("  web3.py needs its ExtraDataToPOAMiddleware (docs/reference/rpc.md)")
+        lines.append("  web3.py needs ExtraDataToPOAMiddleware (docs/reference/rpc.md)")
         // Four nodes and all of these lines must fit into 24 rows.
         if fits { lines.append("") }
         for node in fits ? layout.nodes : [] {
@@ -37,24 +37,25 @@ struct Introduction {
         if metrics {
             let line = "Prometheus: \(prometheus.command)"
             let fits = size.map { line.count <= $0.width } ?? true
-            lines.append(fits ? line : "Prometheus: line 1 of the folder's prometheus.yml starts it")
+            lines.append(fits ? line : "Prometheus: see line 1 of prometheus.yml in the data directory")
         }
         if !fits || !keys {
             let hasSockets = layout.nodes.contains { !$0.sidecars.isEmpty }
             let left = (fits ? [] : ["enodes", "ENRs"] + (hasSockets ? ["sockets"] : [])) + (keys ? [] : ["keys"])
             lines.append("More (\(left.joined(separator: ", "))): \(command) cluster info")
         }
-        if let pageURL { lines.append("Page: \(pageURL)") }
+        if let pageURL { lines.append("Dashboard: \(pageURL)") }
         let signers = layout.record.signerCount
-        let who = signers == layout.record.nodes ? "" : ", sealed by the first \(signers)"
+        let consensus: ConsensusName = ConsensusName(title: layout.record.consensusName)
+        let who = signers == layout.record.nodes ? "" : ", \(signers) \(consensus.producers)"
         let topology =
             switch layout.record.wiring {
             case .discovery: ""
-            case .random: ", topology \(layout.record.wiring) of seed \(layout.record.seed ?? 1)"
+            case .random: ", topology \(layout.record.wiring) with seed \(layout.record.seed ?? 1)"
             default: ", topology \(layout.record.wiring)"
             }
         lines.append(
-            "Chain id \(layout.network.genesis.config.chainID), a block every \(layout.record.blockTime) s\(who)\(topology)"
+            "Chain ID \(layout.network.genesis.config.chainID), \(consensus), a block every \(layout.record.blockTime) s\(who)\(topology)"
         )
         return lines + [""]
     }

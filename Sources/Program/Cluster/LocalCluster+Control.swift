@@ -18,7 +18,8 @@ extension LocalCluster {
         } catch {
             reply.refusal = "\(error)"
         }
-        (reply.nodes, reply.page) = (controlNodes(now), pageURL)
+        let assessment: ClusterHealth.Assessment = assess(at: now)
+        (reply.nodes, reply.stall, reply.page) = (controlNodes(assessment.rows), assessment.stall, pageURL)
         (reply.roster, reply.faults) = (laboratory.roster, laboratory.shown(at: now))
         return reply
     }
@@ -33,18 +34,18 @@ extension LocalCluster {
             indices.append(index)
         }
         for index in indices { carryOut(request.command, index, now) }
-        view.say("Asked to \(request.command.rawValue) \(indices.map(Roster.name).joined(separator: ", ")).")
+        view.say("Request: \(request.command.rawValue) \(indices.map(Roster.name).joined(separator: ", ")).")
     }
 
     /// The reason why a command can't be carried out for a node; nil if it can, or if it has no effect.
     private func refusal(of command: ControlRequest.Command, _ index: Int) -> String? {
         let (name, member) = (layout.nodes[index].name, members[index])
         if let fault = laboratory.holder(of: index) {
-            return "a fault holds \(name); end it with 'starling cluster disrupt clear \(fault)'"
+            return "\(name) is held by an active fault; clear it with 'starling cluster disrupt clear \(fault)'"
         }
         switch command {
         case .start:
-            if case .stopping = member.state { return "\(name) is still stopping; try again in some seconds" }
+            if case .stopping = member.state { return "\(name) is still stopping; try again in a few seconds" }
             return member.isSuspended ? "\(name) is paused; use 'starling cluster resume \(name)'" : nil
         case .pause, .resume:
             return member.isAlive ? nil : "\(name) isn't running; use 'starling cluster start \(name)'"
@@ -62,11 +63,11 @@ extension LocalCluster {
         }
     }
 
-    private func controlNodes(_ now: Date) -> [ControlReply.Node] {
-        zip(rows(now), members.map(\.pid) + [laboratory.geth?.pid]).map { row, pid in
+    private func controlNodes(_ rows: [StatusTable.Row]) -> [ControlReply.Node] {
+        zip(rows, members.map(\.pid) + [laboratory.geth?.pid]).map { row, pid in
             ControlReply.Node(
                 name: row.name, state: row.state, note: row.note, rpc: row.url, pid: pid, height: row.height,
-                peers: row.height == nil ? nil : row.peers)
+                peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue)
         }
     }
 }

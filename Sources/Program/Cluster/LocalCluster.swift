@@ -2,6 +2,7 @@ import Chain
 import EthCrypto
 import Files
 import Foundation
+import Links
 import Networks
 import NodeRPC
 import Primitives
@@ -17,10 +18,10 @@ public struct LocalCluster {
     var enrs: [String]
     var view = StatusView()
     var laboratory: Laboratory
-    private var propagation: Propagation
+    private var health: ClusterHealth
     private var isIntroduced = false
     private var hasPeered = false
-    /// The address of the page; nil if no port was free.
+    /// The address of the dashboard; nil if no port was free.
     private(set) var pageURL: String?
     /// The values in the last manifest. It is written again only after a change.
     private var written: (pids: [Int32?], enrs: [String]) = ([], [])
@@ -42,7 +43,7 @@ public struct LocalCluster {
         members = Array(repeating: ClusterMember(), count: count)
         latest = Array(repeating: nil, count: count)
         enrs = Array(repeating: "", count: count)
-        propagation = Propagation(nodes: count)
+        health = ClusterHealth(layout, pollInterval: observations.interval)
         laboratory = Laboratory(layout, options)
         view.isQuiet = options.isQuiet
     }
@@ -97,7 +98,7 @@ public struct LocalCluster {
         var shown = Date.distantPast
         view.say("Starting \(layout.nodes.count) nodes in \(layout.root)")
         if let port = layout.lostPort {
-            view.say("Port \(port) is in use now, so JSON-RPC has moved to other ports.")
+            view.say("Port \(port) is in use, so JSON-RPC uses different ports.")
         }
         if options.metrics { try introduction.prometheus.write() }
         if let geth = options.geth { try await laboratory.startGeth(geth) }
@@ -110,11 +111,13 @@ public struct LocalCluster {
             try introduce(began, now)
             if now.timeIntervalSince(shown) >= 0.5 {
                 shown = now
-                propagation.add(latest.map { $0?.snapshot })
-                let rows = rows(now)
-                laboratory.leadGeth(rows)
-                view.show(rows, command: options.command)
-                await show(rows, on: page)
+                if isIntroduced { health.progress.observe(latest.compactMap { $0?.snapshot }, at: now) }
+                let isOverdue: Bool = health.progress.secondsWithoutBlock(at: now) > health.stallThreshold / 2
+                await observations.pollQuorum(of: isOverdue ? health.consensus : nil)
+                let assessment: ClusterHealth.Assessment = assess(at: now)
+                laboratory.leadGeth(assessment.rows)
+                view.show(withPropagation(assessment.rows), stall: assessment.stall, command: options.command)
+                await show(assessment, on: page)
             }
             let isAwaited = !isIntroduced || options.untilPeered != nil && !hasPeered
             if isIntroduced, isAwaited || shown == now, try await isDone(began, now) { return }
@@ -123,13 +126,16 @@ public struct LocalCluster {
         view.end("Stopping.")
     }
 
-    private func show(_ rows: [StatusTable.Row], on page: ClusterPage) async {
+    private func show(_ assessment: ClusterHealth.Assessment, on page: ClusterPage) async {
         guard page.isWatched else { return await observations.compare(at: nil) }
         // Some blocks below the lowest head, all nodes of one chain agree. The number changes only now and then, so that all
         // have time to tell their hash.
-        let lowest = rows.compactMap(\.height).min() ?? 0
+        let lowest = assessment.rows.compactMap(\.height).min() ?? 0
         await observations.compare(at: lowest < 4 ? 0 : (lowest - 2) / 4 * 4)
-        var snapshot = NetworkSnapshot(rows, latest, ids: layout.ids)
+        var snapshot = NetworkSnapshot(assessment.rows, latest, ids: layout.ids, wrongClocks: laboratory.wrongClocks)
+        snapshot.describe(
+            health, stall: assessment.stall, regions: options.links?.regions(ofNodes: layout.nodes.count) ?? [])
+        snapshot.markFaults(laboratory.reachability, components: assessment.components)
         snapshot.faults = laboratory.shown(at: Date())
         page.publish(snapshot)
     }
@@ -197,36 +203,30 @@ public struct LocalCluster {
         Manifest(layout, page: pageURL, metrics: options.metrics, enrs: enrs, pids: members.map(\.pid))
     }
 
-    /// The rows of the status table, one per node.
-    func rows(_ now: Date) -> [StatusTable.Row] {
-        let own = layout.nodes.indices.map { index in
-            let node = layout.nodes[index]
-            var row = StatusTable.Row(name: node.name, level: .up, state: "up", port: node.httpPort)
-            let observation = latest[index]
-            switch members[index].state {
-            case .waiting: (row.level, row.state) = (.starting, "waiting")
-            case .starting where isIntroduced && members[index].isSuspended: (row.level, row.state) = (.away, "paused")
-            case .starting: (row.level, row.state) = (.starting, "starting")
-            case .stopping: (row.level, row.state) = (.away, "stopping")
-            case .stopped: (row.level, row.state) = (.away, "stopped")
-            case .dead(let ending, let lastLine):
-                (row.level, row.state, row.note) = (.dead, "dead", "\(ending): \(lastLine)")
-            case .running:
-                if members[index].isSuspended {
-                    (row.level, row.state) = (.away, "paused")
-                } else if let observation, now.timeIntervalSince(observation.taken) < observations.patience {
-                    let snapshot = observation.snapshot
-                    if snapshot.isSyncing { row.state = "syncing" }
-                    (row.height, row.hash, row.peers) = (snapshot.number, snapshot.hash, snapshot.peers)
-                    (row.pending, row.queued) = (snapshot.pending, snapshot.queued)
-                    row.arrival = propagation.figures(of: index)
-                } else {
-                    (row.level, row.state) = (.silent, "no answer")
-                }
-            }
-            return row
+    /// The state of each node and of the chain.
+    func assess(at now: Date) -> ClusterHealth.Assessment {
+        let current: [Observations.Observation?] = latest.map { observation in
+            observation.flatMap { now.timeIntervalSince($0.taken) < observations.patience ? $0 : nil }
         }
-        return own + (laboratory.geth.map { [$0.row] } ?? [])
+        let rows: [StatusTable.Row] = layout.nodes.indices.map {
+            StatusTable.Row(layout.nodes[$0], members[$0], status: current[$0]?.snapshot, isClusterUp: isIntroduced)
+        }
+        let highest: Observations.Observation? = current.compactMap(\.self).filter { $0.quorum != nil }
+            .max { $0.snapshot.number < $1.snapshot.number }
+        return health.assess(
+            rows + (laboratory.geth.map { [$0.row] } ?? []), quorum: highest?.quorum, laboratory.reachability,
+            laboratory.roster, at: now)
+    }
+
+    private func withPropagation(_ rows: [StatusTable.Row]) -> [StatusTable.Row] {
+        let wrongClocks: Set<Int> = laboratory.wrongClocks
+        let propagation: Propagation = Propagation(
+            latest.enumerated().map { wrongClocks.contains($0) ? [:] : $1?.snapshot.arrivals ?? [:] })
+        var rows: [StatusTable.Row] = rows
+        for index in latest.indices where rows[index].height != nil {
+            rows[index].arrival = propagation.figures(of: index)
+        }
+        return rows
     }
 
     /// Whether the condition of the options is met. Throws at the timeout, for instance if the nodes have different
@@ -242,14 +242,14 @@ public struct LocalCluster {
             hasPeered = isComplete && peers.allSatisfy { $0 >= wanted }
             if hasPeered {
                 let seconds = String(format: "%.1f", now.timeIntervalSince(began))
-                view.say("Every node has at least \(wanted) peers, \(seconds) s after the start.")
+                view.say("Every node has at least \(wanted) peers, \(seconds) s after startup.")
             } else if isOver {
-                throw .untilPeered(wanted, seconds: timeout, why: why("the numbers are", peers))
+                throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers))
             }
         }
         if let block = options.untilBlock {
             guard isComplete, heights.allSatisfy({ $0 >= block }) else {
-                if isOver { throw .untilBlock(block, seconds: timeout, why: why("the heights are", heights)) }
+                if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights)) }
                 return false
             }
             guard options.untilPeered == nil || hasPeered else { return false }
@@ -307,6 +307,6 @@ public struct LocalCluster {
         let crashed = members.contains { if case .dead(let ending, _) = $0.state { ending.isCrash } else { false } }
         guard layout.folder.isTemporary else { return }
         guard failed || crashed else { return layout.folder.remove() }
-        Console.say("The logs of this cluster are kept in \(layout.root), until another one fails.")
+        Console.say("The logs are kept in \(layout.root) until the next cluster fails.")
     }
 }

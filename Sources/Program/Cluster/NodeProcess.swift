@@ -16,7 +16,7 @@ final class NodeProcess: Sendable {
         self.log = log
         let output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)
         guard output >= 0 else {
-            throw .folder("the log \(log) can't be written; check the permissions of its folder")
+            throw .folder("the log \(log) can't be written; check the permissions of its directory")
         }
         let input = lifeline.fileHandleForReading
         defer {

@@ -5,19 +5,24 @@ actor Observations {
     struct Observation: Sendable {
         var snapshot: PolledStatus
         var taken: Date
-        /// Nil until somebody looks at the page.
+        /// Nil until the dashboard is opened.
         var neighbourhood: Neighbourhood?
+        /// Nil unless the next block is overdue.
+        var quorum: ValidatorQuorum?
     }
 
     private let clients: [RPCClient]
-    private let interval: Double
+    /// The seconds between two requests to a node.
+    nonisolated let interval: Double
     private var latest: [Observation?]
     private var enrs: [String]
     private var tasks: [Int: Task<Void, Never>] = [:]
     /// The number of peers that somebody is waiting for.
     private var awaitedPeers = 0
-    /// The number of a block that all nodes should have; nil while nobody looks at the page.
+    /// The number of a block that all nodes should have; nil while the dashboard is closed.
     private var checkpoint: UInt64?
+    /// The consensus whose validator set is requested; nil while blocks arrive on time.
+    private var overdueConsensus: ConsensusName?
 
     init(_ clients: [RPCClient]) {
         self.clients = clients
@@ -42,8 +47,11 @@ actor Observations {
     /// `forget`.
     func all() -> (observations: [Observation?], enrs: [String]) { (latest, enrs) }
 
-    /// Says what the page needs: the hash of this block, and the peers of each node; nil for nothing.
+    /// Also polls each node's peers and its hash of this block, for the dashboard; nil stops that.
     func compare(at checkpoint: UInt64?) { self.checkpoint = checkpoint }
+
+    /// Also polls the validator set of this consensus, to explain a stall; nil stops that.
+    func pollQuorum(of consensus: ConsensusName?) { overdueConsensus = consensus }
 
     /// Discards the observation of a node that is being started, and asks it often until it is there.
     func forget(_ index: Int) {
@@ -74,8 +82,11 @@ actor Observations {
                 if let checkpoint {
                     neighbourhood = await .take(client, snapshot, at: checkpoint, after: neighbourhood)
                 }
+                var quorum: ValidatorQuorum?
+                if let overdueConsensus { quorum = await .request(overdueConsensus, from: client) }
                 guard !Task.isCancelled else { return }
-                latest[index] = Observation(snapshot: snapshot, taken: Date(), neighbourhood: neighbourhood)
+                latest[index] = Observation(
+                    snapshot: snapshot, taken: Date(), neighbourhood: neighbourhood, quorum: quorum)
             }
         }
     }

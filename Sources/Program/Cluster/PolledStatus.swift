@@ -8,11 +8,14 @@ struct PolledStatus: Sendable {
     let isSyncing: Bool
     /// The times at which the newest blocks reached the node, by hash.
     let arrivals: [String: Arrival]
+    /// The timestamp of the head, in seconds since the Unix epoch.
+    var timestamp: UInt64 = 0
 
     struct Arrival: Sendable {
         let number: UInt64
         /// Milliseconds since the Unix epoch.
         let milliseconds: Double
+        /// Whether the node completed the block itself. Under a BFT consensus several validators do.
         let isSealedHere: Bool
         /// The node id of the peer that sent it; nil for a block of the node's own.
         var source: String?
@@ -37,6 +40,7 @@ struct PolledStatus: Sendable {
         return PolledStatus(
             number: number, hash: hash, peers: Int(quantity(status["peers"]) ?? 0),
             pending: Int(quantity(status["pending"]) ?? 0), queued: Int(quantity(status["queued"]) ?? 0),
-            isSyncing: status["syncing"] as? Bool ?? false, arrivals: arrivals)
+            isSyncing: status["syncing"] as? Bool ?? false, arrivals: arrivals,
+            timestamp: quantity(status["timestamp"]) ?? 0)
     }
 }

@@ -33,7 +33,7 @@ struct PortPlan: Codable, Equatable {
         if let p2p = asked[.p2p], let rpc = asked[.rpc], let both = p2p.first(where: rpc.contains) {
             throw .ports(
                 "--port and --http.port: port \(both) would be a node's p2p port and a node's JSON-RPC port; "
-                    + "put them \(nodes) or more apart")
+                    + "choose base ports at least \(nodes) apart")
         }
         // Ports in the options take precedence over those that the cluster had before.
         for (side, ports, other) in [(Side.p2p, kept?.p2p, Side.rpc), (.rpc, kept?.rpc, .p2p)] where asked[side] == nil

@@ -1,37 +1,45 @@
-/// The propagation times of blocks from their signer to each node. The clocks agree, because all nodes are on one
-/// machine.
+/// Block propagation times, measured from the first node that has a block. All nodes share one machine's clock.
+///
+/// Under Clique that node is the block's signer. Under a BFT consensus every validator that collects a quorum of commits
+/// completes the block itself, and the first to do so is the origin.
 struct Propagation {
-    /// The propagation times of the newest blocks for each node in milliseconds, the oldest first.
-    private(set) var recent: [[Double]]
-    private var seen: [Set<String>]
-    private static let window = 32
-
-    init(nodes: Int) {
-        recent = Array(repeating: [], count: nodes)
-        seen = Array(repeating: [], count: nodes)
+    struct Origin {
+        let number: UInt64
+        let node: Int
+        /// Milliseconds since the Unix epoch.
+        let milliseconds: Double
     }
 
-    mutating func add(_ snapshots: [PolledStatus?]) {
-        var sealed: [String: Double] = [:]
-        for snapshot in snapshots.compactMap({ $0 }) {
-            for (hash, arrival) in snapshot.arrivals where arrival.isSealedHere { sealed[hash] = arrival.milliseconds }
-        }
-        for (node, snapshot) in snapshots.enumerated() {
-            let arrivals = (snapshot?.arrivals ?? [:]).sorted { $0.value.number < $1.value.number }
-            for (hash, arrival) in arrivals where !arrival.isSealedHere && !seen[node].contains(hash) {
-                guard let start = sealed[hash] else { continue }
-                if seen[node].count > 1024 { seen[node].removeAll() }
-                seen[node].insert(hash)
-                recent[node].append(max(0, arrival.milliseconds - start))
-                if recent[node].count > Self.window { recent[node].removeFirst() }
+    /// The origin of each recent block that a node of the cluster has completed, by hash.
+    private(set) var origins: [String: Origin] = [:]
+    private let arrivals: [[String: PolledStatus.Arrival]]
+    private static let window: Int = 32
+
+    /// - Parameter arrivals: each node's recent blocks, by hash.
+    init(_ arrivals: [[String: PolledStatus.Arrival]]) {
+        self.arrivals = arrivals
+        for (node, blocks) in arrivals.enumerated() {
+            for (hash, arrival) in blocks
+            where arrival.isSealedHere && arrival.milliseconds < origins[hash]?.milliseconds ?? .infinity {
+                origins[hash] = Origin(number: arrival.number, node: node, milliseconds: arrival.milliseconds)
             }
         }
     }
 
-    /// The latest propagation time and the median of the last 32, in milliseconds; nil if there is none yet.
+    /// The milliseconds after which a node had a block: 0 for its origin. Nil if the node lacks the block, or had it before
+    /// the known origin, which happens until the true origin has been polled.
+    func delay(of hash: String, at node: Int) -> Double? {
+        guard let origin = origins[hash], let arrival = arrivals[node][hash],
+            arrival.milliseconds >= origin.milliseconds
+        else { return nil }
+        return arrival.milliseconds - origin.milliseconds
+    }
+
+    /// The latest delay and the median of the last 32, of blocks from other origins; nil if there is none yet.
     func figures(of node: Int) -> (last: Double, median: Double)? {
-        guard let last = recent[node].last else { return nil }
-        let sorted = recent[node].sorted()
-        return (last, sorted[sorted.count / 2])
+        let recent: [Double] = arrivals[node].filter { origins[$0.key]?.node != node }
+            .sorted { ($0.value.number, $0.key) < ($1.value.number, $1.key) }
+            .compactMap { delay(of: $0.key, at: node) }.suffix(Self.window)
+        return recent.last.map { ($0, recent.sorted()[recent.count / 2]) }
     }
 }

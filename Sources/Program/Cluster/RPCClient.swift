@@ -35,7 +35,7 @@ package struct RPCClient: Sendable {
         let body = try await http.post(request.encoded, headers: headers, timeout: timeout)
         guard let answer = try? JSONReader.read(body), case .object = answer else {
             let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
-            throw Failure(description: "\(method): the response is no JSON object: \(start)")
+            throw Failure(description: "\(method): the response is not a JSON object: \(start)")
         }
         if let message = Self.error(in: answer) { throw Failure(description: "\(method): \(message)") }
         return Reply(data: Data(body), json: answer["result"] ?? .null)

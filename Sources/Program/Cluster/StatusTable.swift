@@ -25,7 +25,11 @@ struct StatusTable {
         var queued = 0
         /// The propagation time of the last block to this node and the median, in milliseconds.
         var arrival: (last: Double, median: Double)?
+        /// Why the node doesn't follow the chain although it responds.
+        var condition: ClusterHealth.Condition?
 
+        /// The text of the state column.
+        var label: String { condition?.rawValue ?? state }
         var url: String { "http://127.0.0.1:\(port)" }
     }
 
@@ -33,6 +37,7 @@ struct StatusTable {
     let size: Console.Size
     /// How another terminal starts `starling`.
     var command = "starling"
+    var stall: ChainStall?
 
     private struct Column {
         let title: String
@@ -43,8 +48,9 @@ struct StatusTable {
     /// The lines for the terminal.
     var lines: [String] {
         let width = size.width
+        let alert: [String] = stall.map { Console.wrapped("\($0)", width: width) } ?? []
         // The cursor below the last line needs a row, too.
-        let maxRows = max(1, size.height - 4)
+        let maxRows = max(1, size.height - 4 - alert.count)
         let columns = columns
         let shown = rows.count <= maxRows ? Array(rows.indices) : mostRelevant(maxRows - 1)
         var lines = [summary, columns.map { Self.pad($0.title, $0.width) }.joined()]
@@ -57,31 +63,35 @@ struct StatusTable {
                 lines.append(columns.map { Self.pad($0.cell(row), $0.width) }.joined())
             }
         }
-        if shown.count < rows.count { lines.append("… and \(rows.count - shown.count) more that look better") }
+        if shown.count < rows.count { lines.append("… and \(rows.count - shown.count) more nodes") }
         let end = "Ctrl-C stops the cluster."
         let more = ["stop|start|pause|resume NODE", "--help"].map {
             "\(end) In another terminal: \(command) cluster \($0)"
         }
         lines.append(more.first { $0.count < width } ?? end)
-        return lines.suffix(max(1, size.height - 1)).map { Self.fit($0, width) }
+        let limit: Int = max(1, size.height - 1)
+        return (Array(alert.prefix(limit)) + lines.suffix(max(0, limit - alert.count))).map { Self.fit($0, width) }
     }
+
+    /// The status as one line of a log, with a stall first.
+    var logLine: String { stall.map { "\($0) | " + summary } ?? summary }
 
     /// A summary of all nodes in one line. Parts that don't fit are left out.
     var summary: String {
         let up = rows.filter { $0.level == .up }
         var states: [(name: String, count: Int)] = []
         for row in rows {
-            if let at = states.firstIndex(where: { $0.name == row.state }) {
+            if let at = states.firstIndex(where: { $0.name == row.label }) {
                 states[at].count += 1
             } else {
-                states.append((row.state, 1))
+                states.append((row.label, 1))
             }
         }
         let counts = states.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
         let parts = [
             Self.span(up.compactMap { $0.height.map { Int(clamping: $0) } }).map { "height \($0)" },
             Self.span(up.map(\.peers)).map { "peers \($0)" },
-            up.compactMap(\.arrival?.last).max().map { "slowest block in \(Self.milliseconds($0))" },
+            up.compactMap(\.arrival?.last).max().map { "propagation \(Self.milliseconds($0))" },
             up.map(\.pending).max().map { "pool \($0)" },
         ]
         var line = (rows.count == 1 ? "1 node" : "\(rows.count) nodes") + ": " + counts
@@ -94,11 +104,12 @@ struct StatusTable {
         return low == high ? "\(low)" : "\(low)-\(high)"
     }
 
-    /// The most relevant rows: nodes that aren't running, then those with a low head, then those with few peers.
+    /// The most relevant rows: nodes that aren't running, then those with a condition, then those with a low head, then those with few peers.
     private func mostRelevant(_ count: Int) -> [Int] {
         let ranked = rows.indices.sorted { one, other in
             let (a, b) = (rows[one], rows[other])
             if a.level != b.level { return a.level < b.level }
+            if (a.condition == nil) != (b.condition == nil) { return a.condition != nil }
             if a.height != b.height { return (a.height ?? 0) < (b.height ?? 0) }
             if a.peers != b.peers { return a.peers < b.peers }
             return one < other
@@ -109,12 +120,12 @@ struct StatusTable {
     /// The columns that fit. The first four are always shown.
     private var columns: [Column] {
         let name = (rows.map(\.name.count).max() ?? 0) + 2
-        let state = max(9, (rows.map(\.state.count).max() ?? 0) + 1)
+        let state = max(9, (rows.map(\.label.count).max() ?? 0) + 1)
         let height = max(8, (rows.compactMap { $0.height.map { "\($0)".count } }.max() ?? 0) + 1)
         let pool = max(8, (rows.map { Self.pool($0).count }.max() ?? 0) + 1)
         var columns = [
             Column(title: "node", width: max(name, 7)) { $0.name },
-            Column(title: "state", width: state) { $0.state },
+            Column(title: "state", width: state) { $0.label },
             Column(title: "height", width: height) { $0.height.map { "\($0)" } ?? "-" },
             Column(title: "peers", width: 6) { $0.height == nil ? "-" : "\($0.peers)" },
         ]
@@ -124,7 +135,7 @@ struct StatusTable {
             Column(title: hasURL ? "JSON-RPC" : "rpc port", width: hasURL ? url : 10) {
                 hasURL ? $0.url : "\($0.port)"
             },
-            Column(title: "block in", width: 9) { $0.arrival.map { Self.milliseconds($0.last) } ?? "-" },
+            Column(title: "latency", width: 9) { $0.arrival.map { Self.milliseconds($0.last) } ?? "-" },
             Column(title: "median", width: 9) { $0.arrival.map { Self.milliseconds($0.median) } ?? "-" },
             Column(title: "pool", width: pool) { $0.height == nil ? "-" : Self.pool($0) },
             Column(title: "head", width: 14) { String($0.hash.prefix(12)) },

@@ -14,10 +14,10 @@ struct StatusView {
     private static let pace = 3.0
 
     /// - Parameter command: how another terminal starts `starling`.
-    mutating func show(_ rows: [StatusTable.Row], command: String, now: Date = Date()) {
+    mutating func show(_ rows: [StatusTable.Row], stall: ChainStall?, command: String, now: Date = Date()) {
         guard !isQuiet else { return }
-        guard let size = Console.size else { return log(rows, now) }
-        let lines = StatusTable(rows: rows, size: size, command: command).lines
+        guard let size = Console.size else { return log(rows, stall, now) }
+        let lines = StatusTable(rows: rows, size: size, command: command, stall: stall).lines
         var text = ""
         if let sizeDrawn, sizeDrawn != size {
             // The terminal has wrapped the lines of the old width in an unknown way, so everything is drawn again.
@@ -51,9 +51,9 @@ struct StatusView {
         say(line)
     }
 
-    private mutating func log(_ rows: [StatusTable.Row], _ now: Date) {
+    private mutating func log(_ rows: [StatusTable.Row], _ stall: ChainStall?, _ now: Date) {
         guard now.timeIntervalSince(lastLine) >= Self.pace else { return }
         lastLine = now
-        Console.write(StatusTable(rows: rows, size: .init(width: 1000, height: 10)).summary + "\n")
+        Console.write(StatusTable(rows: rows, size: .init(width: 1000, height: 10), stall: stall).logLine + "\n")
     }
 }

@@ -21,17 +21,21 @@ package struct ExportOptions: Sendable {
     /// These texts become names of files, hosts and services.
     func check() throws(ClusterError) {
         guard name.wholeMatch(of: /[a-z]([a-z0-9-]{0,18}[a-z0-9])?/.matchingSemantics(.unicodeScalar)) != nil else {
-            throw .options("--name \(name): use up to 20 small letters, digits and inner hyphens, with a letter first")
+            throw .options(
+                "--name \(name): use up to 20 lowercase letters, digits and inner hyphens, starting with a letter")
         }
         guard image.wholeMatch(of: /\w[\w.:\/@-]{0,511}/.asciiOnlyWordCharacters()) != nil else {
-            throw .options("--image \(image): write a name such as registry.example.org/starling:1")
+            throw .options("--image \(image): expected an image name such as registry.example.org/starling:1")
         }
-        guard !hosts.isEmpty, Set(hosts).count == hosts.count else { throw .options("--hosts: name each machine once") }
+        guard !hosts.isEmpty, Set(hosts).count == hosts.count else {
+            throw .options("--hosts: list each host exactly once")
+        }
         for host in hosts {
             let isName = host.wholeMatch(of: /\w[\w.-]{0,252}/.asciiOnlyWordCharacters()) != nil
             guard IPAddress(host).map({ !$0.isUnspecified && (hosts.count == 1 || !$0.isLoopback) }) ?? isName else {
                 throw .options(
-                    "--hosts \(host): write the address or name by which the other machines reach it, without a port")
+                    "--hosts \(host): expected the IP address or hostname at which the other hosts reach it, without a port"
+                )
             }
         }
     }

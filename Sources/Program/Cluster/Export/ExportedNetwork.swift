@@ -73,23 +73,24 @@ package struct ExportedNetwork {
             !options.nodeOptionNames.contains("--application")
         else {
             throw .options(
-                "programs beside the nodes can't be exported; leave out --sidecar, --application and --consensus "
+                "external plugins can't be exported; omit --sidecar, --application and --consensus "
                     + programs.joined(separator: ", "))
         }
         guard options.nodeOptionNames.isDisjoint(with: ["--metrics.addr", "--metrics.port"]) else {
-            throw .options("leave out --metrics.addr and --metrics.port: the export sets them for its probes")
+            throw .options("omit --metrics.addr and --metrics.port: the export sets them for its probes")
         }
         guard neighbours == nil || options.bootnodes.isEmpty else {
-            throw .options("--bootnodes: with --topology \(record.wiring) the nodes take no part in discovery")
+            throw .options("--bootnodes: with --topology \(record.wiring) discovery is disabled")
         }
         guard (neighbours?.map(\.count).max() ?? 0) <= NodeConfiguration.maxNames else {
             throw .options(
-                "an exported node has at most \(NodeConfiguration.maxNames) fixed peers; use another --topology")
+                "an exported node has at most \(NodeConfiguration.maxNames) static peers; use another --topology")
         }
         let bases = [basePort, baseRPCPort, Self.baseMetricsPort, 65_536].sorted()
         guard zip(bases, bases.dropFirst()).allSatisfy({ $0 + nodes.count <= $1 }) else {
             throw .ports(
-                "--port and --http.port each need \(nodes.count) ports of their own, apart from those from 6060 on")
+                "--port and --http.port each need \(nodes.count) ports that overlap neither each other nor the metrics ports from 6060"
+            )
         }
     }
 
@@ -161,7 +162,7 @@ package struct ExportedNetwork {
     /// Writes a new folder that only its owner can enter. After a failure there is none.
     package func write(to folder: String) throws(ClusterError) {
         guard mkdir(folder, 0o700) == 0 else {
-            let why = errno == EEXIST ? "is there already" : "can't be created: \(String(cString: strerror(errno)))"
+            let why = errno == EEXIST ? "already exists" : "can't be created: \(String(cString: strerror(errno)))"
             throw .folder("\(folder) \(why); choose another --output")
         }
         do {
@@ -185,9 +186,12 @@ package struct ExportedNetwork {
     /// What is allowed but may not be meant.
     package var warnings: [String] {
         var warnings: [String] = []
-        if export.hasTestKeys { warnings.append("the keys are public: whoever reaches this network can take it over") }
+        if export.hasTestKeys {
+            warnings.append("the keys are public: anyone who can reach this network can control it")
+        }
         if export.engine == .kubernetes, quorum == record.signerCount {
-            warnings.append("no signer can be spared, so the disruption budget lets no machine with one be drained")
+            warnings.append(
+                "the quorum needs every validator, so the PodDisruptionBudget blocks draining any host that runs one")
         }
         return warnings
     }

@@ -11,7 +11,7 @@ struct SystemdFormat: ExportFormat {
 
     var commands: [String] {
         [
-            "cd hosts/\(network.export.hosts[0])    # on each machine with its own folder, as root",
+            "cd hosts/\(network.export.hosts[0])    # as root, on each host with its own directory",
             "install -D -m 600 -t \(home) genesis.json keys/*",
             "install -m 644 -t /etc/systemd/system *.service *.target",
             "systemctl enable --now \(name).target",
@@ -83,7 +83,7 @@ struct SystemdFormat: ExportFormat {
             StateDirectory=\(name)-\(node.name)
             Restart=always
             RestartSec=5
-            # A wrong option stays wrong.
+            # Don't restart after a usage error.
             RestartPreventExitStatus=64
             LimitNOFILE=65536
             TimeoutStopSec=60

@@ -39,8 +39,8 @@ enum Curl {
         case 0: return Array(body ?? Data())
         case 60:
             throw RPCClient.Failure(
-                description: "the server's certificate isn't trusted; name its authority in CURL_CA_BUNDLE")
-        case 127: throw RPCClient.Failure(description: "https needs the program curl; install it, or use http")
+                description: "the server's certificate isn't trusted; set CURL_CA_BUNDLE to its CA certificate")
+        case 127: throw RPCClient.Failure(description: "https needs curl; install it, or use http")
         default: throw HTTPClient.Failure.closed
         }
     }

@@ -22,14 +22,14 @@ package struct DisruptoorState: Sendable {
 
     package init(_ document: [UInt8], _ roster: Roster) throws(Misstatement) {
         guard let state = try? JSONReader.read(document) else {
-            throw Misstatement("the state is no JSON; YAML needs converting first, as by 'yq -o json'")
+            throw Misstatement("the state is not valid JSON; convert YAML first, for example with 'yq -o json'")
         }
         try Self.check(state, "the state", has: Self.sections.map(\.name))
         for (section, keys) in Self.sections {
             for entry in Self.list(state[section]) {
                 try Self.check(entry, "an entry of \(section)", has: keys)
                 guard let name = entry["name"]?.string, !entries.contains(where: { $0.disruption.name == name }) else {
-                    throw Misstatement("each entry of \(section) needs a name of its own")
+                    throw Misstatement("each entry of \(section) needs a unique name")
                 }
                 do throws(Misstatement) {
                     let order = try Self.order(name, entry, isShaping: section == "shaping", roster)
@@ -38,7 +38,7 @@ package struct DisruptoorState: Sendable {
                     throw Misstatement("\(name): \(error)")
                 }
                 guard entries.count <= FaultList.maxCount else {
-                    throw Misstatement("a state has \(FaultList.maxCount) entries at most")
+                    throw Misstatement("a state can have at most \(FaultList.maxCount) entries")
                 }
             }
         }
@@ -102,6 +102,7 @@ package struct DisruptoorState: Sendable {
 
     private static func check(_ words: [String], _ what: String, among known: [String]) throws(Misstatement) {
         guard let unknown = words.first(where: { !known.contains($0) }) else { return }
-        throw Misstatement("\(what) can't have '\(unknown)', only \(known.joined(separator: ", "))")
+        throw Misstatement(
+            "\(what) has the unsupported field '\(unknown)'; supported: \(known.joined(separator: ", "))")
     }
 }

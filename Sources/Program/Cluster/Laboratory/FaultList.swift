@@ -35,7 +35,8 @@ struct FaultList {
         case .clear(let name?):
             guard names.contains(name) else {
                 throw Misstatement(
-                    "no fault is named '\(name)'; in force: \(names.isEmpty ? "none" : names.joined(separator: ", "))")
+                    "no fault is named '\(name)'; active faults: \(names.isEmpty ? "none" : names.joined(separator: ", "))"
+                )
             }
             next.removeAll { $0.disruption.name == name }
         case .clear(nil): next = []
@@ -43,7 +44,8 @@ struct FaultList {
         }
         guard next.count <= Self.maxCount, next.allSatisfy({ $0.disruption.name.count <= Self.maxNameLength }) else {
             throw Misstatement(
-                "a cluster takes \(Self.maxCount) faults, with names of up to \(Self.maxNameLength) characters")
+                "a cluster supports at most \(Self.maxCount) faults, with names of up to \(Self.maxNameLength) characters"
+            )
         }
         entries = next
     }

@@ -36,7 +36,7 @@ final class GethNode: Sendable {
     static func check(_ record: ClusterRecord) throws(ClusterError) {
         guard record.consensusName == Clique.title, Fork(name: record.forkName).map({ $0 <= .london }) == true else {
             throw .options(
-                "--with geth: go-ethereum follows Clique up to the fork london, and this cluster has "
+                "--with geth: go-ethereum supports only Clique up to the london fork, but this cluster uses "
                     + "\(record.consensusName) with \(record.forkName)")
         }
     }

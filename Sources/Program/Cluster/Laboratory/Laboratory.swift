@@ -24,7 +24,8 @@ struct Laboratory {
     private static let maxGuests = 16
     /// Another client gets a way to the first nodes. go-ethereum dials no more than this.
     private static let maxProxies = 16
-    private static let otherProgram = "the nodes run another program (--executable), which takes no faults or regions"
+    private static let otherProgram =
+        "faults and regions are not supported when the nodes run another binary (--executable)"
 
     static func check(_ options: ClusterOptions) throws(ClusterError) {
         guard options.takesFaults || options.links == nil else { throw .options(Self.otherProgram) }
@@ -55,6 +56,21 @@ struct Laboratory {
     }
 
     func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
+
+    var reachability: Reachability {
+        let topology: [[Int]] = layout.nodes.compactMap(\.neighbours)
+        return Reachability(topology: topology.isEmpty ? nil : topology, faults: faults.disruptions)
+    }
+
+    /// The nodes whose clock is skewed or drifts.
+    var wrongClocks: Set<Int> {
+        let disruptions: [Disruption] = faults.disruptions
+        return Set(
+            layout.nodes.indices.filter { index in
+                let fault: NodeFault = disruptions.fault(of: index)
+                return fault.skew != 0 || fault.drift != 0
+            })
+    }
 
     /// The name of a fault that keeps a node from running.
     func holder(of index: Int) -> String? {
@@ -121,7 +137,8 @@ struct Laboratory {
     /// - Returns: the enode URLs by which it reaches the nodes.
     mutating func admit(_ name: String) async throws(Misstatement) -> [String] {
         guard layout.record.wiring == .discovery else {
-            throw Misstatement("with --topology \(layout.record.wiring) the nodes take no other peers; leave it out")
+            throw Misstatement(
+                "with --topology \(layout.record.wiring) the nodes accept no other peers; omit --topology")
         }
         if !roster.names.dropFirst(roster.ownCount).contains(name) { try await open(name) }
         let place = (roster.names.firstIndex(of: name) ?? 0) - roster.ownCount
@@ -130,7 +147,7 @@ struct Laboratory {
 
     private mutating func open(_ name: String) async throws(Misstatement) {
         guard guests.count < Self.maxGuests else {
-            throw Misstatement("a cluster takes \(Self.maxGuests) other clients")
+            throw Misstatement("a cluster supports at most \(Self.maxGuests) external clients")
         }
         var grown = roster
         try grown.add(name)

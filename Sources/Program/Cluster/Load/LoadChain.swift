@@ -49,11 +49,11 @@ extension LoadChain {
         let (surveys, failure) = await Self.survey(clients, senders)
         guard let best = surveys.max(by: { $0.height < $1.height }) else {
             throw .control(
-                "no node responds at \(plan.nodes[0]): \(failure ?? "check the address, and that the node runs")")
+                "no node responds at \(plan.nodes[0]): \(failure ?? "check the address, and that the node is running")")
         }
         if let other = surveys.first(where: { $0.id != best.id }) {
             throw .options(
-                "\(best.client.url) has chain id \(best.id), \(other.client.url) has \(other.id); name nodes of one chain"
+                "\(best.client.url) has chain id \(best.id), \(other.client.url) has \(other.id); all nodes must be on the same chain"
             )
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
@@ -97,15 +97,17 @@ extension LoadChain {
     private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
         if plan.mix.turns.contains(.blob), !node.takesBlobs {
             throw .options(
-                "this chain can't take the kind blob, which needs Cancun and a beacon chain; leave it out of the mix")
+                "blob transactions need Cancun and a beacon chain, which this chain lacks; remove blob from the mix")
         }
         if let baseFee, baseFee > UInt256(UInt64(plan.maxFeeGwei) * LoadSigner.gwei) {
             throw .options(
-                "the base fee of \(baseFee) wei is above the maximum fee; raise that, or wait until it has fallen")
+                "the base fee of \(baseFee) wei is above the maximum fee; raise --max-fee, or wait for the base fee to fall"
+            )
         }
         let balances = try? await node.client.batch("eth_getBalance", senders.map { [.data($0), "latest"] })
         if let poor = balances?.firstIndex(where: { (try? $0?.get())?.string == "0x0" }) {
-            throw .options("the sender \(senders[poor]) has no ether on this chain; fund it, or name other keys")
+            throw .options(
+                "the sender \(senders[poor]) has no ether on this chain; fund it, or pass other keys with --key")
         }
         guard plan.mix.turns.contains(.contract) else { return }
         do {
@@ -113,7 +115,7 @@ extension LoadChain {
             _ = try await node.client.call("eth_estimateGas", json: [creation])
         } catch {
             guard error is RPCClient.Failure else { return }
-            throw .options("this chain can't take the kind contract (\(error)); leave it out of the mix")
+            throw .options("this chain doesn't support contract transactions (\(error)); remove contract from the mix")
         }
     }
 }

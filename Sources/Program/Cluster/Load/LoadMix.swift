@@ -21,10 +21,10 @@ extension LoadMix {
             let words = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let kind = Kind(rawValue: String(words[0])) else {
                 let known = Kind.allCases.map(\.rawValue).joined(separator: ", ")
-                throw .options("'\(words[0])' is no kind of transaction; use \(known)")
+                throw .options("'\(words[0])' is not a transaction kind; use \(known)")
             }
             guard !places.contains(where: { $0.kind == kind }) else {
-                throw .options("name \(kind) only once in the mix")
+                throw .options("\(kind) appears more than once in the mix")
             }
             guard let weight = words.count == 1 ? 1 : Int(words[1]), (1...1_000).contains(weight) else {
                 throw .options("the weight of \(kind) must be 1 to 1000")

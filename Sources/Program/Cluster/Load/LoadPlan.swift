@@ -39,21 +39,22 @@ package struct LoadPlan: Sendable {
     /// - Throws: `options` if a number is out of its range.
     func check() throws(ClusterError) {
         guard rate > 0, rate <= 1_000_000 else {
-            throw .options("the rate must be above 0, and at most 1000000 a second")
+            throw .options("the rate must be above 0, and at most 1000000 per second")
         }
         guard duration > .zero, wait >= .zero else { throw .options("the duration must be above 0 seconds") }
         guard rate * (duration / .seconds(1)) <= Double(Self.maxTransactions) else {
-            throw .options("a load has at most \(Self.maxTransactions) transactions; lower the rate or the duration")
+            throw .options(
+                "a load test can send at most \(Self.maxTransactions) transactions; lower the rate or the duration")
         }
         guard (0...Self.maxDataBytes).contains(dataBytes) else {
             throw .options("the data of a transaction must be 0 to \(Self.maxDataBytes) bytes")
         }
         guard (1...1_000).contains(nodes.count) else { throw .options("name 1 to 1000 nodes") }
         guard (1...1_000).contains(keys.count), Set(keys.map(\.publicKey.address)).count == keys.count else {
-            throw .options("name 1 to 1000 keys, each of them once")
+            throw .options("pass 1 to 1000 distinct keys")
         }
         guard keys.count >= mix.groups.count else {
-            throw .options("blobs need a sender of their own; name two keys or more")
+            throw .options("blob transactions need a dedicated sender; pass at least two keys")
         }
     }
 

@@ -128,7 +128,9 @@ private final class LoadRun: Sendable {
         let time = now
         while let child = branch.last, child.number > chain.floor, !ledger.withLock({ $0.knows(child.parent) }) {
             let parent = try await block("eth_getBlockByHash", child.parent.description, node)
-            guard parent.number == child.number - 1 else { throw RPCClient.Failure(description: "not the parent") }
+            guard parent.number == child.number - 1 else {
+                throw RPCClient.Failure(description: "the parent block has an unexpected number")
+            }
             branch.append(parent)
         }
         ledger.withLock { $0.saw(branch, at: node, time: time) }
@@ -140,7 +142,7 @@ private final class LoadRun: Sendable {
         guard let own = hash(json["hash"]), let parent = hash(json["parentHash"]),
             let number = quantity(json["number"]?.string),
             let transactions = json["transactions"]?.array
-        else { throw RPCClient.Failure(description: "no block") }
+        else { throw RPCClient.Failure(description: "the response is not a block") }
         let isNew = !ledger.withLock { $0.knows(own) }
         return LoadLedger.Block(
             hash: own, parent: parent, number: number, transactions: isNew ? transactions.compactMap(hash) : [])

@@ -21,13 +21,13 @@ extension ClusterOptions {
         let refused = Self.simulatedOnly.filter(scenario.given.contains) + kinds.map { "the fault '\($0)'" }
         guard refused.isEmpty else {
             throw .options(
-                "\(scenario.name) has \(refused.joined(separator: ", ")), which only the simulator can do; "
+                "\(scenario.name) has \(refused.joined(separator: ", ")), which only the simulator supports; "
                     + "remove that, or use '\(command) simulate'")
         }
         guard scenario.nodes <= Self.maxNodes, scenario.signers <= min(Self.maxSigners, scenario.nodes) else {
             throw .options(
-                "\(scenario.name) has \(scenario.nodes) nodes and \(scenario.signers) signers; a cluster has up to "
-                    + "\(Self.maxNodes) nodes, and up to \(Self.maxSigners) of them sign")
+                "\(scenario.name) has \(scenario.nodes) nodes and \(scenario.signers) signers; a cluster supports up to "
+                    + "\(Self.maxNodes) nodes and \(Self.maxSigners) signers")
         }
         (nodes, signers, blockTime) = (scenario.nodes, scenario.signers, UInt64(scenario.period))
         (consensus, maxPeers, links) = (scenario.consensus.title, scenario.maxPeers, scenario.links)

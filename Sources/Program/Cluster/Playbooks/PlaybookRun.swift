@@ -47,7 +47,8 @@ package final class PlaybookRun: Sendable {
         let (root, isTemporary) = (cluster.layout.root, options.datadir == nil)
         var outcome: Outcome?
         guard let control = ControlServer() else {
-            throw ClusterError.control("\(UnixSocket.folder) can't be used; make it a folder that only you may enter")
+            throw ClusterError.control(
+                "\(UnixSocket.folder) can't be used; it must be a directory that you own, with mode 0700")
         }
         let config: ChainConfig = cluster.layout.network.genesis.config
         let playing = Task {

@@ -6,7 +6,7 @@ import Foundation
 package enum PublicAddresses {
     /// Completes a sentence about a setting that needs them.
     package static let requirement: String =
-        "which needs the programs unshare and ip (Debian: iproute2), and permission to create a network namespace"
+        "which needs the commands unshare and ip (Debian: iproute2), and permission to create a network namespace"
 
     /// It is set inside the namespace. Names that begin with STARLING_ are settings.
     private static let marker: String = "IN_STARLING_NAMESPACE"

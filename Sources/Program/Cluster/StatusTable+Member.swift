@@ -1,0 +1,27 @@
+extension StatusTable.Row {
+    /// The row of one of the cluster's own nodes.
+    ///
+    /// - Parameters:
+    ///   - status: the node's latest status; nil if it has stopped responding.
+    ///   - isClusterUp: whether all nodes have started once.
+    init(_ node: ClusterLayout.Node, _ member: ClusterMember, status: PolledStatus?, isClusterUp: Bool) {
+        self.init(name: node.name, level: .up, state: "up", port: node.httpPort)
+        switch member.state {
+        case .waiting: (level, state) = (.starting, "waiting")
+        case .starting where isClusterUp && member.isSuspended, .running where member.isSuspended:
+            (level, state) = (.away, "paused")
+        case .starting: (level, state) = (.starting, "starting")
+        case .stopping: (level, state) = (.away, "stopping")
+        case .stopped: (level, state) = (.away, "stopped")
+        case .dead(let ending, let lastLine): (level, state, note) = (.dead, "dead", "\(ending): \(lastLine)")
+        case .running:
+            guard let status else {
+                (level, state) = (.silent, "no answer")
+                return
+            }
+            if status.isSyncing { state = "syncing" }
+            (height, hash, peers) = (status.number, status.hash, status.peers)
+            (pending, queued) = (status.pending, status.queued)
+        }
+    }
+}
