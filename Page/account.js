@@ -1,40 +1,58 @@
-// One account: what it has, and if it is a contract, its code and logs.
+// One account: its balance and transactions, and a contract's code and logs.
 
 import { keep, make, say } from "./dom.js";
 import { count, ether, number, size } from "./format.js";
+import { AccountHistory } from "./history.js";
 import { account as accountLink, block, transaction } from "./links.js";
+import { pager } from "./pager.js";
 import { folded, note, row, section, table } from "./parts.js";
 import { given } from "./rpc.js";
 import { logs } from "./logs.js";
 
-/** There is no list of an account's transactions, so the newest blocks are searched. */
-const searched = 40;
 const searchedForLogs = 1000;
-const columns = [["Transaction"], ["Block"], ["With"], ["Value", "number"]];
+const columns = [["Transaction"], ["Block"], ["Counterparty"], ["Value", "number"]];
 
-const hexadecimal = (height) => `0x${Math.max(0, height).toString(16)}`;
+const line = (name) => (item) => {
+  const isSender = item.from === name;
+  const other = isSender ? item.to : item.from;
+  return row(columns, [transaction(item.hash), block(Number(item.blockNumber)), [isSender ? "to " : "from ", other ? accountLink(other) : "a new contract"], ether(item.value)]);
+};
 
-function line(name) {
-  return ({ item }) => {
-    const isSender = item.from === name;
-    const other = isSender ? item.to : item.from;
-    return row(columns, [transaction(item.hash), block(Number(item.blockNumber)), [isSender ? "to " : "from ", other ? accountLink(other) : "a new contract"], ether(item.value)]);
+/** The paginated transactions. `follow(height)` keeps the first page at the head; older pages stay as they are. */
+function transactions(connection, name) {
+  const history = new AccountHistory(connection, name);
+  const [{ body, element: list }, none] = [table("Transactions", columns), note("")];
+  // The cursors of the pages after the first, up to the one that is shown.
+  let [cursors, next, head, request] = [[], null, 0, 0];
+  const show = async (wanted) => {
+    const [turn, start] = [++request, wanted.at(-1) ?? { height: head, skip: 0 }];
+    const page = await history.page(start);
+    if (turn !== request) return;
+    [cursors, next] = [wanted, page.next];
+    keep(body, page.items, (item) => `${item.blockHash} ${item.hash}`, line(name));
+    list.hidden = page.items.length === 0;
+    say(none, page.items.length ? "" : "No transactions in these blocks.");
+    controls.update(`Page ${cursors.length + 1}, blocks ${number(page.lowest)}–${number(start.height)}`, cursors.length > 0, next !== null);
   };
-}
-
-/** The newest transactions from or to an address. */
-async function dealings(connection, name, head) {
-  const heights = Array.from({ length: Math.min(searched, head + 1) }, (_, index) => head - index);
-  const blocks = await connection.batch(heights.map((height) => ["eth_getBlockByNumber", hexadecimal(height), true]));
-  return blocks.flatMap((block) => [...(given(block)?.transactions ?? [])].reverse()).filter((item) => item.from === name || item.to === name).map((item) => ({ item }));
+  let turning = 0;
+  const controls = pager(["Newer", "Older"], (step) => {
+    turning++;
+    show(step > 0 ? [...cursors, next] : cursors.slice(0, -1)).catch((error) => say(none, error.message)).finally(() => turning--);
+  });
+  const element = section("Transactions", controls, list, none);
+  element.follow = async (height) => {
+    head = height;
+    if (cursors.length === 0 && !turning) await show([]);
+  };
+  return element;
 }
 
 export async function open({ connection, name: typed }) {
   const name = typed.toLowerCase();
-  const head = Number(await connection.call("eth_blockNumber"));
-  const [code, found] = (await connection.batch([["eth_getCode", name, "latest"], ["eth_getLogs", { address: name, fromBlock: hexadecimal(head - searchedForLogs), toBlock: "latest" }]])).map((answer) => given(answer));
+  const fromBlock = `0x${Math.max(0, Number(await connection.call("eth_blockNumber")) - searchedForLogs).toString(16)}`;
+  const [code, found] = (await connection.batch([["eth_getCode", name, "latest"], ["eth_getLogs", { address: name, fromBlock, toBlock: "latest" }]])).map((answer) => given(answer));
   const isContract = code !== null && code !== "0x";
-  const [balance, lead, { body, element: list }, none] = [make("h1"), make("p", { class: "lead" }), table("Transactions", columns), note(`None in the last ${Math.min(searched, head + 1)} blocks.`)];
+  const [balance, lead, history] = [make("h1"), make("p", { class: "lead" }), transactions(connection, name)];
   let seen = -1;
   const refresh = async () => {
     const answers = await connection.batch([["eth_blockNumber"], ["eth_getBalance", name, "latest"], ["eth_getTransactionCount", name, "latest"]]);
@@ -42,20 +60,16 @@ export async function open({ connection, name: typed }) {
     if (Number(height) === seen) return;
     seen = Number(height);
     say(balance, amount === null ? "–" : ether(amount));
-    say(lead, nonce === null ? "This node doesn't know the state of accounts." : isContract ? "A contract" : `An account that has sent ${count(Number(nonce), "transaction")}`);
-    const items = await dealings(connection, name, seen);
-    keep(body, items.slice(0, 50), ({ item }) => item.hash, line(name));
-    list.hidden = items.length === 0;
-    none.hidden = items.length > 0;
+    say(lead, nonce === null ? "This node has no account state." : isContract ? "Contract" : `Externally owned account · ${count(Number(nonce), "transaction")} sent`);
+    await history.follow(seen);
   };
   await refresh();
   document.title = `Account ${name.slice(0, 8)}…`;
   const element = make(
     "article", {},
-    balance, lead, make("p", { class: "hex" }, name),
-    section("Newest transactions", list, none),
-    found?.length ? section("Logs", logs(found.slice(-50).reverse(), true)) : null,
-    isContract ? section("Code", folded(`${number(size(code))} bytes`, code)) : null,
+    balance, lead, make("p", { class: "hex" }, name), history,
+    found?.length ? section(`Logs in the last ${number(searchedForLogs)} blocks`, logs(found.toReversed(), true)) : null,
+    isContract ? section("Bytecode", folded(`${number(size(code))} bytes`, code)) : null,
   );
   return { element, refresh };
 }

@@ -18,7 +18,7 @@ const views = { network, node, chain, block, tx: transaction, account };
 const [main, trouble, navigation, field] = ["main", "#trouble", "nav", "input"].map((name) => document.querySelector(name));
 
 const cluster = await network.cluster((error) => {
-  say(trouble, `No answer yet: ${error.message}`);
+  say(trouble, `Waiting for the cluster: ${error.message}`);
   return new Promise((resolve) => setTimeout(resolve, 1000));
 });
 say(trouble, "");
@@ -42,13 +42,13 @@ async function show() {
   for (const link of navigation.children) set(link, "aria-current", link.view === view ? "page" : link.view === "chain" && !["network", "node"].includes(view) ? "true" : null);
   let next;
   try {
-    next = await views[view].open({ connection: connection(at), name, cluster });
+    next = await views[view].open({ connection: connection(at), connectionTo: connection, name, cluster });
   } catch (error) {
-    next = { element: make("article", {}, make("h1", {}, "That can't be shown"), note(error.message)), isPassing: true };
+    next = { element: make("article", {}, make("h1", {}, "Unable to load this view"), note(error.message)), isPassing: true };
   }
   // Somebody may have gone on meanwhile.
   if (turn !== visit) return;
-  if (at && view !== "node") next.element.append(note(`The chain as ${at} has it.`));
+  if (at && view !== "node") next.element.append(note(`Data from ${at}.`));
   shown = next;
   main.replaceChildren(next.element);
 }
@@ -61,7 +61,7 @@ async function beat() {
       else await shown.refresh?.();
       say(trouble, "");
     } catch (error) {
-      if (!trouble.textContent) say(trouble, `No answer since ${new Date().toLocaleTimeString("en", { hour12: false })}. ${error.message}`);
+      if (!trouble.textContent) say(trouble, `No response since ${new Date().toLocaleTimeString("en", { hour12: false })}. ${error.message}`);
     }
   }
   setTimeout(beat, Math.max(200, 1000 - (performance.now() - begun)));
@@ -93,7 +93,7 @@ addEventListener("keydown", (event) => {
 document.querySelector("form").addEventListener("submit", async (event) => {
   event.preventDefault();
   const found = await find(connection(destination().at), field.value);
-  field.setCustomValidity(found ? "" : "Type the number of a block, a hash, or an address.");
+  field.setCustomValidity(found ? "" : "Enter a block number, a hash or an address.");
   if (!found) return field.reportValidity();
   field.value = "";
   field.blur();

@@ -2,12 +2,13 @@
 
 import { make } from "./dom.js";
 import { ago, count, ether, moment, number, size } from "./format.js";
-import { account, blockHash, link, transaction } from "./links.js";
+import { account, blockHash, link, proposer, transaction } from "./links.js";
+import { paginate } from "./pager.js";
 import { facts, folded, note, row, section, table } from "./parts.js";
+import { isInTurn, proposers, round } from "./proposers.js";
 import { given } from "./rpc.js";
 
 const columns = [["Transaction"], ["From", "wide"], ["To"], ["Value", "number"], ["Gas used", "number wide"]];
-const shown = 500;
 
 async function find(connection, name) {
   if (/^0x[0-9a-f]{64}$/i.test(name)) return connection.call("eth_getBlockByHash", name, true);
@@ -30,16 +31,16 @@ function readable(hex) {
   return isText ? String.fromCharCode(...bytes) : null;
 }
 
-export async function open({ connection, name }) {
+export async function open({ connection, name, cluster }) {
   const item = await find(connection, name);
-  if (!item) return { element: make("article", {}, make("h1", {}, "No such block"), note(`The chain has no block ${name}.`)) };
+  if (!item) return { element: make("article", {}, make("h1", {}, "Block not found"), note(`The chain has no block ${name}.`)) };
   const height = Number(item.number);
   const [receiptList, canonical] = await connection.batch([["eth_getBlockReceipts", item.hash], ["eth_getBlockByNumber", item.number, false]]);
   const receipts = new Map((given(receiptList) ?? []).map((receipt) => [receipt.transactionHash, receipt]));
   const isReplaced = given(canonical) && given(canonical).hash !== item.hash;
   const { body, element: list } = table("Transactions", columns);
-  body.append(...item.transactions.slice(0, shown).map(line(receipts)));
-  const more = item.transactions.length - shown;
+  const pages = paginate(body, item.transactions, line(receipts));
+  const [producer] = await proposers(connection, [item]);
   document.title = `Block ${number(height)}`;
   const element = make(
     "article", {},
@@ -48,26 +49,28 @@ export async function open({ connection, name }) {
       "p", { class: "lead" }, `${ago(Number(item.timestamp))} · ${count(item.transactions.length, "transaction")} · `,
       height > 0 ? link("block", String(height - 1), "previous", { rel: "prev" }) : null, height > 0 ? " · " : null, link("block", String(height + 1), "next", { rel: "next" }),
     ),
-    isReplaced ? make("p", { class: "bad" }, "Another block has taken its place: this one isn't in the chain.") : null,
-    item.transactions.length ? section("Transactions", list, more > 0 ? note(`and ${number(more)} more`) : null) : null,
+    isReplaced ? make("p", { class: "bad" }, "This block is not canonical: another block is at this height.") : null,
     section(
-      "Facts",
+      "Details",
       facts([
         ["Hash", make("span", { class: "hex" }, item.hash)],
         ["Parent", height > 0 ? blockHash(item.parentHash, true) : null],
-        ["Time", moment(Number(item.timestamp))],
-        ["Fees to", BigInt(item.miner) ? account(item.miner, true) : null],
-        ["Gas", `${number(Number(item.gasUsed))} of ${number(Number(item.gasLimit))}`],
+        ["Proposer", proposer(producer, cluster, true)],
+        ["Round", round(item)],
+        ["Turn", isInTurn(item) === null ? null : isInTurn(item) ? "in turn" : "out of turn"],
+        ["Timestamp", moment(Number(item.timestamp))],
+        ["Fee recipient", BigInt(item.miner) && isInTurn(item) === null ? account(item.miner, true) : null],
+        ["Gas used", `${number(Number(item.gasUsed))} of ${number(Number(item.gasLimit))}`],
         ["Base fee", item.baseFeePerGas ? ether(item.baseFeePerGas) : null],
         ["Size", `${number(Number(item.size))} bytes`],
         ["State root", make("span", { class: "hex" }, item.stateRoot)],
         ["Extra data", readable(item.extraData) ?? `${size(item.extraData)} bytes`],
         ["Withdrawals", item.withdrawals?.length ? number(item.withdrawals.length) : null],
       ]),
-      folded("As JSON", JSON.stringify({ ...item, transactions: item.transactions.map(({ hash }) => hash) }, null, 2)),
+      folded("Raw JSON", JSON.stringify({ ...item, transactions: item.transactions.map(({ hash }) => hash) }, null, 2)),
     ),
+    item.transactions.length ? section("Transactions", pages, list) : null,
   );
-  // The next block, and the age, come while one looks.
   return { element };
 }
 

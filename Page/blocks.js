@@ -2,6 +2,7 @@
 
 import { given } from "./rpc.js";
 import { quantity } from "./format.js";
+import { isInTurn, proposers, round } from "./proposers.js";
 
 const kept = 60;
 
@@ -28,7 +29,8 @@ export class Blocks {
       if (missing.length === 0) break;
       const answers = await this.#connection.batch(missing.map((at) => ["eth_getBlockByNumber", hexadecimal(at), false]));
       const blocks = answers.map((answer) => given(answer)).filter(Boolean);
-      for (const block of blocks) byHeight.set(Number(block.number), digest(block));
+      const addresses = await proposers(this.#connection, blocks);
+      blocks.forEach((block, index) => byHeight.set(Number(block.number), digest(block, addresses[index])));
       const torn = [...byHeight.values()].filter(({ height, parent }) => byHeight.has(height - 1) && byHeight.get(height - 1).hash !== parent);
       if (torn.length === 0 || blocks.length < missing.length) break;
       for (const { height } of torn) for (let step = 1; step <= reach; step++) byHeight.delete(height - step);
@@ -36,20 +38,20 @@ export class Blocks {
     this.list = [...byHeight.values()].filter((block) => block.height >= lowest && block.height <= height).sort((a, b) => b.height - a.height);
   }
 
-  /** Transactions a second over the last minute of the chain; null without blocks. */
+  /** Transactions per second over the last 10 s, or the last block if that took longer. It falls to 0 in a stall. Null without blocks. */
   get pace() {
-    if (this.list.length < 2) return null;
-    const last = this.list[0].time;
-    const recent = this.list.filter((block) => block.time > last - 60);
-    // The genesis block has any time.
-    const before = this.list.slice(recent.length).find((block) => block.height > 0);
-    const seconds = before ? last - before.time : last - recent.at(-1).time;
-    const counted = before ? recent : recent.slice(0, -1);
-    return counted.reduce((sum, block) => sum + block.transactions.length, 0) / Math.max(1, seconds);
+    // The genesis block has an arbitrary timestamp.
+    const blocks = this.list.filter((block) => block.height > 0);
+    if (blocks.length < 2) return null;
+    const [head, now] = [blocks[0], Date.now() / 1000];
+    const before = blocks.find((block) => block.time <= head.time - 10) ?? blocks.at(-1);
+    const seconds = Math.max(1, head.time - before.time);
+    if (now - head.time > Math.max(10, (3 * seconds) / (head.height - before.height))) return 0;
+    return blocks.filter((block) => block.height > before.height).reduce((sum, block) => sum + block.transactions.length, 0) / seconds;
   }
 }
 
-const digest = (block) => ({
+const digest = (block, proposer) => ({
   height: Number(block.number),
   hash: block.hash,
   parent: block.parentHash,
@@ -58,4 +60,9 @@ const digest = (block) => ({
   gasUsed: Number(block.gasUsed),
   gasLimit: Number(block.gasLimit),
   size: quantity(block.size),
+  proposer,
+  round: round(block),
+  isInTurn: isInTurn(block),
+  // Proof of work has no slots.
+  isMined: Number(block.difficulty) > 2 && Number(block.nonce) !== 0,
 });

@@ -20,13 +20,11 @@ function flat(call) {
   return found;
 }
 
-const kinds = { CALL: "calls", STATICCALL: "reads", DELEGATECALL: "runs the code of", CALLCODE: "runs the code of", CREATE: "creates", CREATE2: "creates", SELFDESTRUCT: "ends, and leaves all to" };
-
 function line([call, depth]) {
   const name = call.type.startsWith("CREATE") ? null : functionName(call.input);
   const why = call.error ? [call.error, call.revertReason].filter(Boolean).join(": ") : null;
   const element = make(
-    "li", { "aria-level": depth + 1 }, depth ? null : [account(call.from), " "], kinds[call.type] ?? call.type, " ", call.to ? account(call.to) : "nothing", name ? [" ", make("b", {}, name)] : null,
+    "li", { "aria-level": depth + 1 }, depth ? null : [account(call.from), " "], call.type, " ", call.to ? account(call.to) : "–", name ? [" ", make("b", {}, name)] : null,
     call.value && call.value !== "0x0" ? ` with ${ether(call.value)}` : null, make("small", {}, ` ${number(Number(call.gasUsed))} gas`), why ? make("span", { class: "bad" }, ` ${why}`) : null,
   );
   element.style.setProperty("--depth", Math.min(depth, 12));

@@ -1,9 +1,9 @@
-// A cluster as the page knows it: one snapshot a second, and requests to stop, start and disrupt nodes.
+// A cluster as the dashboard sees it: one snapshot a second, and requests to stop, start and disrupt nodes.
 
 const patience = 10000;
 
 /** What is missing of a node that doesn't answer. */
-const silent = { note: null, height: null, pending: null, branch: null };
+const silent = { condition: null, note: null, height: null, pending: null, branch: null };
 
 /** The key is in the address that the cluster has printed. It stays in this tab, and out of addresses that are sent on. */
 function takeKey() {
@@ -23,14 +23,16 @@ export class Cluster {
   async next() {
     const response = await fetch("/cluster", { signal: AbortSignal.timeout(patience) });
     if (!response.ok) throw new Error((await response.text()).trim());
-    const { nodes, blocks, faults } = await response.json();
-    this.state = { nodes: nodes.map((node) => ({ ...silent, ...node })), blocks, faults };
+    const snapshot = await response.json();
+    this.state = { ...snapshot, nodes: snapshot.nodes.map((node) => ({ ...silent, ...node })) };
     return this.state;
   }
 
-  /** The node that tells of the chain if the address names none: the first that is well. */
+  /** The node whose chain is shown if the URL names none: the first healthy one, or else the one with the highest block. */
   get speaker() {
-    return (this.state.nodes.find((node) => node.state === "up") ?? this.state.nodes[0]).name;
+    const { nodes } = this.state;
+    const healthy = nodes.find((node) => node.state === "up" && [null, "stalled"].includes(node.condition));
+    return (healthy ?? nodes.toSorted((a, b) => (b.height ?? -1) - (a.height ?? -1))[0]).name;
   }
 
   get canControl() {

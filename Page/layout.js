@@ -19,7 +19,7 @@ const circle = (count) =>
  * @param {number[][]} neighbours the neighbours of each node.
  * @param {{x: number, y: number}[]} before the places of these nodes until now; they move as little as is needed.
  */
-export function arrange(neighbours, before = null) {
+function arrange(neighbours, before = null) {
   const size = neighbours.length;
   if (size === 1) return [{ x: 0.5, y: 0.5 }];
   const places = before?.length === size ? before.map(({ x, y }) => ({ x: 2 * x - 1, y: 2 * y - 1 })) : circle(size);
@@ -36,6 +36,33 @@ export function arrange(neighbours, before = null) {
     });
   }
   return fit(places);
+}
+
+/**
+ * Arranges each side of a partition in its own vertical band. Nodes that are alone on their side share the last band.
+ *
+ * @param {number[]} sides the side of each node; all are 0 without a partition.
+ * @returns the `places`, and the horizontal positions of the `borders` between the bands.
+ */
+export function arrangeSides(neighbours, sides, before = null) {
+  const groups = [...Map.groupBy(sides.keys(), (node) => sides[node])].sort((a, b) => a[0] - b[0]).map(([, nodes]) => nodes);
+  if (groups.length === 1) return { places: arrange(neighbours, before), borders: [] };
+  const isBand = (nodes, index) => index === 0 || nodes.length > 1;
+  const bands = [...groups.filter(isBand), groups.filter((nodes, index) => !isBand(nodes, index)).flat()].filter((nodes) => nodes.length);
+  const weights = bands.map((nodes) => Math.sqrt(nodes.length));
+  const total = weights.reduce((sum, weight) => sum + weight);
+  const [places, borders] = [[], []];
+  let left = 0;
+  bands.forEach((nodes, band) => {
+    const width = weights[band] / total;
+    const local = nodes.map((node) => neighbours[node].map((other) => nodes.indexOf(other)).filter((index) => index >= 0));
+    const inner = nodes.length === 2 ? [{ x: 0.5, y: 0 }, { x: 0.5, y: 1 }] : arrange(local);
+    const [start, end] = [band === 0 ? 0 : 0.25, band === bands.length - 1 ? 1 : 0.75];
+    nodes.forEach((node, index) => (places[node] = { x: left + width * (start + (end - start) * inner[index].x), y: inner[index].y }));
+    if (band > 0) borders.push(left);
+    left += width;
+  });
+  return { places, borders };
 }
 
 /** What moves a node in one round (Fruchterman and Reingold, 1991). Many connections together pull like four. */

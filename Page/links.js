@@ -33,3 +33,9 @@ export const account = hexadecimal("account");
 export const transaction = hexadecimal("tx");
 export const blockHash = hexadecimal("block");
 export const block = (height) => link("block", String(height), number(height));
+
+/** A block's proposer: the node of the cluster that has this validator address, or else the account; null if it is unknown. */
+export function proposer(validator, cluster, isWhole = false) {
+  const node = cluster?.state.nodes.find((node) => node.validator === validator);
+  return validator && (node ? link("node", node.name, node.name) : account(validator, isWhole));
+}

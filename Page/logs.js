@@ -3,6 +3,7 @@
 import { make } from "./dom.js";
 import { brief, number } from "./format.js";
 import { account, block } from "./links.js";
+import { paginate } from "./pager.js";
 import { eventName } from "./signatures.js";
 
 /** A word of 32 bytes: an address if it looks like one, a small number, or the bytes. */
@@ -18,13 +19,15 @@ const maxWords = 8;
 
 /** @param {boolean} hasBlock whether each line says in which block the log is. */
 export function logs(list, hasBlock = false) {
-  return make("ol", { class: "log" }, list.map((log) => {
+  const element = make("ol", { class: "log" });
+  const pages = paginate(element, list, (log) => {
     const name = eventName(log.topics);
     const values = [...log.topics.slice(name ? 1 : 0), ...words(log.data)];
     const shown = values.slice(0, maxWords).flatMap((value) => [" ", word(value)]);
     return make(
       "li", {}, hasBlock ? [block(Number(log.blockNumber)), " "] : null, make("b", {}, name ?? "Event"), shown,
-      values.length > maxWords ? " …" : null, make("small", {}, " by ", account(log.address)),
+      values.length > maxWords ? " …" : null, make("small", {}, " emitted by ", account(log.address)),
     );
-  }));
+  });
+  return [pages, element];
 }

@@ -1,6 +1,6 @@
 // What several views are built of.
 
-import { make } from "./dom.js";
+import { make, say, set } from "./dom.js";
 
 export const section = (title, ...content) => make("section", {}, make("h2", {}, title), ...content);
 
@@ -23,6 +23,25 @@ export function table(label, columns) {
 
 /** A row for such a table, from a list of cells. */
 export const row = (columns, cells) => make("tr", {}, cells.map((cell, index) => make("td", { class: columns[index][1] }, cell)));
+
+/**
+ * Headline figures, each `[name, read]`. `refresh(state)` calls `read(state)`, which returns `[value, caption, CSS class]`, or null to
+ * hide the figure.
+ */
+export function figures(list) {
+  const tiles = list.map(([name]) => make("div", {}, make("dt", {}, name), make("dd", {}, make("b"), " ", make("small"))));
+  const element = make("dl", { class: "figures" }, tiles);
+  element.refresh = (state) =>
+    list.forEach(([, read], index) => {
+      const [found, [value, caption]] = [read(state), tiles[index].lastChild.children];
+      tiles[index].hidden = !found;
+      if (!found) return;
+      say(value, found[0]);
+      say(caption, found[1]);
+      set(value, "class", found[2] ?? null);
+    });
+  return element;
+}
 
 export const note = (text) => make("p", { class: "soft" }, text);
 

@@ -4,7 +4,7 @@ import { keep, make, say, set } from "./dom.js";
 import { ago, bytes, milliseconds, number } from "./format.js";
 import { row, section, table } from "./parts.js";
 
-const columns = [["Peer"], ["Address", "wide"], ["Block", "number"], ["Answers in", "number wide"], ["Received", "number wide"], ["Score", "number"]];
+const columns = [["Peer"], ["Address", "wide"], ["Block", "number"], ["Latency", "number wide"], ["Received", "number wide"], ["Score", "number"]];
 
 const latency = (peer) => {
   const seconds = peer.latency?.p50 ?? peer.reputation?.usefulness?.latency;
@@ -15,10 +15,10 @@ const offences = (peer) => (peer.reputation?.offences ?? []).map((part) => `${pa
 
 /** What stands out of a peer, in words. */
 function standing(peer) {
-  const way = { "hole-punching": "by hole punching", relay: "through a relay" }[peer.way];
-  const words = [way ?? (peer.network.inbound ? "it dialed" : "dialed by this node")];
+  const way = { "hole-punching": "hole-punched", relay: "relayed" }[peer.way];
+  const words = [way ?? (peer.network.inbound ? "inbound" : "outbound")];
   if (peer.network.trusted) words.push("trusted");
-  if (peer.network.static) words.push("kept");
+  if (peer.network.static) words.push("static");
   if (peer.reputation?.ignored) words.push("ignored");
   return [words.join(", "), offences(peer)].filter(Boolean).join(" · ");
 }
@@ -52,11 +52,11 @@ export function peers() {
 }
 
 /** The events that mean that there is one peer less, or one that isn't wanted. */
-const losses = { disconnected: "Disconnected", banned: "Banned", evicted: "Made room", sessionRefused: "Refused", rotated: "Exchanged" };
+const losses = { disconnected: "Disconnected", banned: "Banned", evicted: "Evicted", sessionRefused: "Refused", rotated: "Rotated out" };
 
 export function drops() {
   const list = make("ul", { class: "log" });
-  const element = section("Lately lost", list);
+  const element = section("Recent disconnects", list);
   element.refresh = ({ events, peers }) => {
     const lost = events.filter((event) => event.event in losses).slice(-8).reverse();
     element.hidden = lost.length === 0;

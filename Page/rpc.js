@@ -30,7 +30,7 @@ export class Connection {
     const found = new Map(answers.map((answer) => [answer.id, answer]));
     return requests.map(({ id }) => {
       const answer = found.get(id);
-      if (!answer) return new Refusal("no answer");
+      if (!answer) return new Refusal("no response");
       return answer.error ? new Refusal(answer.error.message) : answer.result;
     });
   }
@@ -56,7 +56,7 @@ export class Connection {
   #send(requests) {
     return new Promise((resolve, reject) => {
       const id = requests[0].id;
-      const timer = setTimeout(() => this.#settle(id, ({ reject }) => reject(new Error("no answer"))), patience);
+      const timer = setTimeout(() => this.#settle(id, ({ reject }) => reject(new Error("no response"))), patience);
       this.#waiting.set(id, { resolve, reject, timer });
       this.#socket.send(JSON.stringify(requests));
     });

@@ -6,7 +6,7 @@ import { section } from "./parts.js";
 
 const titles = {
   headers: "Headers", bodies: "Bodies", receipts: "Receipts", accessLists: "Access lists", blocks: "Blocks", accounts: "Accounts",
-  slots: "Storage", codes: "Codes", tries: "Tries", nodes: "Trie nodes", state: "State",
+  slots: "Storage", codes: "Bytecode", tries: "Tries", nodes: "Trie nodes", state: "State",
 };
 
 /** A stage as `[name, done, total, rate, seconds left]`. */
@@ -21,7 +21,7 @@ function bar([name]) {
   element.update = ([, done, total, rate, left]) => {
     progress.max = Math.max(1, total);
     progress.value = Math.min(done, total);
-    const parts = [`${number(done)} of ${number(total)}`, rate ? `${rough(rate)} a second` : null, left ? `${duration(left)} left` : null];
+    const parts = [`${number(done)} of ${number(total)}`, rate ? `${rough(rate)}/s` : null, left ? `${duration(left)} left` : null];
     say(words, parts.filter(Boolean).join(" · "));
   };
   return element;
@@ -29,7 +29,7 @@ function bar([name]) {
 
 export function stages() {
   const list = make("ul", { class: "stages" });
-  const element = section("Catching up", list);
+  const element = section("Sync progress", list);
   element.refresh = ({ sync }) => {
     element.hidden = !sync;
     if (sync) keep(list, stagesOf(sync), ([name]) => name, bar);

@@ -1,19 +1,19 @@
-// What a node has sent, by what it was for.
+// A node's upload by traffic class.
 
 import { keep, make, say } from "./dom.js";
 import { bytes, count, number } from "./format.js";
 import { note, section } from "./parts.js";
 
-const titles = { control: "Connections and consensus", relay: "Passed on", serving: "Answers to requests" };
+const titles = { control: "Control and consensus", relay: "Gossip", serving: "Responses" };
 
 const heldBack = {
-  relayDelayed: "delayed", relayDropped: "dropped", blocksAnnouncedOnly: "blocks only announced", requestsDelayed: "requests delayed",
-  answersLimited: "answers shortened", answersEmptied: "answers left empty",
+  relayDelayed: "gossip messages delayed", relayDropped: "gossip messages dropped", blocksAnnouncedOnly: "blocks announced instead of sent", requestsDelayed: "requests delayed",
+  answersLimited: "responses truncated", answersEmptied: "empty responses",
 };
 
 export function traffic() {
   const [bar, list, held] = [make("div", { class: "shares", "aria-hidden": "true" }), make("ul", { class: "legend" }), note("")];
-  const element = section("Sent since the start", bar, list, held);
+  const element = section("Upload since startup", bar, list, held);
   element.refresh = ({ bandwidth }) => {
     element.hidden = !bandwidth;
     if (!bandwidth) return;
@@ -31,7 +31,7 @@ export function traffic() {
       return line;
     });
     const words = Object.entries(bandwidth.heldBack).filter(([, value]) => Number(value) > 0).map(([name, value]) => `${number(Number(value))} ${heldBack[name] ?? name}`);
-    say(held, words.length ? `By the upload limits: ${words.join(", ")}.` : "");
+    say(held, words.length ? `Upload throttling: ${words.join(", ")}.` : "");
   };
   return element;
 }

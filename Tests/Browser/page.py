@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What is in the page after its scripts have run, in headless Chromium: the network, a node, and the chain.
+"""Tests the dashboard in headless Chromium: the network, a node, the chain, pagination, faults and a stall.
 
     python page.py PATH-OF-STARLING
 """
@@ -57,25 +57,72 @@ def refused_call(cluster):
     return contract, refusal["transactionHash"].to_0x_hex()
 
 
+def evaluate(browser, expression):
+    return browser.ask("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)["result"].get("value")
+
+
+def check_pagination(cluster, browser, page):
+    """Sends 120 transfers in one batch, so that one of at most two blocks has more than a page of them."""
+    account = Account.from_key(cluster["accounts"][1]["privateKey"])
+    fields = {"chainId": cluster["chainId"], "gas": 21_000, "gasPrice": 20 * 10**9, "to": account.address, "value": 1}
+    signed = [account.sign_transaction({**fields, "nonce": nonce}) for nonce in range(120)]
+    client = connect(cluster["nodes"][0]["rpc"])
+    client.provider.make_batch_request([("eth_sendRawTransaction", [one.raw_transaction.to_0x_hex()]) for one in signed])
+    first = client.eth.wait_for_transaction_receipt(signed[-1].hash)["blockNumber"]
+    # Clique often replaces its newest block.
+    wait_for(lambda: client.eth.block_number >= first + 2, "the transfers are buried")
+    height = client.eth.wait_for_transaction_receipt(signed[-1].hash)["blockNumber"]
+
+    def shown(view):
+        return [link.split("/")[-1].split("?")[0] for link in view.links if link.startswith("#/tx/")]
+
+    forward = "document.querySelector('.pager button:last-child').click()"
+    found = shown(browser.look(f"{page}#/account/{account.address}?at=node1", "Page 1"))
+    for number in [2, 3]:
+        evaluate(browser, forward)
+        found += shown(browser.see(f"Page {number}"))
+    assert found == [one.hash.to_0x_hex() for one in reversed(signed)], "each transaction is listed once, the newest first"
+
+    blocks = [client.eth.get_block(number) for number in range(max(1, height - 3), height + 1)]
+    block = max(blocks, key=lambda one: len(one["transactions"]))
+    hashes = [one.to_0x_hex() for one in block["transactions"]]
+    assert shown(browser.look(f"{page}#/block/{block['hash'].to_0x_hex()}?at=node1", f"1–50 of {len(hashes)}")) == hashes[:50]
+    evaluate(browser, forward)
+    assert shown(browser.see("51–")) == hashes[50:100]
+
+
+def check_bft_round(browser):
+    """The round in a QBFT header with four validators, a vote and no seals, for each RLP form of a number."""
+    before = f"a0{'00' * 32}f854{('94' + '11' * 20) * 4}d794{'22' * 20}81ff"
+    mix_hash = "0x" + b"ctical byzantine fault tolerance".hex()
+    for encoded, expected in [("80", 0), ("03", 3), ("820100", 256)]:
+        items = f"{before}{encoded}c0"
+        block = json.dumps({"number": "0x5", "mixHash": mix_hash, "extraData": f"0xf8{len(items) // 2:02x}{items}"})
+        assert evaluate(browser, f"import('/page/proposers.js').then((module) => module.round({block}))") == expected
+
+
 def check(cluster, browser):
     page, key = cluster["page"].split("#key=")
-    network = browser.look(page, "4 nodes agree on block", "The way of block", "made it")
+    network = browser.look(page, "4 nodes agree on block", "Clique · 4 signers", "propagation", "Head age", " turn")
     assert network.elements["circle"] >= 4, "the network is drawn"
 
     contract, call = refused_call(cluster)
     for base in [page, cluster["nodes"][1]["rpc"] + "/"]:
         found = browser.look(f"{base}#/tx/{call}", "Failed in block", REASON)
         assert "img" not in found.elements, "the text of a contract stays text"
-    browser.look(f"{page}#/account/{contract}", "A contract", "144 bytes")
-    browser.look(f"{page}#/block/1", "Block 1", "previous")
-    node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Sent since the start")
+    browser.look(f"{page}#/account/{contract}", "Contract", "144 bytes")
+    browser.look(f"{page}#/block/1", "Block 1", "previous", "Proposer node")
+    node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Upload since startup")
     assert "#/chain" in node.links
+    check_pagination(cluster, browser, page)
+    check_bft_round(browser)
 
     assert ask(page, {"fault": {"kind": "kill", "nodes": ["1"]}, "key": "other"}) == 409
-    browser.look(cluster["page"], "Faults", "begin")
+    browser.look(cluster["page"], "Faults", "inject")
     typed = "document.querySelector('.faults input').value = '4'; document.querySelector('.faults form button').click()"
     browser.ask("Runtime.evaluate", expression=typed)
-    browser.see("partition: node4 | the others")
+    browser.see("partition: node4 | the others", "node4 is cut off", "blocked link")
+    assert evaluate(browser, "document.querySelectorAll('.borders path').length") == 1, "the partition is drawn"
     browser.ask("Runtime.evaluate", expression="document.querySelector('.faults li button').click()")
     wait_for(lambda: "the others" not in browser.see().text, "the fault ends")
 
@@ -84,6 +131,9 @@ def check(cluster, browser):
     assert ask(page, {**wish, "key": "other"}) == 409
     assert ask(page, wish) == 200
     browser.look(page, "3 of 4 nodes agree", "node3 is stopped")
+    assert ask(page, {**wish, "node": "node4"}) == 200
+    stalled = browser.see("Chain stalled at block", "Clique needs 3 of 4 signers, but only 2 are running (node3-4 stopped)")
+    assert "agree" not in stalled.text and "node1 stalled" in stalled.text, stalled.text
 
 
 def main():

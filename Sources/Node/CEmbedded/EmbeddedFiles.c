@@ -76,6 +76,9 @@ static const uint8_t page_calls_js[] = {
 static const uint8_t page_chain_js[] = {
 #embed "../../../Page/chain.js"
 };
+static const uint8_t page_chart_js[] = {
+#embed "../../../Page/chart.js"
+};
 static const uint8_t page_cluster_js[] = {
 #embed "../../../Page/cluster.js"
 };
@@ -90,6 +93,9 @@ static const uint8_t page_format_js[] = {
 };
 static const uint8_t page_graph_js[] = {
 #embed "../../../Page/graph.js"
+};
+static const uint8_t page_history_js[] = {
+#embed "../../../Page/history.js"
 };
 static const uint8_t page_icon_svg[] = {
 #embed "../../../Page/icon.svg"
@@ -115,6 +121,9 @@ static const uint8_t page_node_js[] = {
 static const uint8_t page_opinions_js[] = {
 #embed "../../../Page/opinions.js"
 };
+static const uint8_t page_pager_js[] = {
+#embed "../../../Page/pager.js"
+};
 static const uint8_t page_parts_js[] = {
 #embed "../../../Page/parts.js"
 };
@@ -123,6 +132,12 @@ static const uint8_t page_peers_js[] = {
 };
 static const uint8_t page_plot_js[] = {
 #embed "../../../Page/plot.js"
+};
+static const uint8_t page_proposers_js[] = {
+#embed "../../../Page/proposers.js"
+};
+static const uint8_t page_recent_js[] = {
+#embed "../../../Page/recent.js"
 };
 static const uint8_t page_rpc_js[] = {
 #embed "../../../Page/rpc.js"
@@ -147,6 +162,9 @@ static const uint8_t page_traffic_js[] = {
 };
 static const uint8_t page_transaction_js[] = {
 #embed "../../../Page/transaction.js"
+};
+static const uint8_t page_vitals_js[] = {
+#embed "../../../Page/vitals.js"
 };
 static const uint8_t page_watch_js[] = {
 #embed "../../../Page/watch.js"
@@ -288,11 +306,13 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/blocks.js", page_blocks_js),
     FILE_AT("Page/calls.js", page_calls_js),
     FILE_AT("Page/chain.js", page_chain_js),
+    FILE_AT("Page/chart.js", page_chart_js),
     FILE_AT("Page/cluster.js", page_cluster_js),
     FILE_AT("Page/dom.js", page_dom_js),
     FILE_AT("Page/faults.js", page_faults_js),
     FILE_AT("Page/format.js", page_format_js),
     FILE_AT("Page/graph.js", page_graph_js),
+    FILE_AT("Page/history.js", page_history_js),
     FILE_AT("Page/icon.svg", page_icon_svg),
     FILE_AT("Page/index.html", page_index_html),
     FILE_AT("Page/layout.js", page_layout_js),
@@ -301,9 +321,12 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/network.js", page_network_js),
     FILE_AT("Page/node.js", page_node_js),
     FILE_AT("Page/opinions.js", page_opinions_js),
+    FILE_AT("Page/pager.js", page_pager_js),
     FILE_AT("Page/parts.js", page_parts_js),
     FILE_AT("Page/peers.js", page_peers_js),
     FILE_AT("Page/plot.js", page_plot_js),
+    FILE_AT("Page/proposers.js", page_proposers_js),
+    FILE_AT("Page/recent.js", page_recent_js),
     FILE_AT("Page/rpc.js", page_rpc_js),
     FILE_AT("Page/search.js", page_search_js),
     FILE_AT("Page/signatures.js", page_signatures_js),
@@ -312,6 +335,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/style.css", page_style_css),
     FILE_AT("Page/traffic.js", page_traffic_js),
     FILE_AT("Page/transaction.js", page_transaction_js),
+    FILE_AT("Page/vitals.js", page_vitals_js),
     FILE_AT("Page/watch.js", page_watch_js),
     FILE_AT("Testnet/monitoring/starling-alerts.yml", monitoring_alerts_yml),
     FILE_AT("Testnet/playbooks/bad-region.json5", playbook_bad_region_json5),

@@ -19,6 +19,7 @@ extension RPCMethod {
             "starling_status", [],
             "The node at a glance: name, head, numbers of peers and of transactions in the pool, whether it syncs, uptime in seconds. "
                 + "`problems` are the reasons of `GET /health`, a sentence each. "
+                + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
                 + "`unknownFork` is a fork that other nodes know and this node's configuration doesn't, or null. "
                 + "`reach` says whether others can dial the node (docs/guides/nat.md); null on loopback and behind a proxy."
         ) { (context, _) async throws(RPCError) in
@@ -30,7 +31,7 @@ extension RPCMethod {
                 "totalDifficulty": .quantity(status.head.totalDifficulty),
                 "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
-                "sealing": .bool(profile.isSealing),
+                "sealing": .bool(profile.isSealing), "period": .optional(profile.period) { .quantity($0) },
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
                 "reach": .optional(node.reach) { .reach($0) },
