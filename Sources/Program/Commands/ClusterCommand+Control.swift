@@ -81,12 +81,13 @@ extension ClusterCommand {
 
         func run() async throws {
             let reply = try target.ask(ControlRequest(.status), parent)
+            if let stall = reply.stall { print("\(stall)") }
             print(reply.folder)
             for node in reply.nodes { print(Self.line(node)) }
         }
 
         private static func line(_ node: ControlReply.Node) -> String {
-            let start = node.name.padding(to: 10) + node.state.padding(to: 11)
+            let start = node.name.padding(to: 10) + (node.condition ?? node.state).padding(to: 11)
             if let note = node.note { return start + note }
             let pid = node.pid.map { "pid \($0)" } ?? "-"
             let height = node.height.map { "height \($0)" } ?? "-"

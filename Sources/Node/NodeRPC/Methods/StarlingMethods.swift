@@ -18,6 +18,7 @@ extension RPCMethod {
         RPCMethod(
             "starling_status", [],
             "Returns a node summary: name, head, peer count, pool size, sync state and uptime in seconds. "
+                + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
                 + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
                 + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
                 + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
@@ -30,7 +31,7 @@ extension RPCMethod {
                 "totalDifficulty": .quantity(status.head.totalDifficulty),
                 "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
-                "sealing": .bool(profile.isSealing),
+                "sealing": .bool(profile.isSealing), "period": .optional(profile.period) { .quantity($0) },
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
                 "reach": .optional(node.reach) { .reach($0) },
