@@ -18,6 +18,6 @@ struct Page: Sendable, CustomStringConvertible {
 
     static let ofModules = all(in: "Sources")
     static let forUsers =
-        ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"].compactMap(Page.init)
+        ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].compactMap(Page.init)
         + ["docs", "Examples", "Genesis", "Testnet", "Sources/Program/Starling"].flatMap(all)
 }
