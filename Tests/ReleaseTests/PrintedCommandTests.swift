@@ -5,7 +5,7 @@ import Testing
 
 @testable import Commands
 
-/// The commands that the pages for users print.
+/// Checks that the CLI accepts the commands in the manual. Tests/Docs also runs those of the README and the tutorials.
 @Suite("Commands in pages")
 struct PrintedCommandTests {
     private static let root = URL(fileURLWithPath: #filePath)
@@ -23,15 +23,33 @@ struct PrintedCommandTests {
         #expect(scenario.faults.count == 2 && scenario.adversaries.count == 1 && scenario.newcomers?.nodes == 2)
     }
 
-    /// The commands of `starling` in the blocks of code of a page, without their comments.
-    private static func commands(_ page: String) throws -> [String] {
+    /// Replacements for the reader's own values, and for consensus names that only the examples know.
+    private static let placeholders = [
+        "0xADDRESS1": "0x" + String(repeating: "1", count: 40),
+        "0xADDRESS2": "0x" + String(repeating: "2", count: 40),
+        "0xADDRESS3": "0x" + String(repeating: "3", count: 40),
+        "0xADDRESS4": "0x" + String(repeating: "4", count: 40),
+        "0xACCOUNT": "0x" + String(repeating: "5", count: 40),
+        "--consensus lottery": "", "--consensus relay": "",
+    ]
+
+    /// The arguments of each `starling` command in a page's shell blocks.
+    private static func commands(_ page: String) throws -> [[String]] {
         let blocks = try text(page).components(separatedBy: "```sh\n").dropFirst().compactMap {
             $0.components(separatedBy: "```").first
         }
-        return blocks.joined(separator: "\n").replacing("\\\n", with: " ").split(separator: "\n")
-            .flatMap { $0.split(separator: " #", maxSplits: 1)[0].split(separator: /[;&|]+/) }
-            .map { $0.trimmingCharacters(in: .whitespaces).replacing("./Tools/up", with: "starling cluster") }
-            .filter { $0.hasPrefix("starling ") }
+        let script = placeholders.reduce(blocks.joined(separator: "\n")) { $0.replacing($1.key, with: $1.value) }
+            .replacing("\\\n", with: " ").replacing("./Tools/up", with: "starling cluster")
+        var commands: [[String]] = [[]]
+        // A quoted argument, a comment, a separator or redirection, or a plain word.
+        for token in script.matches(of: /'([^']*)'|"([^"]*)"|(#.*|[\n;&|]|\d?>)|[^\s;&|]+/) {
+            if token.3 != nil {
+                commands.append([])
+            } else {
+                commands[commands.count - 1].append(String(token.1 ?? token.2 ?? token.0))
+            }
+        }
+        return commands.filter { $0.first == "starling" }.map { Array($0.dropFirst()) }
     }
 
     @Test(
@@ -44,18 +62,8 @@ struct PrintedCommandTests {
     func understood(_ page: String) throws {
         let commands = try Self.commands(page)
         #expect(!commands.isEmpty)
-        // Words that stand for the reader's own, and a consensus of the examples.
-        let values = [
-            "0xADDRESS1": "0x" + String(repeating: "1", count: 40),
-            "0xADDRESS2": "0x" + String(repeating: "2", count: 40),
-            "0xADDRESS3": "0x" + String(repeating: "3", count: 40),
-            "0xACCOUNT": "0x" + String(repeating: "4", count: 40),
-            "--consensus lottery": "", "--consensus relay": "",
-        ]
-        for command in commands where !command.hasSuffix("--help") {
-            let filled = values.reduce(command) { $0.replacing($1.key, with: $1.value) }
-            let words = filled.split(separator: " ").dropFirst().map(String.init)
-            #expect(throws: Never.self, "\(page): \(command)") { _ = try RootCommand.parseAsRoot(words) }
+        for arguments in commands where arguments.last != "--help" {
+            #expect(throws: Never.self, "\(page): \(arguments)") { _ = try RootCommand.parseAsRoot(arguments) }
         }
     }
 }
