@@ -48,6 +48,11 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "sidecar", "programs outside the node", maxBytes: 4096, seeds: Seeds.sidecar, run: fuzzSidecar),
         FuzzTarget("evm", "contracts of any code", maxBytes: 4096, seeds: Seeds.machine, run: fuzzMachine),
+        FuzzTarget(
+            "precompile", "every precompile with arbitrary input", maxBytes: 2048, seeds: Seeds.precompile,
+            run: fuzzPrecompile),
+        FuzzTarget(
+            "curves", "group laws, pairings and KZG openings", maxBytes: 160, seeds: Seeds.curves, run: fuzzCurves),
         FuzzTarget("node", "a whole node and all its inputs", maxBytes: 2048, seeds: Seeds.node, run: fuzzNode),
     ]
 }
