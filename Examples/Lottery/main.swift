@@ -1,6 +1,6 @@
 import Starling
 
-/// Each block draws who makes the next one: its hash puts the validators into a new order.
+/// Ranks the validators by a hash of the parent block and their address. The first one proposes the next block.
 enum Lottery: LeaderElection {
     static let name = CapabilityName("lottery", version: 1)
 
@@ -10,5 +10,5 @@ enum Lottery: LeaderElection {
     }
 }
 
-// The whole program `starling`, with one consensus more.
+// Runs the `starling` CLI with this consensus added.
 await StarlingProgram.main(consensus: [LeaderConsensus<Lottery>.self])
