@@ -30,7 +30,7 @@ tests:
           - exp_labels: {severity: critical, job: starling, node: node2}
             exp_annotations:
               summary: node2 has no new block since 10m 0s
-              description: Its log says why the chain stands still. Where blocks are made for transactions only, leave this alert out.
+              description: Its log says why the chain has stalled. If blocks are produced only on demand, remove this alert.
       - eval_time: 10m
         alertname: NodeBehind
         exp_alerts:

@@ -16,7 +16,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.node }} has no new block since {{ $value | humanizeDuration }}"
-          description: "Its log says why the chain stands still. Where blocks are made for transactions only, leave this alert out."
+          description: "Its log says why the chain has stalled. If blocks are produced only on demand, remove this alert."
       - alert: NodeBehind
         expr: starling_head_number < on (job) group_left () (max by (job) (starling_head_number) - 10)
         for: 5m
