@@ -55,7 +55,7 @@ class Engine:
         try:
             self.connection.request("POST", "/", json.dumps(body), headers)
             response = self.connection.getresponse()
-        except (http.client.RemoteDisconnected, ConnectionResetError):  # It was idle for too long.
+        except ConnectionError:  # It was idle for too long.
             self.connection.close()
             self.connection.request("POST", "/", json.dumps(body), headers)
             response = self.connection.getresponse()

@@ -10,8 +10,8 @@ one large contract that changes in every block. Then a node syncs from it:
 2. Once the node is synced, the chain is reorganized below its pivot.
 3. The consensus client skips 500 blocks.
 
-Starling and go-ethereum run this in turn, each after an undisturbed sync. Finally Starling runs it against a peer that has pruned its
-history. With a much smaller state than the default, the download ends before the pivot has moved ten times, and the run fails.
+Starling runs this against go-ethereum, and then against a Starling node that has pruned its history. Finally go-ethereum runs it,
+without the kills. With a much smaller state than the default, the download ends before the pivot has moved ten times, and the run fails.
 """
 
 import argparse
@@ -43,6 +43,8 @@ class Result:
     memory: float = 0
     disk: float = 0
     pivots: set[int] = field(default_factory=set)
+    # Pivot moves during the first sync. Only Starling reports its pivot.
+    moves: int | None = None
 
     def measure(self, node: Node) -> None:
         """Call it before each process of the node exits."""
@@ -52,7 +54,7 @@ class Result:
 
     def row(self) -> str:
         times = [f"{seconds:.0f} s" for seconds in self.times] + [""] * (3 - len(self.times))
-        cells = [self.name, *times, f"{self.cpu:.1f} s", f"{self.memory:.0f} MiB", f"{self.disk} MiB", str(max(0, len(self.pivots) - 1))]
+        cells = [self.name, *times, f"{self.cpu:.1f} s", f"{self.memory:.0f} MiB", f"{self.disk} MiB", str(self.moves or "")]
         return "| " + " | ".join(cells) + " |"
 
 
@@ -103,6 +105,8 @@ class Rehearsal(Network):
             shutil.move(builder.folder, kept)
         self.server = self.new_geth("server", *options, database=kept)
         self.chain = LargeChain(self.server, accounts, slots)
+        # The first blocks after a start may wait for a flush, which no measurement should include.
+        self.chain.grow(8)
         self.ok(f"go-ethereum {self.geth_version()} has {self.server.height} blocks, {accounts} accounts and {slots} slots")
 
     def slot(self, node: Node, result: Result) -> bool:
@@ -144,7 +148,7 @@ class Rehearsal(Network):
         self.follow(node, result, "an undisturbed sync")
         result.measure(node)
         node.stop()
-        if node.name.startswith("starling"):
+        if node.name == "starling":
             self.verify(node)
         self.import_cold(node)
         node.stop()
@@ -174,18 +178,29 @@ class Rehearsal(Network):
             times.append(time.monotonic() - began)
         self.ok(f"{node.name} imports a block of 1,000 slot writes from a cold disk in {statistics.median(times) * 1000:.0f} ms")
 
+    def use_pivot(self, node: Node, result: Result, reports_pivot: bool) -> None:
+        """Plays until the node has a new pivot, and has made progress for at least a second."""
+        height, seen, pivots = self.server.height, downloaded(node), len(result.pivots)
+
+        def is_done() -> bool:
+            has_moved = len(result.pivots) > pivots or not reports_pivot
+            return has_moved and self.server.height > height + 1 and downloaded(node) not in (0, seen)
+
+        self.play_until(node, result, is_done)
+
     def play(self, node: Node) -> Result:
         result, began = Result(node.name), time.monotonic()
+        is_ours = node.name.startswith("starling")
         for round_number in range(ROUNDS + 1):
-            # Each pivot is used for at least a second before the next pause.
-            height, seen = self.server.height, downloaded(node)
-            self.play_until(node, result, lambda: self.server.height > height + 1 and downloaded(node) not in (0, seen))  # noqa: B023
-            if round_number in KILLS:
+            self.use_pivot(node, result, is_ours)
+            # go-ethereum 1.17 doesn't start again if it stops during the snap sync of a custom chain.
+            if is_ours and round_number in KILLS:
                 result.measure(node)
                 node.kill()
                 node.launch(node.command, 120)
             self.chain.grow(100)
-        self.follow(node, result, "the pauses and kills", began)
+        self.follow(node, result, "the pauses", began)
+        result.moves = len(result.pivots) - 1 if is_ours else None
         # A pivot is at most 104 blocks below the head, and go-ethereum keeps 128 states.
         self.chain.head = self.server.block(hex(self.server.height - 120))["hash"]
         self.chain.grow(122)
@@ -193,34 +208,31 @@ class Rehearsal(Network):
         self.chain.grow(500)
         self.follow(node, result, "a gap of 500 blocks")
         result.measure(node)
+        print(result.row(), flush=True)
         return result
 
     def run_geth(self) -> list[Result]:
-        results = [self.sync(self.new_geth("go-ethereum-undisturbed", peer=self.server))]
-        if self.options.undisturbed:
-            return results
         geth = self.new_geth("go-ethereum", peer=self.server)
         try:
-            results.append(self.play(geth))
+            return [self.sync(geth) if self.options.undisturbed else self.play(geth)]
         except (AssertionError, RuntimeError) as error:
             print(f"go-ethereum hasn't finished: {error}", flush=True)
-        geth.stop()
-        return results
+            return []
 
     def run_starling(self) -> list[Result]:
-        results = [self.sync(self.new_starling("starling-undisturbed", self.server))]
-        if self.options.undisturbed:
-            return results
         first = self.new_starling("starling", self.server)
-        results.append(self.play(first))
+        if self.options.undisturbed:
+            return [self.sync(first)]
+        results = [self.play(first)]
         first.stop()
         # go-ethereum can't prune the history of a custom chain.
         first.launch([*first.command, "--history", "128"], 120)
         self.follow(first, Result(first.name), "a restart with pruning")
         self.chain.engines.append(engine(first))
-        results.append(self.play(self.new_starling("starling-pruned-peer", first)))
+        second = self.new_starling("starling-pruned-peer", first)
+        results.append(self.play(second))
         self.chain.engines.pop()
-        for node in self.nodes[-2:]:
+        for node in (first, second):
             node.stop()
         return results
 
@@ -242,7 +254,7 @@ def main() -> int:
     parser.add_argument("--slots", type=int, default=10_000_000)
     parser.add_argument("--keep", metavar="DIRECTORY", help="saves the built chain there, and reuses it in later runs")
     parser.add_argument("--only", choices=["starling", "go-ethereum"], help="syncs only this client")
-    parser.add_argument("--undisturbed", action="store_true", help="runs only the undisturbed syncs")
+    parser.add_argument("--undisturbed", action="store_true", help="measures a sync without pauses, kills and reorganizations")
     parser.add_argument("--timeout", type=int, default=900, help="seconds for each catch-up")
     options = parser.parse_args()
     if not os.environ.get("IS_IN_NAMESPACE"):
@@ -255,7 +267,8 @@ def main() -> int:
     print("\n| node | sync | reorganization | gap | CPU | peak memory | disk | pivot moves |\n|---|---|---|---|---|---|---|---|")
     print("\n".join(one.row() for one in ours + theirs))
     problems = [f"{one.name} needs more than {MAX_MEMORY} MiB" for one in ours if one.memory > MAX_MEMORY]
-    problems += [f"{one.name}'s pivot has moved fewer than {ROUNDS} times" for one in ours[1:] if len(one.pivots) <= ROUNDS]
+    disturbed = [] if options.undisturbed else ours
+    problems += [f"{one.name}'s pivot has moved fewer than {ROUNDS} times" for one in disturbed if (one.moves or 0) < ROUNDS]
     print("fails: " + "; ".join(problems) if problems else "passes")
     return bool(problems)
 
