@@ -69,7 +69,7 @@ struct FileHabitTests {
         )
         #expect(same == (0, ""))
         let refused = try shell("rm *; \"$0\" node --nodiscover --datadir \"$(printf 'k\\374hl')\"")
-        #expect(refused.status == 1 && refused.output.contains("isn't valid UTF-8"), "\(refused)")
+        #expect(refused.status == 1 && refused.output.contains("isn't UTF-8"), "\(refused)")
         #expect(folder.names.isEmpty)
     }
 
