@@ -41,7 +41,7 @@ struct CheckerTests {
             .offence(Self.id, .malformedMessage, score: 200),
         ])
         #expect(charged.facts == 2)
-        #expect(charged.firstFact?.description == "node4 charges node8 with protocolBreach at 1 s")
+        #expect(charged.firstFact?.description == "node4 penalizes node8 for protocolBreach at 1 s")
     }
 
     @Test(
@@ -83,7 +83,7 @@ struct CheckerTests {
                 "no honest node records an offence against another",
                 "no honest node disconnects another for an offence",
             ])
-        #expect(failed.allSatisfy { $0.found.contains("node4 charges node8 with protocolBreach") })
+        #expect(failed.allSatisfy { $0.found.contains("node4 penalizes node8 for protocolBreach") })
         #expect(report.exitCode == 3 && report.offencesAmongHonest["protocolBreach"] == 1)
     }
 
