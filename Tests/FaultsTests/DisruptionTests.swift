@@ -59,7 +59,7 @@ struct DisruptionTests {
 
     @Test func nothingIsIgnoredOrGuessed() {
         let mistakes: [(String, () throws -> Disruption)] = [
-            ("'delay' is for link", { try Self.fault(.partition, "1") { $0.delay = "1s" } }),
+            ("'delay' applies to link", { try Self.fault(.partition, "1") { $0.delay = "1s" } }),
             ("one side", { try Self.fault(.partition, "1,2", "2,3") }),
             ("other side", { try Self.fault(.partition, "all") }),
             ("name the nodes", { try Self.fault(.kill) }), ("needs a delay", { try Self.fault(.link, "1") }),

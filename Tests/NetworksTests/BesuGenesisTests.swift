@@ -197,7 +197,7 @@ struct BesuGenesisTests {
     @Test func extraDataOfAnotherConsensusIsRefused() throws {
         refuses(
             try BesuForm.quickstartQBFT.text().replacing(/"extraData": "[^"]*"/, with: #""extraData": "0x00""#),
-            "extraData must be RLP")
+            "extraData must be the RLP")
         let text = try BesuForm.londonAndPrague.text()
         refuses(text.replacing(/"mixHash": "[^"]*"/, with: "\"mixHash\": \"\(Hash32.zero)\""), "mixHash must be 0x6374")
         let twice = text.replacing(String(repeating: "2", count: 40), with: String(repeating: "1", count: 40))
