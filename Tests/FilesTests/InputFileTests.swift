@@ -93,6 +93,16 @@ struct InputFileTests {
         close(ends[0])
     }
 
+    @Test(arguments: [[0xff, 0xfe], [0xfe, 0xff], [0x41, 0], [0, 0x41]] as [[UInt8]])
+    func binaryDataThatBeginsLikeUTF16IsNoText(start: [UInt8]) {
+        #expect(TextEncoding(of: start + [0xdc, 0xdc, 0x41, 0x41]) == nil)
+        #expect(TextEncoding(of: start + [0xd8, 0xd8, 0x41, 0x41]) == nil)
+        // A surrogate pair is text, also where the sample ends between its halves.
+        for length in [0, 4_092] {
+            #expect(TextEncoding(of: start + Array(repeating: 0x41, count: length) + [0xd8, 0xd8, 0xdc, 0xdc]) != nil)
+        }
+    }
+
     /// None of them is read to its end.
     @Test func whatIsTooLargeOrNoTextIsRefusedAtOnce() throws {
         for device in ["/dev/zero", "/dev/urandom"] {

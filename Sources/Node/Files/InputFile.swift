@@ -48,6 +48,22 @@ enum TextEncoding: Hashable, Sendable {
             guard !isBinary else { return nil }
             self = .bytes
         }
+        // Binary data can begin like UTF-16, but soon has an unpaired surrogate.
+        if case .utf16(let isBigEndian) = self {
+            let units: [UInt16] = Self.units(content.prefix(Self.sampleBytes), isBigEndian: isBigEndian)
+            let isPaired: Bool = zip(units, units.dropFirst()).allSatisfy {
+                UTF16.isLeadSurrogate($0) == UTF16.isTrailSurrogate($1)
+            }
+            guard isPaired else { return nil }
+        }
+    }
+
+    /// The UTF-16 code units of a file's prefix, without an odd last byte.
+    private static func units(_ prefix: ArraySlice<UInt8>, isBigEndian: Bool) -> [UInt16] {
+        stride(from: 0, to: prefix.count - 1, by: 2).map { index in
+            let (first, second) = (UInt16(prefix[index]), UInt16(prefix[index + 1]))
+            return isBigEndian ? first << 8 | second : second << 8 | first
+        }
     }
 
     /// Whether the first character is a brace, after white space and a byte-order mark.
@@ -63,10 +79,7 @@ enum TextEncoding: Hashable, Sendable {
                 content.starts(with: [0xef, 0xbb, 0xbf]) ? Array(content.dropFirst(3)) : content)
         case .utf16(let isBigEndian):
             guard content.count.isMultiple(of: 2) else { return nil }
-            let units = stride(from: 0, to: content.count, by: 2).map { index in
-                let (first, second) = (UInt16(content[index]), UInt16(content[index + 1]))
-                return isBigEndian ? first << 8 | second : second << 8 | first
-            }
+            let units: [UInt16] = Self.units(content[...], isBigEndian: isBigEndian)
             let text = String(validating: units.first == 0xfeff ? units.dropFirst() : units[...], as: UTF16.self)
             return text.map { Self.withPlainLines(Array($0.utf8)) }
         }
