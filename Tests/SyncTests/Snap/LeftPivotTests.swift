@@ -120,6 +120,35 @@ struct LeftPivotTests {
         #expect(scene.network.stored == stored)
     }
 
+    @Test("the old state stays readable during a repair of several steps, also after a restart")
+    func oldStateDuringRepair() throws {
+        var scene = try Scene(seed: 3, blocks: 30)
+        try scene.follow()
+        try scene.finish()
+        let (old, chain) = (scene.branch.head.hash, scene.network.chain)
+        func accounts() throws -> [Hash32: [UInt8]] {
+            var all: [Hash32: [UInt8]] = [:]
+            try chain.state(after: old).forEachAccount { all.updateValue($1, forKey: $0) == nil }
+            return all
+        }
+        let before = try accounts()
+        scene.network.finished = nil
+        try scene.grow(260)
+        try scene.follow(keepsState: true)
+        var heads: Set<Hash32> = [old]
+        while let head = try chain.stateHead()?.block.hash, head != scene.branch.head.hash {
+            if heads.insert(head).inserted {
+                #expect(try accounts() == before)
+                scene.network.restart()
+                try scene.follow(keepsState: true)
+            }
+            try #require(try scene.network.step())
+        }
+        #expect(heads.count == 3)
+        try scene.finish()
+        #expect(try StateReader(after: old, in: chain.store) == nil)
+    }
+
     @Test("many blocks are followed in parts")
     func manyBlocks() throws {
         var scene = try Scene(seed: 3, blocks: 30)

@@ -23,6 +23,20 @@ struct StateDownloaderTests {
         }
     }
 
+    @Test("the expected number of slots includes the rest of a large contract")
+    func slotTotal() throws {
+        let source = try StateSource(seed: 1, accounts: 8)
+        var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
+        network.answerBytes[network.peers[0].connection] = 1_000
+        try network.follow(source.pivots[0])
+        var totals: [UInt64] = []
+        while network.finished == nil {
+            try #require(try network.step())
+            if let slots = network.machine.phases[.slots], slots.done > 100 { totals.append(slots.total) }
+        }
+        #expect(totals.count > 20 && totals.allSatisfy { (600...1_400).contains($0) }, "the state has 901: \(totals)")
+    }
+
     @Test("what has come is put into the tables at any moment, while more comes")
     func loadedMeanwhile() throws {
         for (seed, moves) in [(1, false), (2, true)] as [(UInt64, Bool)] {

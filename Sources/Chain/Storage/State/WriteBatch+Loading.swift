@@ -1,4 +1,5 @@
 public import Chain
+import EthCrypto
 public import KeyValue
 public import Primitives
 
@@ -73,6 +74,28 @@ extension ChainStore {
         for (hash, code) in diff.codes { batch.put(code: code, hash: hash) }
         for row in diff.rows + (diff.nodes ?? []) { batch.set(row.key, to: row.new) }
         batch.finishState(after: block, root: diff.root)
+    }
+
+    /// Applies a step of a repair whose result is not yet the state of any block.
+    ///
+    /// If the repair began at a block's state, the step is stored as a descendant of that block. The old state then stays readable
+    /// through the state history, until `replaceState` ends the repair.
+    ///
+    /// - Parameter number: the block number under which a result without such an origin is stored.
+    package func applyRepairStep(_ diff: StateDiff, number: UInt64, in batch: inout WriteBatch) throws(StateError) {
+        let parent: BlockID? = try inStorage { () throws(StorageError) in
+            guard let head = try stateHead()?.block else { return nil }
+            let record: [UInt8]? = try store.get(Schema.blockKey(head.number, head.hash), in: .states)
+            let hasParent: Bool = record.flatMap { Hash32($0.prefix(32)) }?.isZero == false
+            let isBlock: Bool = try self.number(of: head.hash) != nil
+            return hasParent || isBlock ? head : nil
+        }
+        guard let parent else {
+            return replaceState(by: diff, after: BlockID(number: number, hash: diff.root), in: &batch)
+        }
+        let step: BlockID = BlockID(
+            number: parent.number + 1, hash: Keccak256.hash(parent.hash.bytes + diff.root.bytes))
+        try put(diff, after: step, parent: parent.hash, isHead: true, into: &batch)
     }
 
     /// How far a state from outside is loaded; nil if none is being loaded.

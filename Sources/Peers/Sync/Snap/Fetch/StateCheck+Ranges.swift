@@ -235,20 +235,18 @@ extension StateCheck {
         }
         counts.slots += UInt64(slots.keys.count)
         gain += slots.items.count
+        estimate.downloaded(part)
         guard hasMore, let last = slots.keys.last, let rest = part.range.after(last) else { return }
         isCut = true
-        for range in rest.split(into: Self.partCount(slots.keys.count, from: part.range.first, to: last, rest)) {
+        let covered: Double = HashRange(part.range.first, last)?.share ?? 0
+        let density: Double = covered > 0 ? Double(slots.keys.count) / covered : 0
+        let count: Int = Int(min(density * rest.share, 1e9) / Self.slotsPerPart)
+        for range in rest.split(into: min(StateTask.ranges, count)) {
             var next = part
             next.range = range
             add(.slots(next))
+            estimate.expect(next, density: density)
         }
-    }
-
-    /// In how many parts to fetch the rest of a storage, of which `count` slots have come.
-    private static func partCount(_ count: Int, from first: Hash32, to last: Hash32, _ rest: HashRange) -> Int {
-        guard let done = HashRange(first, last)?.share, done > 0 else { return 1 }
-        let left = Double(count) / done * rest.share
-        return max(1, min(StateTask.ranges, Int(min(left, 1e9) / slotsPerPart)))
     }
 
     mutating func takeCodes(_ hashes: [Hash32], _ reader: inout RLPReader) throws(ResponseError) {

@@ -33,6 +33,8 @@ struct StateCheck: Sendable {
     var changes = StateChanges()
     /// What the response has brought.
     var counts = StateProgress()
+    /// The expected sizes of the storage ranges that the response leaves open.
+    var estimate: SlotEstimate = SlotEstimate()
     /// What to store.
     var batch = WriteBatch()
     /// The bytes of accounts and slots in it that wait for others (`ChainStore.loadStagedState`).

@@ -76,6 +76,7 @@ public struct StateDownloader: Sendable {
     /// The block from whose state the first response was taken; nil if none was. The access lists of later blocks may be needed.
     public private(set) var since: BlockID?
     private var changes = StateChanges()
+    private var missingSlots: SlotEstimate = SlotEstimate()
     private var repair: RepairChoice = RepairChoice()
     /// Counts useful responses and finished steps, so that a stall can be detected.
     private var steps: UInt64 = 0
@@ -123,7 +124,8 @@ public struct StateDownloader: Sendable {
         case .idle, .opening, .failed: return [:]
         case .fetching:
             return [
-                .accounts: estimate(progress.accounts), .slots: estimate(progress.slots, waiting: parts.slots.count),
+                .accounts: estimate(progress.accounts),
+                .slots: estimate(progress.slots, waiting: parts.slots.count + Int(missingSlots.total)),
                 .codes: estimate(progress.codes, waiting: parts.codes.count),
             ]
         case .building(let scan):
@@ -247,7 +249,7 @@ public struct StateDownloader: Sendable {
             self.progress = progress
             since = progress.since
             steps += 1
-            (share, parts, changes) = (1, StateParts(), StateChanges())
+            (share, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
             add(missing)
             repair.progressed()
             phase = isBuilt ? .comparing(hasBegun: false) : .fetching
@@ -305,6 +307,7 @@ public struct StateDownloader: Sendable {
         add(check.missing)
         for (account, slots) in check.stale { parts.stale[account, default: []] += slots }
         changes.add(check.changes)
+        missingSlots.merge(check.estimate)
         bytes.staged += check.stagedBytes
         if bytes.staged > min(Self.maxStaged.upperBound, max(Self.maxStaged.lowerBound, bytes.loaded / 4)) {
             bytes = (bytes.loaded + bytes.staged, 0)

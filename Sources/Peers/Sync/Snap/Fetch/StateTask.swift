@@ -153,9 +153,11 @@ public struct StateTask: Sendable {
     private func finish(
         _ root: Hash32, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
-        try Self.settle(root, progress, pivots, chain) { block, batch in
-            batch.finishState(after: block, root: root)
-        }
+        let pivot: StatePivot? = pivots.last { $0.root == root }
+        var batch: WriteBatch = WriteBatch()
+        // A mixture of several blocks' states is stored under its root, so that no lookup by block finds it.
+        batch.finishState(after: pivot?.block ?? BlockID(number: progress.since?.number ?? 0, hash: root), root: root)
+        return try Self.commit(batch, reaching: pivot, progress, chain)
     }
 
     private func change(
@@ -171,24 +173,23 @@ public struct StateTask: Sendable {
     static func replaceState(
         by diff: StateDiff, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
-        try settle(diff.root, progress, pivots, chain) { block, batch in
-            chain.replaceState(by: diff, after: block, in: &batch)
+        let pivot: StatePivot? = pivots.last { $0.root == diff.root }
+        var batch: WriteBatch = WriteBatch()
+        if let pivot {
+            chain.replaceState(by: diff, after: pivot.block, in: &batch)
+        } else {
+            try chain.applyRepairStep(diff, number: progress.since?.number ?? 0, in: &batch)
             batch.delete(.missingState, from: [], to: nil)
             for pivot in pivots { batch.put(.changes(since: pivot.block)) }
         }
+        return try commit(batch, reaching: pivot, progress, chain)
     }
 
-    /// Writes a state with this root as that of the block that has it.
-    ///
-    /// What was fetched from the states of several blocks is no block's state. It is filed under its root, so that nobody finds it
-    /// by a block.
-    private static func settle(
-        _ root: Hash32, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore,
-        _ write: (BlockID, inout WriteBatch) -> Void
+    /// Writes a state. If it is the state of no pivot, the sync continues with a repair.
+    private static func commit(
+        _ batch: WriteBatch, reaching pivot: StatePivot?, _ progress: StateProgress, _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
-        let pivot = pivots.last { $0.root == root }
-        var batch = WriteBatch()
-        write(pivot?.block ?? BlockID(number: progress.since?.number ?? 0, hash: root), &batch)
+        var batch: WriteBatch = batch
         if pivot == nil {
             batch.put(stateProgress: progress.rlp)
         } else {
