@@ -64,7 +64,9 @@ struct DatabaseCommand: AsyncParsableCommand {
                     "the name of the directory \(network.datadir) isn't valid UTF-8: use a symbolic link with another name"
                 )
             }
-            let chain = ChainFolder(path: folder, columns: Self.columns) { line in
+            // Read-only commands pass over the tables in key order. A larger cache would fill with blocks that aren't read again.
+            let options: RocksOptions = access == .reading ? RocksOptions(cacheBytes: 8 << 20) : RocksOptions()
+            let chain = ChainFolder(path: folder, columns: Self.columns, options: options) { line in
                 OutputDescriptor.standardError.writeLine(line)
             }
             guard try access == .making || chain.isPresent() else { throw missing }
