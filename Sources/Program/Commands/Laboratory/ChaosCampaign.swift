@@ -55,7 +55,7 @@ final class ChaosCampaign: Sendable {
             least = await playbook.shrunk { await self.broken(in: $0)?.contains { $0.name == first.name } ?? false }
         }
         var lines = ["seed \(playbook.seed) fails with \(least.faults.count) of its \(playbook.faults.count) faults"]
-        lines += least.faults.prefix(10) + broken.prefix(5).map { "\($0.name): \($0.found)" }
+        lines += least.faults.prefix(10) + broken.prefix(5).map { "\($0.label): \($0.found)" }
         do throws(FileError) {
             try AtomicFile.write(least.text.utf8, to: least.fileName)
             let command = cluster == nil ? "simulate" : "cluster run"

@@ -11,8 +11,8 @@ package enum JUnit {
                 case .fails: "<failure message=\"\(found)\"/>"
                 case .inconclusive: "<skipped message=\"\(found)\"/>"
                 }
-            return
-                "    <testcase classname=\"\(escaped(suite))\" name=\"\(escaped(verdict.title))\">\(body)</testcase>\n"
+            let name: String = escaped(verdict.placePrefix + verdict.name)
+            return "    <testcase classname=\"\(escaped(suite))\" name=\"\(name)\">\(body)</testcase>\n"
         }
         return """
             <?xml version="1.0" encoding="UTF-8"?>

@@ -89,8 +89,28 @@ extension Report.Recovery {
 }
 
 extension Report.Verdict {
-    /// The name, after the place if there is one.
-    var title: String { (place.map { $0 + ": " } ?? "") + name }
+    /// Display texts by check name. Programs match the names in JSON and JUnit reports, so those never change.
+    private static let labels: [String: String] = [
+        "blocks spread fast": "blocks propagate in time",
+        "newcomers have the state of the head": "late joiners sync the head state",
+        "no hearsay replaces an address where a node was reached": "no unverified peer address replaces a verified one",
+        "no honest node ends a session with an honest one for an offence":
+            "no honest node disconnects another for an offence",
+        "no honest node is charged with a fact by an honest one":
+            "no honest node penalizes another for a protocol violation",
+        "nodes start again from their disks": "nodes restart from their databases",
+        "nothing acknowledged is lost": "no acknowledged transaction is lost",
+        "the state of every node is whole": "every node's state is intact",
+        "users' transactions get into blocks": "honest transactions are mined",
+    ]
+
+    /// The text that people see instead of the name.
+    package var label: String { Self.labels[name] ?? name }
+
+    /// The place and a colon, if the check has a place.
+    var placePrefix: String { place.map { $0 + ": " } ?? "" }
+
+    var title: String { placePrefix + label }
 
     /// What was judged and found.
     package var text: String { "\(title): \(found)" + (limit.isEmpty ? "" : " (limit \(limit))") }

@@ -51,9 +51,9 @@ extension ScenarioRun {
         let failed = failures.first.map { "\(failures.count) failed, the first: \(Roster.name($0.key)), \($0.value)" }
         let damaged = running.first { (try? ChainStore($0.store).verifyState()) == nil }
         return [
-            .safe("nodes restart from their databases", failures.isEmpty, failed ?? "all", "all"),
+            .safe("nodes start again from their disks", failures.isEmpty, failed ?? "all", "all"),
             .safe(
-                "every node's state is intact", damaged == nil,
+                "the state of every node is whole", damaged == nil,
                 damaged.map { "corrupt at \(Roster.name($0.index))" } ?? "all", "all"),
         ]
     }
@@ -65,7 +65,7 @@ extension ScenarioRun {
             let p95 = report.blocks.p95
             verdicts.append(
                 judge.live(
-                    "blocks propagate in time", least: scenario.leastForBlocks,
+                    "blocks spread fast", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
                 ) { p95 <= limit })
@@ -100,7 +100,7 @@ extension ScenarioRun {
         }
         let least = max(newcomers.at, scenario.livesFrom) + Self.settled
         let found = "\(complete) of \(newcomers.nodes), \(fetched) from peers"
-        let verdict = judge.live("late joiners sync the head state", least: least, found: found, limit: "all") {
+        let verdict = judge.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }
         return [verdict]
@@ -132,7 +132,7 @@ extension ScenarioRun {
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
                 judge.live(
-                    "honest transactions are mined", least: scenario.leastForDelivery,
+                    "users' transactions get into blocks", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
                 ) { flood.includedShare >= limit })
         }
@@ -151,7 +151,7 @@ extension ScenarioRun {
     private func hearsay() -> Verdict {
         let hearsay = tally.hearsay
         return .safe(
-            "no unverified peer address replaces a verified one", hearsay.count == 0,
+            "no hearsay replaces an address where a node was reached", hearsay.count == 0,
             hearsay.first.map { "\(hearsay.count) dials, the first: \($0)" } ?? "none", "0")
     }
 

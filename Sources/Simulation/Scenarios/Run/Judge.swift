@@ -5,7 +5,7 @@ package import Faults
 package struct Judge {
     package typealias Verdict = Report.Verdict
 
-    static let inclusionName: String = "no acknowledged transaction is lost"
+    static let inclusionName: String = "nothing acknowledged is lost"
 
     private let scenario: Scenario
     package var agreement: Agreement
@@ -48,13 +48,13 @@ package struct Judge {
         var verdicts = [
             oneChain,
             .safe(
-                "no honest node penalizes another for a protocol violation", blame.facts == 0,
+                "no honest node is charged with a fact by an honest one", blame.facts == 0,
                 found(blame.facts, blame.firstFact, "penalties"), "0"),
             .safe(
                 "no honest node records an offence against another", blame.facts + blame.judgements == 0,
                 found(blame.facts + blame.judgements, blame.firstJudgement ?? blame.firstFact, "offences"), "0"),
             .safe(
-                "no honest node disconnects another for an offence", blame.ended == 0,
+                "no honest node ends a session with an honest one for an offence", blame.ended == 0,
                 found(blame.ended, blame.firstEnded, "sessions"), "0"),
         ]
         if let limit = scenario.limits.bans {
