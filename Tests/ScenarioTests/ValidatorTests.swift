@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import EthCrypto
 import EthNode
+import EthWire
 import Execution
 import Foundation
 import KeyValue
@@ -24,7 +25,10 @@ struct ValidatorTests {
         let simulation: Simulation
         private(set) var disks: [SimulatedDisk] = []
 
-        init(nodes: Int, validators: Int, seed: UInt64 = 3, emptyPeriod: UInt64 = 0) throws {
+        init(
+            nodes: Int, validators: Int, seed: UInt64 = 3, emptyPeriod: UInt64 = 0,
+            configure: (inout EthConfiguration) -> Void = { _ in }
+        ) throws {
             network = Network(nodes: nodes, signers: 0)
             var genesis = network.genesis
             QBFT.configure(
@@ -37,6 +41,7 @@ struct ValidatorTests {
                 let consensus = try #require(QBFT(genesis: genesis, key: network.keys[index]))
                 configuration.chain = EthConfiguration(
                     genesis: genesis, networkID: 4242, consensus: consensus, executor: TransferExecutor())
+                configure(&configuration.chain)
                 let disk = SimulatedDisk()
                 disks.append(disk)
                 try simulation.add(configuration, store: disk)
@@ -168,6 +173,20 @@ struct ValidatorTests {
         try run.run()
         let report = run.report(realSeconds: 1)
         #expect(report.verdicts.filter { $0.outcome == .fails }.map(\.name) == [] && report.height >= 12)
+    }
+
+    @Test("a node returns after a long outage, and syncs from validators that have pruned the blocks it missed")
+    func prunedPeers() throws {
+        let validators = try Validators(nodes: 2, validators: 1) { ($0.history, $0.sync) = (128, .snap) }
+        let (simulation, late) = (validators.simulation, validators.simulation.nodes[1])
+        simulation.run(for: .seconds(5))
+        simulation.crash(late)
+        simulation.run(for: .seconds(300))
+        #expect(simulation.nodes[0].chain.servedRange.earliest > 100)
+        try simulation.restart(late)
+        #expect(try validators.goOn(20, limit: .seconds(120)), "\(validators.heights)")
+        #expect(late.events.contains { if case .stateFetched? = $0.ofChain { true } else { false } })
+        #expect(try ChainStore(late.store).stateHead()?.block.hash == late.chain.status.head.hash)
     }
 
     @Test("the disks of all validators are full for a minute; then the next block takes seconds")
