@@ -53,7 +53,7 @@ class Result:
         self.disk = int(subprocess.run(["du", "-sm", node.folder], capture_output=True, text=True, check=False).stdout.split()[0])
 
     def row(self) -> str:
-        times = [f"{seconds:.0f} s" for seconds in self.times] + [""] * (3 - len(self.times))
+        times = [f"{seconds:.0f} s" for seconds in self.times] + ["-"] * (3 - len(self.times))
         cells = [self.name, *times, f"{self.cpu:.1f} s", f"{self.memory:.0f} MiB", f"{self.disk} MiB", str(self.moves or "")]
         return "| " + " | ".join(cells) + " |"
 
@@ -125,9 +125,11 @@ class Rehearsal(Network):
 
     def play_until(self, node: Node, result: Result, is_done: Callable[[], bool] = lambda: False) -> None:
         """Plays one slot per second until the node is VALID or `is_done`."""
-        end = time.monotonic() + self.options.timeout
+        # A synced node needs seconds to catch up.
+        limit = self.options.timeout // 5 if result.times else self.options.timeout
+        end = time.monotonic() + limit
         while not self.slot(node, result) and not is_done():
-            assert time.monotonic() < end, f"{node.name} doesn't reach the head"
+            assert time.monotonic() < end, f"{node.name} doesn't reach the head in {limit} s"
             time.sleep(1)
 
     def follow(self, node: Node, result: Result, event: str, began: float | None = None) -> None:
@@ -188,8 +190,8 @@ class Rehearsal(Network):
 
         self.play_until(node, result, is_done)
 
-    def play(self, node: Node) -> Result:
-        result, began = Result(node.name), time.monotonic()
+    def play(self, node: Node, result: Result | None = None) -> Result:
+        result, began = result or Result(node.name), time.monotonic()
         is_ours = node.name.startswith("starling")
         for round_number in range(ROUNDS + 1):
             self.use_pivot(node, result, is_ours)
@@ -213,11 +215,16 @@ class Rehearsal(Network):
 
     def run_geth(self) -> list[Result]:
         geth = self.new_geth("go-ethereum", peer=self.server)
+        if self.options.undisturbed:
+            return [self.sync(geth)]
+        result = Result(geth.name)
         try:
-            return [self.sync(geth) if self.options.undisturbed else self.play(geth)]
-        except (AssertionError, RuntimeError) as error:
-            print(f"go-ethereum hasn't finished: {error}", flush=True)
-            return []
+            self.play(geth, result)
+        except AssertionError as error:
+            # The baseline's failure is a result, and the steps before it still count.
+            print(error, flush=True)
+            result.measure(geth)
+        return [result]
 
     def run_starling(self) -> list[Result]:
         first = self.new_starling("starling", self.server)
@@ -255,7 +262,7 @@ def main() -> int:
     parser.add_argument("--keep", metavar="DIRECTORY", help="saves the built chain there, and reuses it in later runs")
     parser.add_argument("--only", choices=["starling", "go-ethereum"], help="syncs only this client")
     parser.add_argument("--undisturbed", action="store_true", help="measures a sync without pauses, kills and reorganizations")
-    parser.add_argument("--timeout", type=int, default=900, help="seconds for each catch-up")
+    parser.add_argument("--timeout", type=int, default=900, help="seconds for the first sync; each later step gets a fifth of that")
     options = parser.parse_args()
     if not os.environ.get("IS_IN_NAMESPACE"):
         os.execvpe("unshare", ["unshare", "-n", sys.executable, *sys.argv], os.environ | {"IS_IN_NAMESPACE": "1"})
