@@ -230,7 +230,7 @@ class Follow(Network):
                 self.beacon.add_block(2, wait=0.1)
             count = self.compare_states(node, geth)
         self.ok(f"{self.options.reorganizations} reorganizations, after each {count} accounts are go-ethereum's")
-        assert "the state is stuck" not in node.text(), node.tail()
+        assert "can't advance to the chain head" not in node.text(), node.tail()
 
     def wait_for_state(self, node, head):
         """The node compares the state root of each block with the header, and has no state after a block if they differ."""

@@ -27,7 +27,9 @@ struct ForkOptions: ParsableArguments {
 
     @Option(
         name: .customLong("override.ubt"),
-        help: ArgumentHelp("Activate the unified binary trie at this Unix timestamp.", valueName: "time"))
+        help: ArgumentHelp(
+            "Schedule the unified binary trie fork at this Unix timestamp. Only the fork id changes.", valueName: "time"
+        ))
     var ubt: UInt64?
 
     func apply(to network: inout NetworkDefinition) throws(SetupError) {

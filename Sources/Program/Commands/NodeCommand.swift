@@ -18,7 +18,7 @@ struct NodeCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup(title: "Network") var network: NetworkOptions
-    @OptionGroup(title: "Sync (proof-of-stake and proof-of-work networks)") var following: FollowOptions
+    @OptionGroup(title: "Sync") var following: FollowOptions
     @OptionGroup(title: "Consensus client (Engine API)") var engine: EngineOptions
     @OptionGroup(title: "External plugins") var programs: ProgramOptions
     @OptionGroup(title: "Peers") var peers: PeerOptions

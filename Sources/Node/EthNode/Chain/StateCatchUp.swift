@@ -112,6 +112,6 @@ struct StateCatchUp: Sendable {
         }
         defer { told = reason }
         guard let reason, reason != told else { return nil }
-        return "the state is stuck at block \(block?.number ?? 0), behind the chain head: \(reason)"
+        return "the state of block \(block?.number ?? 0) can't advance to the chain head: \(reason)"
     }
 }

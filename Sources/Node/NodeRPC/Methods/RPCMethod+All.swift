@@ -75,11 +75,12 @@ private let referenceHead: String = """
     | Configuration | Enabled methods |
     |---|---|
     | Listening on loopback (the default) | All methods except those that administer the node, such as `admin_addPeer` and `debug_setHead` |
-    | Listening on any other address | `web3`, `net`, `eth`, `txpool` and `rpc`, which reveal no details about peers |
+    | Listening on any other address | Only the namespaces `web3`, `net`, `eth`, `txpool` and `rpc`, which reveal no details about peers |
     | `--http.api eth,net,admin` | Exactly the listed namespaces, with all of their methods |
 
-    Administrative methods always need `--http.api`. Any local process can reach the port, and an attacker who chooses a node's
-    peers controls its view of the chain. Calling a disabled method returns error -32601, with a message that names the option.
+    Administrative methods are disabled even on loopback until you list their namespace in `--http.api`. The reason is that any local process
+    can reach the port. Such a process could replace the node's peers, and so control the node's view of the chain. Calling a disabled method
+    returns error -32601, with a message that names the option.
 
     Each consensus engine adds its own namespace, such as `clique` or `qbft`; see the [testnet guide](../../Testnet/README.md). A Swift
     program that embeds a node with `import Starling` can add methods (`RPCMethod`) and metrics (`namedMetrics`).
@@ -88,25 +89,27 @@ private let referenceHead: String = """
 
     ### Blocks and history
 
-    - The node builds no pending block, so `pending` means `latest`. The exception is `eth_getTransactionCount`.
-    - `safe` and `finalized` are set by the consensus. Until they are set, they return error -39001 (`safe block not found`). Clique
-      has no finality, so it always returns this error.
-    - Blocks include `totalDifficulty` only where it determines the fork choice, on chains that never switch to proof of stake.
+    - The node builds no pending block, so `pending` means `latest`. The exception is `eth_getTransactionCount`, where `pending` includes the
+      account's transactions in the pool.
+    - `safe` and `finalized` are set by the consensus. Until the consensus has set a tag, a request for that tag returns error -39001
+      (`safe block not found`). Clique has no finality, so on a Clique chain these requests always fail.
+    - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
+      only there.
     - A request for a pruned block returns error 4444, with a message that names the range of stored blocks.
 
     ### State
 
     - State is available for the last 8,192 blocks; `--state-history` changes this window. Proofs are available for the last 128
-      blocks. A request outside the window returns error -32000 with the available range.
+      blocks. A request for an older block returns error -32000 with the available range.
     - For an archive node, use `--state-history all` from the first block. A historical read costs one extra database lookup for
       every 64 blocks between the requested block and the head.
     - `eth_simulateV1` must start from one of the last 8,192 blocks.
-    - `latest` never falls back to the state of an older block. A node that doesn't execute blocks downloads its state
-      (`--sync snap`) and updates it from block access lists, which exist from Amsterdam on. After a new head, a call waits up to
-      2 seconds for that update.
+    - `latest` never falls back to the state of an older block. This matters on a node that doesn't execute blocks. Such a node downloads its
+      state (`--sync snap`), and updates the state from block access lists, which exist from Amsterdam on. The state can briefly lag behind a
+      new head, so a call waits up to 2 seconds for the update.
     - Unknown fields in state or block overrides are rejected.
     - With an [external executor](../guides/plugins.md) (`--executor`), `eth_call` and `eth_estimateGas` run in that plugin.
-      Overrides, authorizations, blobs and all other methods that execute code need the built-in EVM.
+      These calls then can't use overrides, EIP-7702 authorizations or blobs. All other methods that execute code need the built-in EVM.
 
     ### Additions
 
@@ -142,18 +145,21 @@ private let referenceHead: String = """
     with `VALID` or `INVALID`. During the initial state download it responds with `SYNCING` or `ACCEPTED`, and the consensus client
     stays in optimistic sync.
 
-    - If a downloaded block is invalid, its descendants up to 65,536 blocks higher are also `INVALID`, with `latestValidHash` set.
+    - If a downloaded block is invalid, the node also responds to its descendants with `INVALID`, and sets `latestValidHash`. This applies to
+      descendants up to 65,536 blocks above the invalid block.
     - A `forkchoiceUpdated` call that fails with error -38002 has no effect.
-    - Payload building starts with an empty payload, which is available immediately. The node improves it for 12 seconds, or until
-      the consensus client fetches it.
-    - Built blocks move the gas limit towards `targetGasLimit` in the payload attributes or, if that is absent, `--miner.gaslimit`.
-      With neither, they keep the network's gas limit, or raise it to 30 million if it is lower.
-    - The state of one side branch is cached in memory, up to 500,000 trie nodes and values. Beyond that limit, or on a second side
-      branch, the time to execute a payload is proportional to the length of its branch.
+    - Payload building starts with an empty payload, which is available immediately. The node keeps improving the payload for 12 seconds, or
+      until the consensus client fetches it.
+    - Each block that the node builds moves the gas limit towards a target. The target is `targetGasLimit` in the payload attributes or, if
+      that field is absent, `--miner.gaslimit`. If neither is set, the target is the network's current gas limit or 30 million, whichever is
+      higher.
+    - The node caches the state of one side branch (a non-canonical branch) in memory, up to 500,000 trie nodes and values. For a larger state
+      or a second side branch, the node must first reapply the branch's state changes. The time to execute a payload is then proportional to
+      the length of the branch.
 
     ## Traces
 
-    The `debug_trace*` methods re-execute a block, so its parent must be within the [state window](#state). On a non-loopback
+    The `debug_trace*` methods re-execute a block, so the [state](#state) of the block's parent must still be available. On a non-loopback
     address, enable them with `--http.api eth,debug`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
 
     Without a `tracer`, the result is an opcode trace, configured with `enableMemory`, `disableStack`, `disableStorage`,
@@ -185,28 +191,37 @@ private let referenceHead: String = """
 
     ## Limits
 
-    Light reads, heavy reads (long searches and large results) and EVM calls run on separate threads, so they don't delay each other.
-    None of them delays metrics or health checks. Clients are served round-robin by IP address. At most two EVM calls run at once, one
-    per client, at a lower priority than the node's own work. Closing a connection cancels its calls and the rest of its batch.
+    The node sorts calls into three kinds: light reads, heavy reads (long searches and large results) and EVM calls. Each kind has its own
+    threads, so one kind never delays another, and no call delays metrics or health checks.
+
+    Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls have a
+    lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls, including the rest
+    of a batch.
 
     The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
     `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.
 
-    `eth_getLogs` uses an index of bloom filters. The first query over a block range reads each header once to build and store it.
+    `eth_getLogs` uses an index of bloom filters. The first query over a block range reads each header once, and builds and stores the index
+    for that range.
 
     | Resource | Limit |
     |---|---|
-    | Call duration, including queueing | 10 seconds for light reads, otherwise 30; then error -32002 |
-    | Queued calls | 64 MB; then the largest call of the client with the most queued data fails with error -32005 |
+    | Duration of a light read, including queueing | 10 seconds. A slower call fails with error -32002 |
+    | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
+    | Memory of queued calls | 64 MB for each kind of call |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000 |
     | Result size for logs, traces and simulations | 25 MB |
-    | Open connections | 1,024, or a quarter of the file descriptor limit (`ulimit -Hn`); then each new connection evicts the longest-idle connection of the address that has the most |
+    | Open connections | 1,024, or a quarter of the file descriptor limit (`ulimit -Hn`), whichever is lower |
     | Time to send a request | 5 seconds from the first byte for the headers, then 10 seconds for the body |
     | Idle connections | Closed after 2 minutes |
     | `Host` header | An IP address or a name in `--http.vhosts` (default `localhost`), with an optional port. Other names get status 403; a missing or repeated header gets 400 |
     | HTTP methods | `POST`, `GET`, `HEAD` and `OPTIONS`; others get status 405 |
+
+    When the queue is full, the node finds the client with the most queued data, and fails that client's largest call with error -32005.
+    When the connection limit is reached, the node finds the IP address with the most connections, and closes that address's longest-idle
+    connection to admit the new one.
 
     ## Unsupported methods
 

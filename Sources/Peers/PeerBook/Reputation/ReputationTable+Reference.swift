@@ -27,37 +27,40 @@ extension ReputationTable {
 
         ## Slot protection
 
-        When all slots are full, Starling rotates out random peers, and evicts idle peers to admit new ones. The most useful peers are
-        protected from both. Peers are ranked by three criteria:
+        Each peer occupies one of the node's *slots* (`--maxpeers`). When all slots are full, Starling periodically replaces a random peer, and
+        also evicts idle peers to admit new ones. The most useful peers are protected from both kinds of removal. Peers are ranked by three
+        criteria:
 
         - transactions that the peer delivered first and that a block later included,
         - blocks that the peer delivered first,
         - response latency.
 
-        Each criterion protects the top 10% of peers (at least one), and at most one peer per subnet. Inbound and outbound peers are
-        ranked separately, and at most half of each group is protected. Merits decay with a half-life of `meritHalfLifeSeconds`, and are
+        Each criterion protects the top 10% of peers (at least one), and at most one peer per subnet. Inbound and outbound peers are ranked
+        separately, and at most half of each group is protected. Merits decay with a half-life of five minutes (`meritHalfLifeSeconds`), and are
         discarded when the connection closes.
 
         ### Cost of gaming the protection
 
         | Strategy | Cost or countermeasure |
         |---|---|
-        | Send your own transactions | A transaction counts only if it arrives before the block that includes it is produced, so each one costs a fee. Sending it to many nodes spreads that fee across them. Transactions that are never included, or are copied from a new block, earn nothing. |
+        | Send your own transactions | Each transaction costs a fee, because it earns a merit only if a later block includes it. Copying transactions from a new block earns nothing. An attacker can send one transaction to many nodes, and so pay one fee for all of them. |
         | Forward transactions and blocks first | This needs a network position close to their origin. It is also the service that the protection is meant to reward. |
-        | Respond quickly | This is the cheapest strategy: it needs only a server near the victim. Only responses to the victim's own requests count, and at least three must be recent. A false response is an offence that closes the connection. |
+        | Respond quickly | This is the cheapest strategy: it needs only a server near the victim. Only responses to the victim's own requests count, and the peer needs at least three recent responses. A false response is an offence that closes the connection. |
         | Use many identities (Sybil attack) | Only one identity can deliver an item first, and each identity needs its own subnet. |
         | Behave well, then attack | Protected peers are penalized like any others, and an ignored peer loses its protection. If announced blocks don't arrive, the newest outbound peers are replaced even if they are protected. |
 
-        An attacker who wins all three criteria holds 30% of the slots, and never more than half. The remaining slots keep rotating.
+        An attacker who wins all three criteria holds 30% of the slots. On a node with few peers, where each criterion still protects one peer,
+        the share can be higher, but never more than half. The remaining slots keep rotating.
 
         """
 
     private static let referenceHead = """
         # Peer reputation
 
-        Starling scores its peers so that it can ignore, disconnect and ban those that misbehave. Each *offence* adds penalty points to a
-        peer's score, which decays by one point every `pointSeconds`. The [settings](#settings) define the score at which each penalty
-        applies. Useful work earns *merits*. Merits don't affect the score; they only [protect a peer's slot](#slot-protection).
+        Starling scores its peers so that it can ignore, disconnect and ban those that misbehave. Each *offence* adds penalty points to a peer's
+        score, which decays by one point every 6 seconds. By default, a peer is ignored at 50 points, disconnected at 100 and banned at 200. You
+        can change these numbers in the [settings](#settings). Useful work earns *merits*. Merits don't affect the score; they only
+        [protect a peer's slot](#slot-protection).
 
         To see the scores and merits on a running node, run `starling peers`. To list the active bans, run `starling peers bans`.
 
@@ -75,22 +78,26 @@ extension ReputationTable {
 
         Each offence has a *basis*, which says how strong the evidence is.
 
-        A **fact** is a provable protocol violation. The evidence is data, authenticated by the connection's MAC, that an honest node
-        would never send, regardless of its inputs. A third party therefore can't frame an honest peer. To keep that guarantee, Starling
-        checks a response against the original request rather than against what it has learned since, and tracks the sender of each
-        message until the message is validated.
+        A **fact** is a provable protocol violation. The peer has sent data that an honest node would never send, whatever that node had received
+        from others. The connection's MAC proves who sent the data, so a third party can't frame an honest peer. To keep this guarantee, Starling
+        checks a response only against the original request, and not against anything that it has learned since. Starling also remembers the
+        sender of each message until the message is validated.
 
-        A **judgement** is subjective. It depends on this node's clock, network link or view of the chain, or on data that the peer
-        received from others. Each judgement rule can remove at most `removalPercent` of the peers per `removalWindowSeconds`, and never
-        removes the last peer.
+        A **judgement** is subjective. It depends on this node's clock, network link or view of the chain, or on data that the peer received from
+        others. Because a judgement can be wrong, its effect is limited. By default, each kind of judgement can disconnect at most 25% of the
+        peers (`removalPercent`) in ten minutes (`removalWindowSeconds`). A judgement never disconnects the last peer.
 
-        A **lapse** is a judgement that honest peers trigger on a bad link: a timeout, an empty response or slow reading. Lapses aren't
-        logged as offences, and don't affect the score of the peer or its subnet. The only exception is an inbound handshake timeout,
-        which counts against the subnet. Lapse points accumulate per connection instead, and the connection is closed when they reach
-        `disconnectAt`, subject to the same removal limit. To score a lapse as an offence, set its basis to `fact` in your table file.
+        A **lapse** is a judgement that honest peers trigger on a bad link: a timeout, an empty response or slow reading. Lapses aren't logged as
+        offences, and don't affect the score of the peer or its subnet. The only exception is an inbound handshake timeout, which counts against
+        the subnet.
 
-        A late or empty response is excused if the peer's upload limit could explain it. The lowest upload limit is 1 KiB/s, so a peer
-        earns one second of grace for each KiB that it sends, up to five minutes. Each late or empty response uses up eight seconds.
+        Instead, each connection has a separate count of lapse points. When the count reaches `disconnectAt` (default 100), the node closes the
+        connection, within the limit on disconnects that applies to all judgements. To score a lapse as an offence, set its basis to `fact` in
+        your table file.
+
+        A peer that limits its upload rate may respond late after it has sent a lot of data. Starling allows for this with a grace period. The
+        lowest possible upload limit is 1 KiB/s, so a peer earns one second of grace for each KiB that it sends, up to five minutes. While the
+        peer has grace left, a late or empty response doesn't count as a lapse, and uses up eight seconds of grace instead.
 
         <!-- Generated from Sources/Peers/PeerBook/Reputation. To regenerate: STARLING_REGENERATE=1 swift test --filter ReputationTableTests -->
 

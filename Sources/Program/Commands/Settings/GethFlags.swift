@@ -10,6 +10,9 @@ enum GethFlags {
         "--ws": ["--http"],
     ]
 
+    private static let indexAdvice: String =
+        "the default, which indexes all stored transactions (--history also deletes old bodies and receipts)"
+
     /// What to use in place of the flags that aren't accepted.
     private static let equivalents: [String: String] = [
         "--ws.addr": "--http.addr; WebSocket shares the HTTP port",
@@ -17,7 +20,7 @@ enum GethFlags {
         "--ws.api": "--http.api", "--ws.origins": "--http.corsdomain", "--dev": "'starling dev'",
         "--dev.period": "'starling dev --block-time'", "--history.state": "--state-history",
         "--history.chain": "--history",
-        "--history.transactions": "--history", "--txlookuplimit": "--history", "--log.format": "--log-format",
+        "--history.transactions": indexAdvice, "--txlookuplimit": indexAdvice, "--log.format": "--log-format",
         "--log.json": "--log-format json", "--discovery.v4": "--discovery", "--discovery.v5": "--discovery",
         "--v5disc": "--discovery", "--discovery.dns": "--dns", "--unlock": "--miner.key", "--password": "--miner.key",
         "--keystore": "--miner.key", "--miner.etherbase": "--miner.key", "--synctarget": "--checkpoint",
