@@ -116,6 +116,29 @@ struct StateSyncTests {
         #expect(!simulation.nodes.flatMap(\.events).contains { if case .offence = $0 { true } else { false } })
     }
 
+    @Test("a signer that is killed while it syncs from pruned peers continues", arguments: [false, true])
+    func killedAmongPrunedPeers(hasState: Bool) throws {
+        let simulation = try prunedSigners()
+        var nonce: UInt64 = 0
+        var head: UInt64 { simulation.nodes[0].chain.status.head.number }
+        let late = try addLate(to: simulation, store: MemoryStore())
+        if hasState { try run(simulation, &nonce) { late.chain.status.head.number >= 10 } }
+        simulation.crash(late)
+        try run(simulation, &nonce) { head >= 220 }
+        try simulation.restart(late)
+        // First as soon as a header has joined without its body, then during the download of the state.
+        let chain = ChainStore(late.store)
+        #expect(simulation.run(until: { _ in (try? chain.head())?.number ?? 0 > 40 }, limit: .seconds(120)))
+        simulation.crash(late)
+        try simulation.restart(late)
+        #expect(simulation.run(until: { _ in (try? chain.stateProgress()) != nil }, limit: .seconds(120)))
+        simulation.crash(late)
+        try simulation.restart(late)
+        let number = head
+        try run(simulation, &nonce, limit: 120) { try chain.stateHead()?.block.number ?? 0 > number + 5 }
+        #expect(try chain.verifyState() != nil && chain.stateProgress() == nil)
+    }
+
     @Test("a full sync among pruned signers says what it waits for")
     func fullSyncAmongPrunedPeers() throws {
         let simulation = try prunedSigners()

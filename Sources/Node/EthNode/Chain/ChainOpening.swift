@@ -15,9 +15,12 @@ enum ChainOpening {
         _ configuration: EthConfiguration, _ store: ChainStore
     ) throws(NodeError) -> (genesis: Header, head: ChainHead) {
         let (genesis, head) = try openBlocks(configuration, store)
-        // Where there is a trusted chain, missing bodies are downloaded.
-        if configuration.executor != nil, configuration.trust == nil, try !canExecute(store, to: head) {
-            throw .genesis("the chain in the datadir was stored without being executed; use another --datadir")
+        // With a trusted chain the node downloads the missing bodies, and with snap sync a newer state.
+        let canRecover: Bool = configuration.trust != nil || configuration.sync == .snap
+        if configuration.executor != nil, !canRecover, try !canExecute(store, to: head) {
+            throw .genesis(
+                "the chain in the datadir was stored without being executed; start with --sync snap, or use another --datadir"
+            )
         }
         let config = configuration.genesis.config
         let conflict: String?
