@@ -14,6 +14,8 @@ extension ClusterControlTests {
         for (command, nodes, count) in [("resume", "node2-3", 2), ("stop", "2-3", 2), ("start", "all", 3)] {
             let result = try Self.starling("cluster", command, nodes, "--cluster", directory)
             #expect(result.status == 0 && result.lines.count == count, "\(command): \(result)")
+            guard command == "start" else { continue }
+            #expect(result.lines.allSatisfy { $0.hasSuffix(": up") || $0.hasSuffix(": syncing") }, "\(result)")
         }
         let logs = try Self.starling("cluster", "logs", "1-2", "--cluster", directory).lines
         #expect(Set(logs.map { $0.prefix(7) }) == ["node1  ", "node2  "])

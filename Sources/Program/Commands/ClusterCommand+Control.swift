@@ -26,9 +26,6 @@ extension ClusterCommand {
         static let forms: String =
             "Nodes: node3 or 3, a range such as 2-5, all, signers, or a region; join them with commas."
 
-        /// The states of a node whose process doesn't serve requests.
-        static let downStates: Set<String> = ["starting", "no answer", "paused", "stopping", "stopped", "dead"]
-
         @Argument(help: ArgumentHelp(forms, valueName: "nodes"))
         var node: [String]
 
@@ -49,9 +46,9 @@ extension ClusterCommand {
         ///
         /// - Parameters:
         ///   - seconds: the maximum time to wait.
-        ///   - isDone: whether a state is the one that the command should lead to.
+        ///   - states: the states that the command should lead to.
         func perform(
-            _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until isDone: (String) -> Bool
+            _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until states: Set<String>
         ) async throws {
             let roster: Roster = try target.ask(ControlRequest(.status), parent).names
             let names: [String]
@@ -64,12 +61,12 @@ extension ClusterCommand {
                 names.contains($0.name)
             }
             let limit = Date().addingTimeInterval(seconds)
-            while !nodes.allSatisfy({ isDone($0.state) || $0.state == "dead" }), Date() < limit {
+            while !nodes.allSatisfy({ states.contains($0.state) || $0.state == "dead" }), Date() < limit {
                 try await Task.sleep(nanoseconds: 200_000_000)
                 nodes = try target.ask(ControlRequest(.status), parent).nodes.filter { names.contains($0.name) }
             }
             for node in nodes { print("\(node.name): \(node.state)" + (node.note.map { " (\($0))" } ?? "")) }
-            guard nodes.allSatisfy({ isDone($0.state) }) else { throw ExitCode(1) }
+            guard nodes.allSatisfy({ states.contains($0.state) }) else { throw ExitCode(1) }
         }
     }
 
@@ -115,7 +112,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.stop, parent, seconds: 60) { $0 == "stopped" }
+            try await nodes.perform(.stop, parent, seconds: 60, until: ["stopped"])
         }
     }
 
@@ -126,7 +123,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.start, parent, seconds: 120) { !Nodes.downStates.contains($0) }
+            try await nodes.perform(.start, parent, seconds: 120, until: ["up", "syncing"])
         }
     }
 
@@ -137,7 +134,7 @@ extension ClusterCommand {
         @OptionGroup var nodes: Nodes
         @ParentCommand var parent: ClusterCommand
 
-        func run() async throws { try await nodes.perform(.pause, parent, seconds: 10) { $0 == "paused" } }
+        func run() async throws { try await nodes.perform(.pause, parent, seconds: 10, until: ["paused"]) }
     }
 
     struct Resume: AsyncParsableCommand {
@@ -147,7 +144,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.resume, parent, seconds: 30) { $0 == "starting" || !Nodes.downStates.contains($0) }
+            try await nodes.perform(.resume, parent, seconds: 30, until: ["up", "syncing", "starting"])
         }
     }
 }

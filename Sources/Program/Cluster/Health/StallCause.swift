@@ -34,8 +34,10 @@ struct StallCause {
             return "\(consensus) needs \(needed) of \(total), but \(shortfall)" + suffix
         }
         let round: String = quorum.round.map { ", and \(consensus) is in round \($0)" } ?? ""
-        return "\(reachable) of \(total) are running and connected" + round
-            + (details.isEmpty ? "; no fault is active, so check the node logs" : suffix)
+        let hint: String =
+            faults.isEmpty
+            ? "; no fault is active, so check the node logs" : "; a fault has stopped or paused other nodes"
+        return "\(reachable) of \(total) are running and connected" + round + (details.isEmpty ? hint : suffix)
     }
 
     /// The validators that don't respond or have no peers, by state, then the other active faults.

@@ -103,6 +103,6 @@ package struct DisruptoorState: Sendable {
     private static func check(_ words: [String], _ what: String, among known: [String]) throws(Misstatement) {
         guard let unknown = words.first(where: { !known.contains($0) }) else { return }
         throw Misstatement(
-            "\(what) has the unsupported field '\(unknown)'; supported: \(known.joined(separator: ", "))")
+            "\(what) doesn't support '\(unknown)'; supported: \(known.joined(separator: ", "))")
     }
 }

@@ -31,7 +31,8 @@ struct ChaosCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("for"),
         help: ArgumentHelp(
-            "Duration of each playbook, up to 24h. It has at least one burst of faults.", valueName: "time"))
+            "Time to fill with bursts of faults, up to 24h. Each playbook has at least one burst, and adds time to recover.",
+            valueName: "time"))
     var duration = "\(ChaosPlaybook.minSeconds)s"
 
     @Option(

@@ -105,7 +105,9 @@ extension Report.Verdict {
     ]
 
     /// The text that people see instead of the name.
-    package var label: String { Self.labels[name] ?? name }
+    package var label: String { Self.label(for: name) }
+
+    package static func label(for name: String) -> String { labels[name] ?? name }
 
     /// The place and a colon, if the check has a place.
     var placePrefix: String { place.map { $0 + ": " } ?? "" }
