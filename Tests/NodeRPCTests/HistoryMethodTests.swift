@@ -19,8 +19,9 @@ struct HistoryMethodTests {
         #expect(try node.chain.dropHistory(below: 3, limit: 100) == 3)
         try await withServer(node) { (client) async throws in
             let error = try await client.error("eth_getBlockByNumber", #""0x2", false"#)
-            #expect(
-                error == RPCError(code: 4444, message: "pruned history unavailable: this node stores blocks 3 to 5"))
+            #expect(error == RPCError(code: 4444, message: "pruned history unavailable"))
+            let range = try await client.answer("eth_getBlockByNumber", #""0x2", false"#)["error"]?["data"]
+            #expect(range?["oldestBlock"]?.string == "0x3" && range?["newestBlock"]?.string == "0x5")
             #expect(try await client.error("eth_getBlockReceipts", #""0x1""#).code == 4444)
             #expect(try await client.result("eth_getBlockByNumber", #""earliest", false"#)["number"]?.string == "0x3")
             #expect(try await client.result("eth_getBlockByNumber", #""0x9", false"#) == .null)

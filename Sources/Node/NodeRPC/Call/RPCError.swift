@@ -8,6 +8,8 @@ public struct RPCError: Error, Hashable, Sendable {
     public var data: [UInt8]?
     /// Whether the same call may succeed a moment later.
     var isPassing = false
+    /// The range of stored blocks, which is sent as `data` because clients match the message exactly.
+    var storedBlocks: ClosedRange<UInt64>?
 
     /// An error with a code of the method's own.
     public init(code: Int, message: String) {
@@ -60,10 +62,12 @@ public struct RPCError: Error, Hashable, Sendable {
     static let stopping = internalError("the server is stopping")
 
     /// The node has dropped the block's body and receipts (EIP-4444).
-    static func prunedHistory(stored: ClosedRange<UInt64>) -> RPCError {
-        RPCError(
-            code: 4444,
-            message: "pruned history unavailable: this node stores blocks \(stored.lowerBound) to \(stored.upperBound)")
+    ///
+    /// - Parameter stored: the blocks whose history is complete; nil if there are none, or if they don't explain the error.
+    static func prunedHistory(stored: ClosedRange<UInt64>?) -> RPCError {
+        var error: RPCError = RPCError(code: 4444, message: "pruned history unavailable")
+        error.storedBlocks = stored
+        return error
     }
 
     /// What is asked for doesn't exist (EIP-1474, "resource not found").
@@ -81,6 +85,12 @@ public struct RPCError: Error, Hashable, Sendable {
     }
 
     var json: JSON {
+        if let storedBlocks {
+            let range: JSON = [
+                "oldestBlock": .quantity(storedBlocks.lowerBound), "newestBlock": .quantity(storedBlocks.upperBound),
+            ]
+            return ["code": .number(String(code)), "message": .string(message), "data": range]
+        }
         guard let data else { return ["code": .number(String(code)), "message": .string(message)] }
         return ["code": .number(String(code)), "message": .string(message), "data": .data(data)]
     }

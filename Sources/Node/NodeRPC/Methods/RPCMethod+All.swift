@@ -95,7 +95,7 @@ private let referenceHead: String = """
       (`safe block not found`). Clique has no finality, so on a Clique chain these requests always fail.
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
       only there.
-    - A request for a pruned block returns error 4444, with a message that names the range of stored blocks.
+    - A request for a pruned block returns error 4444. Its `data` gives the stored range, as `oldestBlock` and `newestBlock`.
 
     ### State
 

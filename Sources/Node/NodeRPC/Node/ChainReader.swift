@@ -40,7 +40,7 @@ struct ChainReader: Sendable {
         case .latest, .pending: return try head().hash
         // The first block that is there as a whole, as in go-ethereum.
         case .earliest:
-            let number: UInt64 = try storedRange().lowerBound
+            let number: UInt64 = min(try firstCompleteBlock(), try head().number)
             return try load { () throws(StorageError) in try store.canonicalHash(number) }
         case .number(let number): return try load { () throws(StorageError) in try store.canonicalHash(number) }
         case .safe: return try newest(.safe)
@@ -55,15 +55,15 @@ struct ChainReader: Sendable {
         }
     }
 
-    /// The newest blocks whose history is complete.
-    private func storedRange() throws(RPCError) -> ClosedRange<UInt64> {
-        let head: UInt64 = try head().number
-        return min(head, try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() })...head
+    private func firstCompleteBlock() throws(RPCError) -> UInt64 {
+        try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
     }
 
     private func checkStored(_ number: UInt64) throws(RPCError) {
-        let first: UInt64 = try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
-        if number < first { throw .prunedHistory(stored: try storedRange()) }
+        let first: UInt64 = try firstCompleteBlock()
+        guard number < first else { return }
+        let head: UInt64 = try head().number
+        throw .prunedHistory(stored: first <= head ? first...head : nil)
     }
 
     private func newest(_ finality: Finality) throws(RPCError) -> Hash32 {
@@ -113,7 +113,9 @@ struct ChainReader: Sendable {
             throw .notFound("block \(header.number) has no access list, because it is before Amsterdam")
         }
         guard let list = try load({ () throws(StorageError) in try store.encodedAccessList(header.hash) }) else {
-            throw .prunedHistory(stored: try storedRange())
+            try checkStored(header.number)
+            // Backfill doesn't download access lists.
+            throw .prunedHistory(stored: nil)
         }
         return list
     }
