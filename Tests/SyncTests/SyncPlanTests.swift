@@ -136,6 +136,16 @@ struct SyncPlanTests {
         #expect(synced > 100 && stalled > 30)
     }
 
+    @Test(arguments: [false, true]) func aStalledStateDownloadHoldsBackOnlyANodeThatExecutes(isExecuting: Bool) {
+        var facts = SyncFacts()
+        facts.isExecuting = isExecuting
+        var status = SyncPlan(facts, SyncClocks()).status
+        (status.stage, status.obstacle) = (.state, .stateNotServed)
+        #expect(status.isBehind == isExecuting)
+        status.stage = .bodies
+        #expect(status.isBehind)
+    }
+
     @Test func aClaimAloneNeverDiscardsTheState() {
         var facts = SyncFacts()
         (facts.mayDownloadState, facts.hasStatePeers, facts.oldestOffered) = (true, true, 9_000)

@@ -85,7 +85,7 @@ extension ExecutionError: CustomStringConvertible {
         case .refused(let why): "the executor refuses the transaction: \(why)"
         case .executorFailed(let why): "\(why)"
         case .inTransaction(let index, let error): "transaction \(index): \(error)"
-        case .stateNotKept(let block): "the state at block \(block) has been pruned"
+        case .stateNotKept(let block): "the state at block \(block) isn't stored"
         case .state(let error): "the state is not available: \(error)"
         case .malformedState(let address): "the state of account \(address) is damaged"
         case .storage(let error): "\(error)"

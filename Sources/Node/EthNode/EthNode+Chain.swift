@@ -29,7 +29,7 @@ extension EthNode {
     var seemingProgress: DownloadProgress? {
         if let syncProgress { return syncProgress }
         let head = chain.head
-        if downloads.headers.unknownBlock(now: node.now) != nil || following.plan.status.isHeadStalled {
+        if downloads.headers.unknownBlock(now: node.now) != nil || following.plan.status.isBehind {
             let latest = node.members.compactMap { downloads.blocks.head(of: $0)?.number }.max() ?? 0
             return DownloadProgress(current: head.number, target: max(head.number + 1, latest))
         }

@@ -15,7 +15,7 @@ extension StateError: CustomStringConvertible {
     /// One sentence for the user.
     public var description: String {
         switch self {
-        case .notKept(let block): "the state at block \(block) has been pruned"
+        case .notKept(let block): "the state at block \(block) isn't stored"
         case .trie(let error): "the state is damaged: \(error)"
         case .storage(let error): "\(error)"
         }

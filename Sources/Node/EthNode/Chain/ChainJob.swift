@@ -58,7 +58,6 @@ struct ChainJob: Sendable {
             result.outcome = importer.importBlocks(blocks, known: known, now: now)
         case .headers(_, let headers):
             result.outcome = importer.importHeaders(headers, now: now)
-            result.gaps = try? ChainHistory(store).gaps()
         case .trusted(let stretch, let top):
             result.outcome = importer.follow(stretch, now: now)
             noteInvalidBlock(below: top, &result)

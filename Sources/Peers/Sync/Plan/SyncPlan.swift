@@ -41,7 +41,7 @@ package struct SyncPlan: Hashable, Sendable {
             skipsPrunedBodies = Self.isUnavailable(block, to: .bodies, facts, clocks)
         }
         state = Self.stateWork(facts, clocks)
-        status.pivot = facts.pivot
+        (status.pivot, status.isExecuting) = (facts.pivot, facts.isExecuting)
         let isBusy: Bool = facts.cursor(of: .state) != nil || facts.isCatchingUp
         backfill = isBusy ? 0..<0 : facts.wantedGap
         let active: [SyncStatus.Stage] = SyncStatus.Stage.allCases.filter {

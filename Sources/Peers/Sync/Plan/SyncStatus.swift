@@ -41,11 +41,16 @@ package struct SyncStatus: Hashable, Sendable {
     package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
     var needsSnap: Bool = false
+    /// Whether the node executes blocks.
+    var isExecuting: Bool = false
 
     package init() {}
 
     /// Whether a stall keeps the node from reaching the head.
     package var isHeadStalled: Bool { obstacle != nil && stage != .history }
+
+    /// Whether a stall leaves the chain behind its peers. A node that executes nothing follows the head without a state.
+    package var isBehind: Bool { isHeadStalled && (isExecuting || stage != .state) }
 
     /// The obstacle with its remedy; nil if there is none.
     package var warning: String? {
