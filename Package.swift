@@ -1,11 +1,22 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// Tools/Fuzz sets this, to build the rooms with libFuzzer's coverage and AddressSanitizer.
+/// Tools/Fuzz sets this, to build with libFuzzer's coverage and AddressSanitizer.
 let isFuzzing = Context.environment["FUZZ"] != nil
 
-/// Packages that have this one by URL get it without warnings, which goes with no flag about them.
-let isCheckout = Context.packageDirectory.contains("/checkouts/")
+/// Whether another package depends on this one by URL. SwiftPM then allows no unsafe flags, and suppresses warnings.
+let isDependency = Context.packageDirectory.contains("/checkouts/")
+
+/// STARLING_PLAIN=1 restores SwiftPM's defaults for use with a debugger: debug information, and no optimization in debug builds.
+let hasCustomFlags = !isDependency && !isFuzzing && Context.environment["STARLING_PLAIN"] == nil
+
+/// Compiling a module as a whole and without debug information takes much less CPU time than compiling it file by file.
+let fastBuild: [SwiftSetting] =
+    hasCustomFlags
+    ? [
+        .unsafeFlags(["-Xfrontend", "-gnone"]),
+        .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug)),
+    ] : []
 
 /// The settings of every Swift target, in one place.
 let strict: [SwiftSetting] =
@@ -14,133 +25,130 @@ let strict: [SwiftSetting] =
         .enableUpcomingFeature("ExistentialAny"),
         .enableUpcomingFeature("MemberImportVisibility"),
         .enableUpcomingFeature("InternalImportsByDefault"),
-    ] + (isCheckout ? [] : [.treatAllWarnings(as: .error)])
+    ] + (isDependency ? [] : [.treatAllWarnings(as: .error)]) + fastBuild
     + (isFuzzing ? [.unsafeFlags(["-sanitize=fuzzer,address"])] : [])
 
-/// Debug builds optimize the rooms too: their tests need an eighth of the time. STARLING_PLAIN=1 leaves that out, for a debugger. The
-/// build tool allows no such flag in packages that others have by URL.
-let quick: [SwiftSetting] =
-    isCheckout || isFuzzing || Context.environment["STARLING_PLAIN"] != nil
-    ? [] : [.unsafeFlags(["-O"], .when(configuration: .debug))]
+/// Debug builds are optimized too, which makes the tests eight times faster.
+let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
-/// What `starling --version` says of the commit; Tools/build and Tools/package set it.
+/// The commit that `starling --version` prints. Tools/build and Tools/package set it.
 let commit: [CSetting] =
     (Context.environment["STARLING_COMMIT"]).map { [.define("STARLING_COMMIT", to: "\"\($0)\"")] } ?? []
 
-/// The modules of other packages, and where they are from.
+/// The package of each external module.
 let packages = [
     "HeapModule": "swift-collections", "DequeModule": "swift-collections", "Logging": "swift-log",
     "NIOCore": "swift-nio", "NIOPosix": "swift-nio", "NIOHTTP1": "swift-nio", "NIOWebSocket": "swift-nio",
-    "NIOEmbedded": "swift-nio", "NIOSOCKS": "swift-nio-extras", "ArgumentParser": "swift-argument-parser",
+    "NIOEmbedded": "swift-nio", "ArgumentParser": "swift-argument-parser",
     "CoreMetrics": "swift-metrics", "MetricsTestKit": "swift-metrics", "ServiceLifecycle": "swift-service-lifecycle",
     "Tracing": "swift-distributed-tracing", "InMemoryTracing": "swift-distributed-tracing",
 ]
 
-/// `names` are modules, separated by spaces.
-func modules(_ names: String) -> [Target.Dependency] {
+/// - Parameter names: module names, separated by spaces.
+func dependencies(_ names: String) -> [Target.Dependency] {
     names.split(separator: " ").map(String.init).map { name in
         packages[name].map { .product(name: name, package: $0) } ?? .target(name: name)
     }
 }
 
-/// A shelf is a folder of Sources.
-func shelf(_ name: String, _ rooms: [Target]) -> [Target] {
-    for room in rooms {
-        room.path = "Sources/\(name)/\(room.name)"
-        if name != "Program" { room.swiftSettings?.append(contentsOf: quick) }
+/// A layer is a directory in Sources.
+func layer(_ name: String, _ modules: [Target]) -> [Target] {
+    for module in modules {
+        module.path = "Sources/\(name)/\(module.name)"
+        if name != "Program" { module.swiftSettings?.append(contentsOf: optimized) }
     }
-    return rooms
+    return modules
 }
 
-/// A room of the house (ARCHITECTURE.md), with all modules that it imports; `TidyTests` compare them.
+/// A Swift module, with every module that it imports. `TidyTests` compares the list with the source.
 ///
-/// - Parameter isGuest: whether it has only what other packages have too: no `package` declarations.
-func room(_ name: String, _ imports: String = "", isGuest: Bool = false) -> Target {
-    .target(name: name, dependencies: modules(imports), packageAccess: !isGuest, swiftSettings: strict)
+/// - Parameter publicOnly: whether it may use only public API, like a module of another package.
+func module(_ name: String, _ imports: String = "", publicOnly: Bool = false) -> Target {
+    .target(name: name, dependencies: dependencies(imports), packageAccess: !publicOnly, swiftSettings: strict)
 }
 
-/// Tests, with the highest modules that they import; these bring those below them.
-///
-/// - Parameter isGuest: as for `room`.
+/// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(
-    _ name: String, _ imports: String = "", _ settings: [SwiftSetting] = [], isGuest: Bool = false
+    _ name: String, _ imports: String = "", _ settings: [SwiftSetting] = [], publicOnly: Bool = false
 ) -> Target {
     .testTarget(
-        name: name, dependencies: modules(imports), packageAccess: !isGuest, swiftSettings: strict + settings)
+        name: name, dependencies: dependencies(imports), packageAccess: !publicOnly, swiftSettings: strict + settings)
 }
 
 func fixtures(_ name: String, _ imports: String = "") -> Target {
-    .target(name: name, dependencies: modules(imports), path: "Tests/\(name)", swiftSettings: strict)
+    .target(name: name, dependencies: dependencies(imports), path: "Tests/\(name)", swiftSettings: strict)
 }
 
-/// A program as a user would write it, with what other packages have too.
-func example(_ name: String, _ imports: String, path: String) -> Target {
+/// A program that uses only the public API. The prefix keeps its name free for users' own targets.
+func example(_ directory: String, _ imports: String) -> Target {
     .executableTarget(
-        name: name, dependencies: modules(imports), path: path, packageAccess: false, swiftSettings: strict)
+        name: "StarlingExample\(directory)", dependencies: dependencies(imports), path: "Examples/\(directory)",
+        packageAccess: false, swiftSettings: strict)
 }
 
 func system(_ name: String, pkgConfig: String, apt: String) -> Target {
     .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
 
-// The house, from the ground up: a room imports from its own shelf and from those above it in this file.
+// A module imports only from its own layer and from the layers above it in this file.
 
-/// Bytes, numbers, hashes, keys, time as a value.
-let ground = shelf(
+/// Primitive types, encodings and cryptography.
+let ground = layer(
     "Ground",
     [
         system("CSecp256k1", pkgConfig: "libsecp256k1", apt: "libsecp256k1-dev"),
         system("CLibCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
         .target(name: "CKeccak"),
         .target(name: "CFields"),
-        room("Primitives"),
-        room("SansIO", "HeapModule DequeModule"),
-        room("JSONText"),
-        room("KeyValue", "Primitives"),
-        room("RLP", "Primitives"),
-        room("EthCrypto", "CSecp256k1 CLibCrypto CKeccak Primitives"),
-        // The file isn't a resource beside the program, but part of it.
+        module("Primitives"),
+        module("SansIO", "HeapModule DequeModule"),
+        module("JSONText"),
+        module("KeyValue", "Primitives"),
+        module("RLP", "Primitives"),
+        module("EthCrypto", "CSecp256k1 CLibCrypto CKeccak Primitives"),
+        // The file is compiled into the binary.
         .target(name: "CTrustedSetup", exclude: ["README.md", "trusted-setup"]),
-        room("Curves", "CFields CTrustedSetup Primitives EthCrypto"),
+        module("Curves", "CFields CTrustedSetup Primitives EthCrypto"),
     ])
 
 /// Blocks and states, and how they are stored and executed.
-let chain = shelf(
+let chain = layer(
     "Chain",
     [
-        room("Chain", "Primitives RLP EthCrypto Curves"),
-        room("Trie", "Primitives RLP EthCrypto Chain"),
-        room("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
-        room("EVM", "Primitives RLP EthCrypto Curves Chain"),
-        room("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
-        room("Applications", "Primitives EthCrypto Chain Execution"),
+        module("Chain", "Primitives RLP EthCrypto Curves"),
+        module("Trie", "Primitives RLP EthCrypto Chain"),
+        module("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
+        module("EVM", "Primitives RLP EthCrypto Curves Chain"),
+        module("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
+        module("Applications", "Primitives EthCrypto Chain Execution"),
     ])
 
-/// The protocols, byte by byte.
-let wire = shelf(
+/// Wire protocols.
+let wire = layer(
     "Wire",
     [
         system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev"),
-        room("NodeRecord", "Primitives SansIO RLP EthCrypto"),
-        room("RLPx", "Primitives SansIO RLP EthCrypto"),
-        room("DevP2P", "CSnappy Primitives SansIO KeyValue RLP EthCrypto NodeRecord RLPx DequeModule"),
-        room("EthWire", "Primitives RLP Chain DevP2P"),
-        room("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
-        room("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
-        room("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
-        room("Sidecar", "Primitives DevP2P"),
+        module("NodeRecord", "Primitives SansIO RLP EthCrypto"),
+        module("RLPx", "Primitives SansIO RLP EthCrypto"),
+        module("DevP2P", "CSnappy Primitives SansIO KeyValue RLP EthCrypto NodeRecord RLPx DequeModule"),
+        module("EthWire", "Primitives RLP Chain DevP2P"),
+        module("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
+        module("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
+        module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
+        module("StarlingMessaging", "Primitives SansIO RLP DevP2P DequeModule"),
+        module("Sidecar", "Primitives DevP2P"),
     ])
 
-/// Who makes blocks, and which count.
-let consensus = shelf(
+/// Block production, validation and fork choice.
+let consensus = layer(
     "Consensus",
     [
-        room("ConsensusPort", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P"),
-        room("BlockImport", "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution ConsensusPort"),
-        room(
-            "Clique", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", isGuest: true),
-        room("QBFT", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", isGuest: true),
-        room(
+        module("ConsensusPort", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P"),
+        module("BlockImport", "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution ConsensusPort"),
+        module(
+            "Clique", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", publicOnly: true),
+        module("QBFT", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", publicOnly: true),
+        module(
             "Consensus",
             """
             Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport \
@@ -148,14 +156,14 @@ let consensus = shelf(
             """),
     ])
 
-/// Whom to talk with, and what about: reputation, gossip, download.
-let peers = shelf(
+/// Peer management, gossip and sync.
+let peers = layer(
     "Peers",
     [
-        room("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
-        room("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
-        room("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
-        room(
+        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
+        module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
+        module("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
+        module(
             "Sync",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution DevP2P EthWire Consensus \
@@ -163,8 +171,8 @@ let peers = shelf(
             """),
     ])
 
-/// One whole node, then its sockets, disk and JSON-RPC.
-let node = shelf(
+/// The node, and its sockets, storage and JSON-RPC.
+let node = layer(
     "Node",
     [
         system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
@@ -172,118 +180,149 @@ let node = shelf(
         .target(name: "CEmbedded", cSettings: commit),
         .target(name: "CSpawn"),
         .target(name: "CRouters"),
-        room("Faults", "SansIO DequeModule"),
-        room(
+        module("Faults", "SansIO DequeModule"),
+        module(
             "NodeCore",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
             DequeModule
             """),
-        room(
+        module(
             "EthNode",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Topics \
             Consensus Gossip Sync NodeCore DequeModule
             """),
-        room("Files", "CEmbedded CSpawn Primitives"),
-        room("RocksStore", "CRocksDB KeyValue"),
-        room("BlockFiles", "CSnappy Primitives RLP EthCrypto Chain Trie Consensus Files"),
-        room("Networks", "Primitives JSONText RLP EthCrypto Chain Execution NodeRecord NodeLists Files"),
-        room(
-            "NodeNIO",
+        module("Files", "Primitives CSpawn"),
+        module("StarlingAssets", "CEmbedded"),
+        module("RocksStore", "CRocksDB KeyValue"),
+        module("BlockFiles", "CSnappy Primitives RLP EthCrypto Chain Trie Consensus Files"),
+        module(
+            "Networks",
             """
-            CResolver CRouters Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P EthWire Discovery NodeLists \
-            Sidecar Reach Faults NodeCore Files NIOCore NIOPosix NIOSOCKS Logging
+            Primitives JSONText RLP EthCrypto Chain Execution NodeRecord NodeLists Files StarlingAssets
             """),
-        room(
+        module(
+            "StarlingRuntime",
+            """
+            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
+            CRouters Faults NodeCore Files Logging NIOCore NIOPosix
+            """),
+        module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
+        module(
             "EthService",
             """
             Primitives SansIO RLP EthCrypto Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus \
             Gossip NodeCore EthNode NodeNIO NIOCore NIOPosix Applications
             """),
-        room(
+        module(
             "Recording",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
             NodeLists Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files Networks NodeNIO
             """),
-        room(
+        module(
             "NodeRPC",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution NodeRecord DevP2P \
-            Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files NodeNIO EthService NIOCore NIOPosix NIOHTTP1 \
-            NIOWebSocket DequeModule Logging Applications
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution Applications NodeRecord \
+            DevP2P Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files StarlingAssets NodeNIO EthService \
+            DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
             """),
     ])
 
 /// Many nodes on virtual links.
-let simulation = shelf(
+let simulation = layer(
     "Simulation",
     [
-        room("Links", "Primitives SansIO Faults HeapModule"),
-        room("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
-        room(
+        module("Links", "Primitives SansIO Faults HeapModule"),
+        module("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
+        module(
             "Simulator",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
             NodeLists Topics PeerBook Reach Gossip Sync Faults NodeCore EthNode Links
             """),
         .target(name: "CGuard"),
-        room(
+        module(
             "Trials",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P Consensus EthNode Links \
             Simulator CGuard DequeModule
             """),
-        room(
+        module(
             "Scenarios",
             """
             Primitives SansIO KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files Networks Links Simulator Trials DequeModule
+            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links Simulator \
+            Trials DequeModule
             """),
     ])
 
-/// What people start and import.
-let program = shelf(
+/// The CLI and the library products.
+let program = layer(
     "Program",
     [
-        room(
+        module(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Chain EVM NodeRecord Discovery Consensus PeerBook CSpawn Faults \
-            NodeCore Files Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOPosix NIOHTTP1 Applications
+            Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook CSpawn Faults \
+            NodeCore Files StarlingAssets Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
             """),
-        room(
+        module(
             "Commands",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files RocksStore BlockFiles \
-            Networks NodeNIO EthService Recording NodeRPC Links Swarm Simulator Trials Scenarios Cluster \
-            Logging ArgumentParser Applications
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution Applications NodeRecord DevP2P EthWire \
+            Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
+            StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
+            Swarm Simulator Trials Scenarios Cluster ArgumentParser Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
-        room(
-            "Starling",
+        module(
+            "StarlingP2P",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Sidecar Consensus PeerBook Gossip NodeCore EthNode RocksStore Networks NodeNIO EthService NodeRPC \
-            Simulator Trials Commands Applications
+            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists StarlingMessaging Sidecar \
+            PeerBook Reach NodeCore Files StarlingRuntime
             """),
-        room(
+        module(
+            "StarlingChain",
+            """
+            Chain Storage Execution Applications EthWire Consensus Gossip EthNode RocksStore Networks NodeNIO \
+            EthService StarlingP2P
+            """),
+        module("StarlingRPC", "NodeRPC StarlingChain"),
+        module("StarlingTesting", "Links Simulator Trials Scenarios StarlingP2P"),
+        module("Starling", "Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
+        module(
             "StarlingServices",
             "Primitives SansIO Storage EthNode NodeNIO NodeRPC CoreMetrics ServiceLifecycle Tracing"),
     ])
 
 let examples = [
-    example("Chat", "Starling ArgumentParser", path: "Examples/Chat"),
-    example("Crawler", "Starling ArgumentParser", path: "Examples/Crawler"),
-    example("HotStuff", "Starling", path: "Examples/HotStuff"),
-    example("Lottery", "Starling", path: "Examples/Lottery"),
-    example("Names", "Starling", path: "Examples/Names"),
-    example("OwnChain", "Starling", path: "Examples/OwnChain"),
-    example("Rotation", "Starling", path: "Examples/Rotation"),
-    example("SharedKeyValue", "Starling ArgumentParser", path: "Examples/KeyValue"),
-    example("Stake", "Starling", path: "Examples/Stake"),
+    example("Calculator", "StarlingP2P"),
+    example("Chat", "StarlingP2P ArgumentParser"),
+    example("Crawler", "Starling ArgumentParser"),
+    example("GroupChat", "StarlingP2P"),
+    example("HotStuff", "Starling"),
+    example("KeyValue", "Starling ArgumentParser"),
+    example("Lottery", "Starling"),
+    example("Names", "Starling"),
+    example("OwnChain", "Starling"),
+    example("Rotation", "Starling"),
+    example("Stake", "Starling"),
+]
+
+let exampleProducts: [Product] = [
+    .executable(name: "chat", targets: ["StarlingExampleChat"]),
+    .executable(name: "crawler", targets: ["StarlingExampleCrawler"]),
+    .executable(name: "hotstuff", targets: ["StarlingExampleHotStuff"]),
+    .executable(name: "key-value", targets: ["StarlingExampleKeyValue"]),
+    .executable(name: "lottery", targets: ["StarlingExampleLottery"]),
+    .executable(name: "names", targets: ["StarlingExampleNames"]),
+    .executable(name: "own-chain", targets: ["StarlingExampleOwnChain"]),
+    .executable(name: "rotation", targets: ["StarlingExampleRotation"]),
+    .executable(name: "stake", targets: ["StarlingExampleStake"]),
+    .executable(name: "starling-calculator", targets: ["StarlingExampleCalculator"]),
+    .executable(name: "starling-group-chat", targets: ["StarlingExampleGroupChat"]),
 ]
 
 let allTests = [
@@ -304,25 +343,30 @@ let allTests = [
     tests("EthNodeTests", "EthNode Networks"),
     tests("EthWireTests", "EthWire TestVectors"),
     tests(
-        "ExamplesTests", "Crawler Lottery SharedKeyValue StarlingServices CoreMetrics MetricsTestKit InMemoryTracing",
-        isGuest: true
+        "ExamplesTests",
+        """
+        StarlingExampleCalculator StarlingExampleCrawler StarlingExampleKeyValue StarlingExampleLottery StarlingServices \
+        CoreMetrics MetricsTestKit InMemoryTracing
+        """,
+        publicOnly: true
     ),
     tests("ExecutionTests", "EthereumTests"),
     tests("FaultsTests", "Faults"),
-    tests("FilesTests", "Files"),
+    tests("FilesTests", "Files StarlingAssets"),
     tests("FormatTests", "Commands"),
     tests("FuzzReplayTests", "FuzzTargets"),
     tests("GossipTests", "Gossip"),
     tests("KeyValueTests", "SansIO RocksStore"),
     tests("LinksTests", "Links"),
-    tests("NamesTests", "Names", isGuest: true),
+    tests("NamesTests", "StarlingExampleNames", publicOnly: true),
     tests("NetworksTests", "Consensus Networks TestVectors"),
     tests("NodeCoreTests", "NodeCore"),
     tests("NodeListsTests", "NodeLists TestVectors"),
     tests("NodeNIOTests", "EthService TestVectors NIOEmbedded"),
     tests("NodeRPCTests", "Networks NodeRPC TestVectors"),
     tests("NodeRecordTests", "NodeRecord TestVectors"),
-    tests("OwnChainTests", "OwnChain", isGuest: true),
+    tests("OwnChainTests", "StarlingExampleOwnChain", publicOnly: true),
+    tests("P2PTests", "StarlingTesting"),
     tests("PeerBookTests", "PeerBook"),
     tests("PrimitivesTests", "Primitives SansIO"),
     tests("ProgramTests", "EthService Simulator"),
@@ -331,7 +375,7 @@ let allTests = [
     tests("ReachTests", "Reach"),
     tests("RecordingTests", "StarlingMain TestChains"),
     // Programs for earlier releases, which may use what is deprecated.
-    tests("ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], isGuest: true),
+    tests("ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], publicOnly: true),
     tests("ScenarioTests", "Scenarios TestChains"),
     tests("SidecarTests", "Sidecar"),
     tests("StorageTests", "SansIO Storage"),
@@ -341,23 +385,27 @@ let allTests = [
     tests("TopicsTests", "Topics"),
     tests("TrialsTests", "Trials"),
     tests("TrieTests", "SansIO Trie TestVectors"),
-    tests("VotingTests", "HotStuff Rotation Stake", isGuest: true),
+    tests("VotingTests", "StarlingExampleHotStuff StarlingExampleRotation StarlingExampleStake", publicOnly: true),
 ]
 
 let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
-        // One import for a node of one's own.
+        // docs/reference/library.md describes these six.
+        .library(name: "StarlingP2P", targets: ["StarlingP2P"]),
+        .library(name: "StarlingChain", targets: ["StarlingChain"]),
+        .library(name: "StarlingRPC", targets: ["StarlingRPC"]),
+        .library(name: "StarlingTesting", targets: ["StarlingTesting"]),
         .library(name: "Starling", targets: ["Starling"]),
-        // A node among the services of a server. Only who names it builds the packages for that.
         .library(name: "StarlingServices", targets: ["StarlingServices"]),
+        // The products of earlier releases.
         .library(name: "DevP2P", targets: ["DevP2P"]),
         .library(name: "NodeCore", targets: ["NodeCore"]),
         .library(name: "NodeNIO", targets: ["NodeNIO"]),
         .library(name: "NodeRPC", targets: ["NodeRPC"]),
         .library(name: "Simulator", targets: ["Links", "Simulator"]),
-        // For the packages under Tools: every room below the drivers, and the database.
+        // For the packages under Tools: the protocol modules and the database.
         .library(
             name: "StarlingRooms",
             targets: (ground + chain + wire + consensus + peers).filter { $0.type != .system }.map(\.name)
@@ -365,20 +413,10 @@ let package = Package(
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
         .library(name: "EthereumTests", targets: ["EthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),
-        .executable(name: "chat", targets: ["Chat"]),
-        .executable(name: "crawler", targets: ["Crawler"]),
-        .executable(name: "hotstuff", targets: ["HotStuff"]),
-        .executable(name: "key-value", targets: ["SharedKeyValue"]),
-        .executable(name: "lottery", targets: ["Lottery"]),
-        .executable(name: "names", targets: ["Names"]),
-        .executable(name: "own-chain", targets: ["OwnChain"]),
-        .executable(name: "rotation", targets: ["Rotation"]),
-        .executable(name: "stake", targets: ["Stake"]),
-    ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
-    // Ranges, for packages that depend on this one and on something of the same.
+    ] + exampleProducts + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
+    // Version ranges, so that other packages can share these dependencies. Tools/versions pins them for this checkout.
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),

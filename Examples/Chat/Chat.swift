@@ -1,5 +1,5 @@
 import ArgumentParser
-import Starling
+import StarlingP2P
 
 /// A line of the chat, on the wire a list with one string.
 struct ChatLine: CapabilityMessage {

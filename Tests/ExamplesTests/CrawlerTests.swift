@@ -1,8 +1,8 @@
 import Starling
 import Testing
 
-@testable import Crawler
-@testable import Lottery
+@testable import StarlingExampleCrawler
+@testable import StarlingExampleLottery
 
 @Suite("Examples/Crawler", .timeLimit(.minutes(1)))
 struct CrawlerTests {

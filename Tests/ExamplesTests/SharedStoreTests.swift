@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import SharedKeyValue
+@testable import StarlingExampleKeyValue
 
 /// Nodes that share keys and values, in the simulator.
 @Suite("Examples/KeyValue", .timeLimit(.minutes(1)))

@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import StarlingAssets
 import Testing
 
 @Suite("The files that the program carries")

@@ -124,7 +124,7 @@ import Testing
         let transactions = (0..<5).map { wallet.transfer($0) }
         rounds.add(wallet, transactions)
         _ = rounds.actions()
-        rounds.gossip.uploadRoom = 0
+        rounds.gossip.availableUploadBytes = 0
         rounds.receive(.getPooledTransactions(requestID: 1, transactions.map(\.hash)), from: peers[0])
         #expect(rounds.actions().answers.map(\.hashes) == [[transactions[0].hash]])
     }

@@ -92,7 +92,7 @@ struct HearsayTests {
         let list = try NodeList(
             of: (1...5).map { try Self.record($0) }, domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = list.texts
-        var core = try Self.node { $0.hearsay.nodeLists = [list.url] }
+        var core = try Self.node { $0.peerSources.nodeLists = [list.url] }
         let deeds = run(&core, 10)
         #expect(Set(deeds.dials) == Set((1...5).map { Endpoint(ip: .v4(0x2200_0001 + $0 << 16), port: 30303) }))
         #expect(deeds.warnings.isEmpty)
@@ -109,7 +109,7 @@ struct HearsayTests {
         let top = try NodeList(
             of: [], links: lists.map(\.url), domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = (lists + [top]).reduce(into: [:]) { $0.merge($1.texts) { first, _ in first } }
-        var core = try Self.node { $0.hearsay.nodeLists = [top.url] }
+        var core = try Self.node { $0.peerSources.nodeLists = [top.url] }
         let deeds = run(&core, 120)
         #expect(Self.known(core, .dns) == PeerLimits().maxHearsayPerPeer)
         #expect(deeds.lookups < 200, "a list rests that has its share")
@@ -120,7 +120,7 @@ struct HearsayTests {
         let list = try NodeList(of: [Self.record(1)], domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = list.texts
         var core = try Self.node {
-            $0.hearsay.nodeLists = [list.url]
+            $0.peerSources.nodeLists = [list.url]
             $0.maxPeers = 0
         }
         #expect(run(&core, 100).lookups == 0)
@@ -132,7 +132,7 @@ struct HearsayTests {
         let list = try NodeList(of: [record], domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = list.texts
         var core = try Self.node {
-            $0.hearsay.nodeLists = [list.url]
+            $0.peerSources.nodeLists = [list.url]
             if isLocal { $0.advertisedIP = .v4(0xc0a8_0101) }
         }
         #expect(run(&core, 10).dials.count == (isLocal ? 1 : 0))
@@ -142,7 +142,7 @@ struct HearsayTests {
     mutating func offline() throws {
         let list = try NodeList(of: [Self.record(1)], domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = nil
-        var core = try Self.node { $0.hearsay.nodeLists = [list.url] }
+        var core = try Self.node { $0.peerSources.nodeLists = [list.url] }
         let deeds = run(&core, 600)
         #expect(deeds.lookups > 3)
         #expect(deeds.warnings == ["the DNS lookup of the node list at example.org got no response"])
@@ -155,7 +155,7 @@ struct HearsayTests {
         let list = try NodeList(of: [Self.record(1)], domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = list.texts
         var core = try Self.node {
-            $0.hearsay.nodeLists = [list.url]
+            $0.peerSources.nodeLists = [list.url]
             $0.discoveryEnabled = true
         }
         #expect(run(&core, 3).datagrams.contains(Endpoint(ip: .v4(0x2201_0001), port: 30303)))
@@ -163,7 +163,7 @@ struct HearsayTests {
 
     @Test("a node on the local network is dialed where its announcement came from, and this one isn't")
     mutating func localNetwork() throws {
-        var core = try Self.node { $0.hearsay.localNetwork = true }
+        var core = try Self.node { $0.peerSources.localNetwork = true }
         let own = run(&core, 1).multicasts
         #expect(own.count >= 2, "a question and an announcement")
         for bytes in own { core.handle(.multicast(bytes, from: LocalSearch.groupV4), now: now) }
@@ -184,7 +184,7 @@ struct HearsayTests {
         let store = MemoryStore()
         let records = Records(store, owner: "dns")
         let url = try list(1).url
-        func restarted() throws -> NodeCore { try Self.node(on: store) { $0.hearsay.nodeLists = [url] } }
+        func restarted() throws -> NodeCore { try Self.node(on: store) { $0.peerSources.nodeLists = [url] } }
         for (sequence, isDialed) in [(5, true), (4, false), (6, true), (5, false)] as [(UInt64, Bool)] {
             texts = try list(sequence).texts
             var core = try restarted()

@@ -3,7 +3,7 @@ import NIOCore
 import NIOEmbedded
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// A listener without file descriptors stops for a while, and goes on.
 @Suite("No file descriptors are left")

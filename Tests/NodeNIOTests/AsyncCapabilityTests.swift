@@ -2,7 +2,7 @@ import DevP2P
 import NodeCore
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Capabilities with for await", .timeLimit(.minutes(1)))
 struct AsyncCapabilityTests {

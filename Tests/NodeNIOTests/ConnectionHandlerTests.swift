@@ -3,7 +3,7 @@ import NIOCore
 import NIOEmbedded
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("A connection on an embedded channel, in virtual time")
 struct ConnectionHandlerTests {

@@ -7,7 +7,7 @@ import Primitives
 import RLP
 import SansIO
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// One message of a toy capability: some bytes.
 struct ToyMessage: CapabilityMessage {

@@ -4,7 +4,7 @@ import NIOPosix
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("The UDP socket", .timeLimit(.minutes(1)))
 struct DatagramSocketTests {

@@ -11,7 +11,7 @@ import Primitives
 import Reach
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("The cause of a failed dial", .timeLimit(.minutes(1)))
 struct DialFailureTests {

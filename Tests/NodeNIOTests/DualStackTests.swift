@@ -7,7 +7,7 @@ import NodeRecord
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// One node has only IPv6, the other one has both families in its record, and one socket of each kind for both.
 @Suite(

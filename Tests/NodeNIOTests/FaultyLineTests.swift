@@ -4,7 +4,7 @@ import NIOEmbedded
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Faults inside sockets, in virtual time")
 struct FaultyLineTests {

@@ -3,7 +3,7 @@ import Primitives
 import SansIO
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("How many lines of the log others can cause")
 struct LineLimitTests {

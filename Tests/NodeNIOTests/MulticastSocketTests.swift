@@ -5,7 +5,7 @@ import NodeLists
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Multicast DNS with real sockets. `Tests/Interop/dns.py` has whole nodes find each other on networks with one family of
 /// addresses only.

@@ -8,7 +8,7 @@ import Primitives
 import Synchronization
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Nodes on loopback that know each other by host name, with a resolver of the test's.
 @Suite("Peers by host name", .timeLimit(.minutes(1)))
@@ -57,7 +57,7 @@ struct NamedPeerTests {
 
     /// By multicast DNS on the loopback interface, without bootnodes and discovery. Nodes of other tests may be there too.
     @Test func nodesOfOneNetworkInterfaceFindEachOther() async throws {
-        let services = try (5...6).map { try TestNode.service($0) { $0.node.hearsay.localNetwork = true } }
+        let services = try (5...6).map { try TestNode.service($0) { $0.node.peerSources.localNetwork = true } }
         let events = services[1].events()
         for service in services { try await service.start() }
         let first = DevAccounts.nodeKey(5).publicKey.nodeID

@@ -15,7 +15,7 @@ import PeerBook
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Nodes on loopback sockets", .timeLimit(.minutes(1)))
 struct NodeServiceTests {

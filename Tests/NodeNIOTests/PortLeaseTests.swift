@@ -2,7 +2,7 @@ import Primitives
 import Reach
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Finding the router, and keeping a port mapped")
 struct PortLeaseTests {

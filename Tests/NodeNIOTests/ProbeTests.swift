@@ -14,7 +14,7 @@ import Primitives
 import Storage
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Probes of a running node", .timeLimit(.minutes(1)))
 struct ProbeTests {

@@ -1,7 +1,7 @@
 import DevP2P
 import Synchronization
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Keeps what a connection tells it. It says that it has dealt with a batch only when told to.
 final class RecordingOwner: ConnectionOwner {

@@ -1,8 +1,7 @@
-import NIOSOCKS
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Real routers are in Tests/Interop/reach.py.
 @Suite("What routers and STUN servers answer")

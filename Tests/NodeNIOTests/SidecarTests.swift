@@ -7,7 +7,7 @@ import RLP
 import Sidecar
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// One line of text, as the Python example has it.
 struct ChatLine: CapabilityMessage {

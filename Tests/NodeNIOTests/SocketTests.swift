@@ -8,7 +8,7 @@ import SansIO
 import Synchronization
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Addresses, clock, gauge")
 struct SocketTests {

@@ -10,7 +10,7 @@ import Primitives
 import SansIO
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Nodes on loopback, looked at as if minutes had passed.
 @Suite("Standing still is told of by a running node", .timeLimit(.minutes(1)))

@@ -10,7 +10,7 @@ import NodeRecord
 import Primitives
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// Nodes on loopback, each with a chain of its own in memory.
 enum TestNode {

@@ -2,7 +2,7 @@ import DevP2P
 import NodeCore
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 @Suite("Upload limit on sockets", .timeLimit(.minutes(1)))
 struct UploadLimitTests {

@@ -5,6 +5,7 @@ import NodeRPC
 import NodeRecord
 import PeerBook
 import Primitives
+import StarlingAssets
 import Storage
 import TestVectors
 import Testing

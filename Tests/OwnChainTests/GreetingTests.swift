@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import OwnChain
+@testable import StarlingExampleOwnChain
 
 /// Nodes that share the capability `Greeting`.
 @Suite(.timeLimit(.minutes(1)))

@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import OwnChain
+@testable import StarlingExampleOwnChain
 
 /// Nodes whose chain has the consensus `Turns`.
 @Suite(.timeLimit(.minutes(5)))

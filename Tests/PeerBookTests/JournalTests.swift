@@ -123,7 +123,7 @@ struct JournalTests {
             [.inboundRefused(endpoint, $0), .evicted(endpoint, id, for: $0)]
         }
         events += PeerRefusal.allCases.map { .refused(id, $0) }
-        events += Setback.allCases.map { .backedOff(id, $0, until: .start) }
+        events += DialFailure.allCases.map { .backedOff(id, $0, until: .start) }
         for offence in Offence.allCases {
             events += [.offence(id, offence, score: 1), .banned(id, for: offence, until: .start)]
             events.append(.spared(id, offence, score: 1))

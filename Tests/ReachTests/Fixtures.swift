@@ -29,7 +29,7 @@ struct Bench {
     var reach: Reach
     var book: PeerBook
     var now = start
-    var uploadRoom = Int.max
+    var availableUploadBytes = Int.max
     private let record: NodeRecord
 
     init(_ number: Int = 0, relays: Bool = false, isDiscovering: Bool = true, peers: [Peer] = []) throws {
@@ -48,7 +48,9 @@ struct Bench {
         _ = wait(0)
     }
 
-    var node: Reach.Node { Reach.Node(book: book, record: record, uploadRoom: uploadRoom) { _ in nil } }
+    var node: Reach.Node {
+        Reach.Node(book: book, record: record, availableUploadBytes: availableUploadBytes) { _ in nil }
+    }
 
     @discardableResult
     mutating func receive(_ message: ReachMessage, from peer: Peer) -> [ReachEffect] {

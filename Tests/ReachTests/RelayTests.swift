@@ -63,7 +63,7 @@ struct RelayTests {
         #expect(bench.wait(1799).messages(to: first).isEmpty)
         #expect(bench.wait(1).messages(to: first) == [.close(circuit: circuit)])
         (bench, circuit) = try relay()
-        bench.uploadRoom = 1000
+        bench.availableUploadBytes = 1000
         #expect(
             bench.receive(.data(circuit: circuit, part), from: first).messages(to: second) == [.close(circuit: circuit)]
         )

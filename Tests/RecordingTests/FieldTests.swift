@@ -138,7 +138,9 @@ struct FieldTests {
     func configurations(network name: String) throws {
         let network = try NetworkDefinition.named(name)
         var node = NodeConfiguration(key: Self.key, clientID: "a", udpPort: 1, tcpPort: 2)
-        (node.bootnodes, node.hearsay.nodeLists, node.discovery) = (network.bootnodeReferences, network.nodeLists, .v5)
+        (node.bootnodes, node.peerSources.nodeLists, node.discovery) = (
+            network.bootnodeReferences, network.nodeLists, .v5
+        )
         node.uploadLimits = [UploadLimit(bytesPerSecond: 5000), UploadLimit(bytesPerDay: 1 << 40)].compactMap(\.self)
         node.reputation = try ReputationTable(text: "merit firstBlock 33")
         node.reach = ReachOptions()
@@ -171,7 +173,7 @@ struct FieldTests {
         let consensus = try #require(Clique(Genesis.devnet().config))
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
         let counts: [(Any, Int)] = [
-            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.hearsay, 2), (chain, 15), (chain.pool, 17),
+            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.peerSources, 2), (chain, 15), (chain.pool, 17),
             (chain.pool.unchecked, 5),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

@@ -91,7 +91,7 @@ struct AttackTests {
 
         let answer = EthMessage.blockHeaders(requestID: 9, EncodedList(encoded: [[0xc0]]))
         #expect(attack.outgoing(Self.outgoing(answer), by: node).isEmpty)
-        func deeds(_ time: Duration) -> [Deed] {
+        func deeds(_ time: Duration) -> [AdversaryAction] {
             attack.deeds(of: node, among: [], now: Self.start + time, random: &random)
         }
         #expect(deeds(.milliseconds(wait - 100)).isEmpty)

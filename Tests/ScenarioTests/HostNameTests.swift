@@ -55,8 +55,8 @@ struct HostNameTests {
         for index in records.indices {
             var configuration = Self.configuration(index)
             configuration.discoveryEnabled = false
-            configuration.hearsay.localNetwork = isLocal
-            configuration.hearsay.nodeLists = isLocal ? [] : [list.url]
+            configuration.peerSources.localNetwork = isLocal
+            configuration.peerSources.nodeLists = isLocal ? [] : [list.url]
             try simulation.add(configuration, hosts: [])
         }
         simulation.run(for: .seconds(20))

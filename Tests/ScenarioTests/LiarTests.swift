@@ -181,7 +181,7 @@ struct LiarTests {
     @Test func aBehaviourSeesWhatComesIn() throws {
         struct Echo: Behaviour {
             let count: Counter
-            func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [Deed] {
+            func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction] {
                 guard incoming.blocksID == .compactBlock else { return [] }
                 count.value += 1
                 return node.peers(sharing: "blocks").filter { $0.peer.connection == incoming.connection }

@@ -1,9 +1,9 @@
 import Starling
 import Testing
 
-@testable import HotStuff
-@testable import Rotation
-@testable import Stake
+@testable import StarlingExampleHotStuff
+@testable import StarlingExampleRotation
+@testable import StarlingExampleStake
 
 /// The examples whose validators vote.
 @Suite("Examples/HotStuff, Rotation and Stake", .timeLimit(.minutes(2)))

@@ -30,7 +30,7 @@ extension Clique {
             "Returns how many of the last 64 blocks each signer sealed, and the percentage sealed in turn."),
     ]
 
-    public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+    public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         do throws(ConsensusCallError) {
             if let value = try answer(call, &node) { node.reply(.success(value), to: call.receiver) }
         } catch {

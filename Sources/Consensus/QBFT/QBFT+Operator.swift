@@ -53,7 +53,7 @@ extension QBFT {
         ConsensusMethod("qbft_getRequestTimeoutSeconds", "Returns the timeout of a block's first round, in seconds."),
     ]
 
-    public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+    public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         do throws(ConsensusCallError) {
             if let value = try answer(call, &node) { node.reply(.success(value), to: call.receiver) }
         } catch {

@@ -93,7 +93,7 @@ public struct QBFT: ConsensusPlugin {
 
     public var producer: Address? { key?.publicKey.address }
 
-    public static func obstacle(in genesis: Genesis) -> String? { QBFTConfig.obstacle(in: genesis.config) }
+    public static func validate(genesis: Genesis) -> String? { QBFTConfig.obstacle(in: genesis.config) }
 
     public static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64) {
         genesis.config.clique = nil

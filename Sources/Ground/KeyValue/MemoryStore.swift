@@ -6,6 +6,9 @@ public final class MemoryStore: KeyValueStore {
 
     public init() {}
 
+    /// Creates an independent copy of a store. The two share memory until one is written.
+    package init(copying other: MemoryStore) { tables.withLock { $0 = other.tables.withLock { $0 } } }
+
     /// The number of entries in a table.
     public func count(_ column: Column) -> Int { tables.withLock { $0[column]?.count ?? 0 } }
 

@@ -111,8 +111,8 @@ public struct EthNode: CapabilityHosting {
             node.concernsBlocks = true
         }
         // Gossip announces what doesn't fit.
-        node.hosts.blocks.capability.uploadRoom = node.kernel.uploadRoom
-        transactions.gossip.uploadRoom = node.kernel.uploadRoom
+        node.hosts.blocks.capability.availableUploadBytes = node.kernel.availableUploadBytes
+        transactions.gossip.availableUploadBytes = node.kernel.availableUploadBytes
         transactions.gossip.congested = node.kernel.congested
         take(call)
         let isSettled = settle()

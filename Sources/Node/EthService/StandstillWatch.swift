@@ -51,7 +51,7 @@ public struct StandstillWatch: Sendable {
         facts.unixTime = node.unixTime.unixSeconds
         facts.peerCount = node.status.peerCount
         facts.givenNodes = max(service.configuration.givenNodes, node.staticCount)
-        facts.usesDNS = service.configuration.node.hearsay != HearsayOptions()
+        facts.usesDNS = service.configuration.node.peerSources != PeerSourceOptions()
         facts.obstacles = node.obstacles
         facts.obstacleRemedy = facts.peerCount == 0 ? node.obstacleRemedy : nil
         facts.localCauses = node.sockets.localCauses

@@ -21,6 +21,7 @@ package struct InputKind: Hashable, Sendable {
     package static let expectation = InputKind("the file", maxBytes: 1 << 20, isJSON: true)
     /// Enode URLs, records and node lists. The largest list in DNS has 50,000 records of at most 404 characters.
     package static let nodes = InputKind("the node list", maxBytes: 64 << 20)
+    package static let peerDatabase = InputKind("the peer database", maxBytes: 64 << 20)
     package static let zone = InputKind("the zone file", maxBytes: 128 << 20)
     package static let scenario = InputKind("the scenario", maxBytes: 1 << 20)
     package static let settings = InputKind("the configuration file", maxBytes: 1 << 20)

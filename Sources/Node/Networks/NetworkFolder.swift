@@ -3,6 +3,7 @@ import Files
 import Foundation
 import NodeLists
 import NodeRecord
+import StarlingAssets
 
 /// A genesis.json and the optional files next to it: `bootnodes.txt`, `expected.json`.
 struct NetworkFolder {

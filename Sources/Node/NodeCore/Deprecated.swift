@@ -19,3 +19,16 @@ extension NodeCore {
     @available(*, deprecated, message: "use snapshot(now:).bans")
     public var bans: [PeerBan] { peers.bans(now: now) }
 }
+
+/// The former name of `PeerSourceOptions`.
+@available(*, deprecated, renamed: "PeerSourceOptions")
+public typealias HearsayOptions = PeerSourceOptions
+
+extension NodeConfiguration {
+    /// The former name of `peerSources`.
+    @available(*, deprecated, renamed: "peerSources")
+    public var hearsay: PeerSourceOptions {
+        get { peerSources }
+        set { peerSources = newValue }
+    }
+}

@@ -3,7 +3,7 @@ public import EthCrypto
 public import NodeRecord
 public import PeerBook
 public import Primitives
-package import Reach
+public import Reach
 
 /// The addresses of a node besides `NodeConfiguration.advertisedIP`.
 public struct AddressOptions: Sendable, Hashable {
@@ -35,10 +35,10 @@ public struct NodeConfiguration: Sendable {
     public var tcpPort: UInt16
     /// The versions of discovery that the node speaks, all on one port; none if it takes no part in discovery.
     public var discovery = DiscoveryVersions.both
-    /// Where the node hears of others, besides discovery and its peers.
-    public var hearsay = HearsayOptions()
-    /// What the node does about NATs, and about changes of its network; nil for nothing.
-    package var reach: ReachOptions?
+    /// The sources of dial candidates besides discovery and the node's peers.
+    public var peerSources = PeerSourceOptions()
+    /// NAT traversal, and reconnection after a network change; nil disables both.
+    public var reach: ReachOptions?
     /// The nodes that discovery begins with. They may be on any chain, and accept no connections. Nodes given by host
     /// name are looked up repeatedly.
     public var bootnodes: [NodeReference] = []

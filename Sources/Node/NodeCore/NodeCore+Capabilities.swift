@@ -24,7 +24,8 @@ extension NodeCore {
 
     private mutating func withHosts(_ body: (inout HostTable, inout HostContext<any Sendable>) -> Void) {
         var context = HostContext<any Sendable>(
-            now: now, wall: time.wall, random: random, uploadRoom: upload.isLimited ? upload.relayRoom(now: now) : .max,
+            now: now, wall: time.wall, random: random,
+            availableUploadBytes: upload.isLimited ? upload.relayRoom(now: now) : .max,
             store: archive.store)
         context.congested = upload.congested
         body(&hosts, &context)

@@ -31,7 +31,8 @@ extension NodeCore {
         guard var own = reach.take() else { return nil }
         defer { reach = own }
         let node = Reach.Node(
-            book: peers, record: discovery.localRecord, uploadRoom: upload.isLimited ? upload.relayRoom(now: now) : .max
+            book: peers, record: discovery.localRecord,
+            availableUploadBytes: upload.isLimited ? upload.relayRoom(now: now) : .max
         ) { [table = discovery.table] peer in
             table[peer.id].flatMap { $0.contact.ip == peer.endpoint.ip ? $0.contact.udpPort : nil }
         }

@@ -69,7 +69,7 @@ public struct NodeCore: Sendable {
         archive = PeerArchive(store, now: now)
         discovery = try Self.makeDiscovery(configuration, seal: seal, random: random.fork(), now: now)
         peers.setUnfiltered(configuration.bootnodes.map(\.publicKey.nodeID))
-        dns = DomainNames(configuration.hearsay, now: now)
+        dns = DomainNames(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
         time = NodeTime(now: now)
@@ -171,7 +171,7 @@ public struct NodeCore: Sendable {
 
     private mutating func stop() {
         phase = .stopping
-        dns = DomainNames(HearsayOptions(), now: now)
+        dns = DomainNames(PeerSourceOptions(), now: now)
         callAll(.stopping)
         // The records need the connected peers, so they are saved before the connections close.
         savePeers(isLast: true)

@@ -20,7 +20,7 @@ public enum NodeEffect: Sendable {
     case resolve(NameLookup)
     /// Look up the TXT records at a domain name. Respond with `NodeInput.textsResolved`.
     case resolveTexts(TextLookup)
-    /// Send a datagram to `LocalSearch.group` on the local network. Only nodes with `HearsayOptions.localNetwork` do.
+    /// Send a datagram to `LocalSearch.group` on the local network. Only nodes with `PeerSourceOptions.localNetwork` do.
     case sendMulticast([UInt8])
     /// Run the job on a worker thread, then respond with `NodeInput.jobCompleted`.
     case run(JobID, Job)

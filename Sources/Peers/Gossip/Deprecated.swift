@@ -3,3 +3,21 @@
 /// A transaction in the pool.
 @available(*, deprecated, renamed: "PoolEntry")
 public typealias PoolTransaction = PoolEntry
+
+extension BlockGossip {
+    /// The former name of `availableUploadBytes`.
+    @available(*, deprecated, renamed: "availableUploadBytes")
+    public var uploadRoom: Int {
+        get { availableUploadBytes }
+        set { availableUploadBytes = newValue }
+    }
+}
+
+extension TransactionGossip {
+    /// The former name of `availableUploadBytes`.
+    @available(*, deprecated, renamed: "availableUploadBytes")
+    public var uploadRoom: Int {
+        get { availableUploadBytes }
+        set { availableUploadBytes = newValue }
+    }
+}

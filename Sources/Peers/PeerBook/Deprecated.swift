@@ -47,3 +47,7 @@ extension ReputationSetting {
     @available(*, deprecated, renamed: "subnetMaximum")
     public static var rangeMaximum: ReputationSetting { .subnetMaximum }
 }
+
+/// The former name of `DialFailure`.
+@available(*, deprecated, renamed: "DialFailure")
+public typealias Setback = DialFailure

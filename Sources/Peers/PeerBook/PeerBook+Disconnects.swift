@@ -58,30 +58,30 @@ extension PeerBook {
         guard let id = link.node, connections.links(of: id).isEmpty else { return }
         if link.isReady(for: Self.goodContactAge, now: now) { backoff.reset(id) }
         updateContact(of: link, now: now)
-        let setback = cause.map { Setback($0, wasReady: link.phase == .ready) } ?? .unreachable
-        guard !link.isInbound || candidates[id] != nil || setback.isLasting else { return }
-        if setback.mayBeOfNetwork, isOfFormerNetwork(link, now: now) {
+        let failure = cause.map { DialFailure($0, wasReady: link.phase == .ready) } ?? .unreachable
+        guard !link.isInbound || candidates[id] != nil || failure.isLasting else { return }
+        if failure.mayBeOfNetwork, isOfFormerNetwork(link, now: now) {
             candidates.release(id, at: nil)
-        } else if setback == .unreachable, isNetworkNew(now: now) {
+        } else if failure == .unreachable, isNetworkNew(now: now) {
             // Routes come a moment after the address.
             candidates.release(id, at: now + .seconds(2))
         } else {
-            postponeDial(to: id, after: setback, link, now: now)
+            postponeDial(to: id, after: failure, link, now: now)
         }
     }
 
     private mutating func postponeDial(
-        to id: NodeID, after setback: Setback, _ link: ConnectionTable.Link, now: Instant
+        to id: NodeID, after failure: DialFailure, _ link: ConnectionTable.Link, now: Instant
     ) {
         let wasReached = link.phase != .opening
         var readyAt = backoff.recordFailure(
-            setback, of: id, at: link.endpoint, wasReached: wasReached, random: &random, now: now)
-        if hasRestarted(link, id, setback, now: now) { readyAt = min(readyAt, now + limits.restartDelay) }
+            failure, of: id, at: link.endpoint, wasReached: wasReached, random: &random, now: now)
+        if hasRestarted(link, id, failure, now: now) { readyAt = min(readyAt, now + limits.restartDelay) }
         if let ban = standings.ban(of: id, now: now) { readyAt = max(readyAt, ban.until) }
         let isStatic = isStatic(id)
         let failures = backoff.failures(of: id)
-        if isStatic { readyAt = min(readyAt, now + setback.staticDelay(after: link, failures, limits, now: now)) }
-        emit(.backedOff(id, setback, until: readyAt))
+        if isStatic { readyAt = min(readyAt, now + failure.staticDelay(after: link, failures, limits, now: now)) }
+        emit(.backedOff(id, failure, until: readyAt))
         // Nothing proves an address that is hearsay: if the node isn't there, a peer may name it anew.
         let isUnfounded = !wasReached && candidates.isHearsay(id, at: link.endpoint)
         if !wasReached { candidates.noteMissed(id, at: link.endpoint) }
@@ -98,9 +98,9 @@ extension PeerBook {
     /// Whether a useful dialed peer is gone without a reason: most likely it has restarted, and others will take its
     /// slots soon. The session must have lasted for `inboundThrottle`, else the node would refuse a dial so soon.
     private func hasRestarted(
-        _ link: ConnectionTable.Link, _ id: NodeID, _ setback: Setback, now: Instant
+        _ link: ConnectionTable.Link, _ id: NodeID, _ failure: DialFailure, now: Instant
     ) -> Bool {
-        setback == .closed && !link.isInbound && contacts.contribution(of: id) == .blocks
+        failure == .closed && !link.isInbound && contacts.contribution(of: id) == .blocks
             && link.isReady(for: limits.inboundThrottle, now: now)
     }
 
@@ -108,7 +108,7 @@ extension PeerBook {
     private static var maxFailures: Int { 8 }
 }
 
-extension Setback {
+extension DialFailure {
     /// Whether the delay applies even if the node isn't a candidate.
     fileprivate var isLasting: Bool {
         switch self {

@@ -73,7 +73,7 @@ extension PeerEvent {
         case .dialing(let id, let endpoint, let why):
             Fields(kind: .dialing, node: id, endpoint: endpoint, reason: "\(why)")
         case .dialFailed(let endpoint, let id):
-            Fields(kind: .dialFailed, node: id, endpoint: endpoint, reason: "\(Setback.unreachable)")
+            Fields(kind: .dialFailed, node: id, endpoint: endpoint, reason: "\(DialFailure.unreachable)")
         case .backedOff(let id, let why, _): Fields(kind: .backedOff, node: id, reason: "\(why)")
         case .inboundRefused(let endpoint, let why):
             Fields(kind: .inboundRefused, endpoint: endpoint, reason: "\(why)")

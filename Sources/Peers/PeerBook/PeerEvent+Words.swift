@@ -79,7 +79,7 @@ extension PeerRefusal: CustomStringConvertible {
     }
 }
 
-extension Setback: CustomStringConvertible {
+extension DialFailure: CustomStringConvertible {
     public var description: String {
         switch self {
         case .unreachable: "it can't be reached"

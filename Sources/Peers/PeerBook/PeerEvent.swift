@@ -15,7 +15,7 @@ public enum PeerEvent: Hashable, Sendable {
     /// A dial has reached nobody: TCP was refused or timed out.
     case dialFailed(Endpoint, NodeID?)
     /// A node isn't dialed until the given time.
-    case backedOff(NodeID, Setback, until: Instant)
+    case backedOff(NodeID, DialFailure, until: Instant)
     /// An accepted connection was closed because of its address: at once, or after the key exchange had shown that it
     /// wasn't from a trusted or static node.
     case inboundRefused(Endpoint, InboundRefusal)

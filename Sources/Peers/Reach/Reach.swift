@@ -21,12 +21,16 @@ package struct Reach: Sendable {
         /// Where it says that it is.
         let record: NodeRecord
         /// What its upload limits allow now.
-        let uploadRoom: Int
+        let availableUploadBytes: Int
         /// The UDP port at which discovery has found a peer.
         let udpPort: (Peer) -> UInt16?
 
-        package init(book: PeerBook, record: NodeRecord, uploadRoom: Int, udpPort: @escaping (Peer) -> UInt16?) {
-            (self.book, self.record, self.uploadRoom, self.udpPort) = (book, record, uploadRoom, udpPort)
+        package init(
+            book: PeerBook, record: NodeRecord, availableUploadBytes: Int, udpPort: @escaping (Peer) -> UInt16?
+        ) {
+            (self.book, self.record, self.availableUploadBytes, self.udpPort) = (
+                book, record, availableUploadBytes, udpPort
+            )
         }
     }
 
@@ -158,7 +162,7 @@ package struct Reach: Sendable {
         case .opened(let circuit, let key): opened(circuit, of: peer, to: key, node, now: now)
         case .data(let circuit, let bytes):
             if let tunnel = tunnels[circuit, of: peer] { return tunnel.receive(bytes, now: now) }
-            relay?.pass(bytes, on: circuit, from: peer, uploadRoom: node.uploadRoom, &out, now: now)
+            relay?.pass(bytes, on: circuit, from: peer, availableUploadBytes: node.availableUploadBytes, &out, now: now)
         case .credit(let circuit, let count):
             if let tunnel = tunnels[circuit, of: peer] { return tunnel.credited(count) }
             relay?.credit(count, on: circuit, from: peer, &out)

@@ -1,9 +1,9 @@
-/// What a node does so that it and others are reached behind NATs and firewalls.
-package struct ReachOptions: Hashable, Sendable {
-    /// Whether it lets peers introduce it to other nodes, and then connects to these: directly, or by a relay.
-    package var punchesHoles = true
-    /// Whether it relays between peers that can't connect.
-    package var relays = false
+/// NAT traversal settings. A node that has them checks whether it is reachable, and supports the `reach/1` capability.
+public struct ReachOptions: Hashable, Sendable {
+    /// Whether the node accepts introductions from its peers, and connects through hole punching or a relay.
+    public var punchesHoles: Bool = true
+    /// Whether the node relays traffic between peers that can't connect directly.
+    public var relays: Bool = false
 
-    package init() {}
+    public init() {}
 }

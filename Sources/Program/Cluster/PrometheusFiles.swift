@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import StarlingAssets
 
 /// Configuration files for Prometheus to scrape every node of a cluster.
 ///

@@ -32,7 +32,7 @@ struct ConsensusChoice {
             return
         }
         for plugin in StarlingProgram.plugins {
-            guard let obstacle = plugin.obstacle(in: network.genesis) else { continue }
+            guard let obstacle = plugin.validate(genesis: network.genesis) else { continue }
             throw SetupError("Starling can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
         }
         guard let follower = Follow(genesis: network.genesis, key: key) else {

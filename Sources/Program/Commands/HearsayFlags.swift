@@ -38,8 +38,8 @@ struct HearsayFlags: ParsableArguments {
     }
 
     /// - Parameter isDiscovering: whether the node takes part in discovery.
-    func options(for network: NetworkDefinition, isDiscovering: Bool) throws -> HearsayOptions {
-        var options = HearsayOptions()
+    func options(for network: NetworkDefinition, isDiscovering: Bool) throws -> PeerSourceOptions {
+        var options = PeerSourceOptions()
         options.localNetwork = lan
         options.nodeLists = try lists()
         if dns.isEmpty, !isWithoutDNS, isDiscovering { options.nodeLists = network.nodeLists }

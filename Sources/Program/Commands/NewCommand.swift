@@ -1,6 +1,7 @@
 import ArgumentParser
 import Files
 import Foundation
+import StarlingAssets
 import Trials
 
 struct NewCommand: ParsableCommand {

@@ -4,6 +4,7 @@ import Cluster
 import EthNode
 import Files
 import Foundation
+import StarlingAssets
 import Storage
 
 struct NodeCommand: AsyncParsableCommand {

@@ -223,7 +223,7 @@ struct NodeSetup {
         let peers = command.peers
         configuration.bindHost = peers.addr ?? network.listenAddress
         configuration.node.discovery = peers.nodiscover ? [] : peers.discovery.versions
-        configuration.node.hearsay = try command.hearsay.options(
+        configuration.node.peerSources = try command.hearsay.options(
             for: network, isDiscovering: !peers.nodiscover && !command.reach.hidesAddress)
         try command.reach.apply(to: &configuration)
     }

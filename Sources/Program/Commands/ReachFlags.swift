@@ -123,14 +123,13 @@ struct ReachFlags: ParsableArguments {
             throw SetupError("--proxy \(url): use socks5://HOST:PORT, such as socks5://127.0.0.1:9050")
         }
         configuration.proxy = SOCKSProxy(host: host, port: port)
-        // A round trip through Tor may take seconds.
-        (configuration.connectionLimits.handshake, configuration.connectionLimits.hello) = (.seconds(20), .seconds(20))
+        configuration.connectionLimits.allowForProxy()
         let node = configuration.node
         let leaks: [(isOpen: Bool, what: String, remedy: String)] = [
             (node.discoveryEnabled, "discovery", "add --nodiscover"),
             (!isLocal, "the listener", "add --addr 127.0.0.1"),
-            (!node.hearsay.nodeLists.isEmpty, "DNS", "remove --dns"),
-            (node.hearsay.localNetwork, "multicast", "remove --lan"),
+            (!node.peerSources.nodeLists.isEmpty, "DNS", "remove --dns"),
+            (node.peerSources.localNetwork, "multicast", "remove --lan"),
             (nat != "none", "the node record", "remove --nat"),
         ].filter(\.isOpen)
         guard leaks.isEmpty || reveals else {

@@ -1,4 +1,5 @@
 import Files
+import StarlingAssets
 
 /// The version and client id of this program.
 enum Version {

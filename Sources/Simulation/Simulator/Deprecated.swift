@@ -27,3 +27,7 @@ extension Simulation {
         return try add(configuration, hosts: registrations.hosts, store: store)
     }
 }
+
+/// The former name of `AdversaryAction`.
+@available(*, deprecated, renamed: "AdversaryAction")
+public typealias Deed = AdversaryAction

@@ -61,7 +61,7 @@ extension Simulation {
 
     /// All nodes that look for others on their local network are on one link.
     private func multicast(_ bytes: [UInt8], from node: SimulatedNode) {
-        for other in nodes where other.isRunning && other.configuration.hearsay.localNetwork {
+        for other in nodes where other.isRunning && other.configuration.peerSources.localNetwork {
             schedule(.multicast(bytes, from: node.endpoint.ip), at: now + .milliseconds(1), other.remote())
         }
     }

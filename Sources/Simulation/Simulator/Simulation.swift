@@ -111,7 +111,7 @@ public final class Simulation {
         setSide(side, of: node)
         nodeByEndpoint[node.endpoint] = node.index
         nodeByAddress[node.endpoint.ip] = node.index
-        needsOneThread = needsOneThread || configuration.hearsay.localNetwork || configuration.reach != nil
+        needsOneThread = needsOneThread || configuration.peerSources.localNetwork || configuration.reach != nil
         node.isRunning = true
         handle(.start, at: node)
         return node

@@ -132,20 +132,22 @@ struct QBFTRulesTests {
     func obstacles() throws {
         var genesis = Genesis.devnet(signers: [])
         QBFT.configure(&genesis, producers: [try QBFTFixture.key(1).publicKey.address], period: 3)
-        #expect(QBFT(genesis: genesis, key: nil)?.rules.config.period == 3 && QBFT.obstacle(in: genesis) == nil)
+        #expect(QBFT(genesis: genesis, key: nil)?.rules.config.period == 3 && QBFT.validate(genesis: genesis) == nil)
         genesis.config.sections["transitions"] = ConfigSection(others: ["qbft": "[]"])
         #expect(QBFT(genesis: genesis, key: nil) != nil)
         // Besu's key, and a chain that began with IBFT.
         genesis.config.sections["qbft"]?.numbers["xemptyblockperiodseconds"] = 60
         #expect(QBFT(genesis: genesis, key: nil)?.rules.config.emptyPeriod == 60)
         genesis.config.sections["qbft"]?.numbers["startblock"] = 9
-        #expect(QBFT(genesis: genesis, key: nil) == nil && QBFT.obstacle(in: genesis)?.contains("another") == true)
+        #expect(QBFT(genesis: genesis, key: nil) == nil && QBFT.validate(genesis: genesis)?.contains("another") == true)
         genesis.config.sections["qbft"]?.numbers["startblock"] = 0
         genesis.config.sections["transitions"] = ConfigSection(others: ["qbft": "[{\"block\": 9}]"])
-        #expect(QBFT(genesis: genesis, key: nil) == nil && QBFT.obstacle(in: genesis)?.contains("transitions") == true)
+        #expect(
+            QBFT(genesis: genesis, key: nil) == nil && QBFT.validate(genesis: genesis)?.contains("transitions") == true)
         genesis.config.sections["transitions"] = nil
         genesis.config.sections["qbft"]?.others["validatorContractAddress"] = "\"0x1\""
-        #expect(QBFT(genesis: genesis, key: nil) == nil && QBFT.obstacle(in: genesis)?.contains("contract") == true)
-        #expect(QBFT.obstacle(in: Genesis.devnet()) == nil && QBFT(genesis: Genesis.devnet(), key: nil) == nil)
+        #expect(
+            QBFT(genesis: genesis, key: nil) == nil && QBFT.validate(genesis: genesis)?.contains("contract") == true)
+        #expect(QBFT.validate(genesis: Genesis.devnet()) == nil && QBFT(genesis: Genesis.devnet(), key: nil) == nil)
     }
 }

@@ -77,7 +77,7 @@ struct BlockGossipTests {
     @Test("where the upload has no room for all, the rest is told of the block, and may ask")
     func littleRoom() {
         var rounds = rounds()
-        rounds.host.capability.uploadRoom = 1_300
+        rounds.host.capability.availableUploadBytes = 1_300
         rounds.call { $0.publish(makeBlock(1), totalDifficulty: 2, &$1) }
         #expect(
             rounds.words()
@@ -85,7 +85,7 @@ struct BlockGossipTests {
                 + (3...5).map { "\($0): hashes [1]" })
         rounds.wait(.seconds(2))
         #expect(rounds.words().isEmpty)
-        rounds.host.capability.uploadRoom = 0
+        rounds.host.capability.availableUploadBytes = 0
         for peer in peers[1...2] { rounds.receive(.want([TopicMessageID(prefixOf: makeBlock(1).hash)]), from: peer) }
         #expect(rounds.words() == ["3: compact 1 of 0, 0 given"], "the second has it")
     }

@@ -9,7 +9,7 @@ import Primitives
 import Synchronization
 import Testing
 
-@testable import NodeNIO
+@testable import StarlingRuntime
 
 /// 500 connections that want nothing but room, over real sockets. In go-ethereum 50 of them lock every peer out for as
 /// long as its time-outs are; 2 s is less than any time-out here, so it is admission that lets the good peer in.

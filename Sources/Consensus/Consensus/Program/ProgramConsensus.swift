@@ -73,14 +73,15 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     private var fault = ProgramFault("no plugin is attached")
 
     package init?(genesis: Genesis, key: PrivateKey?) {
-        guard let validators = GenesisValidators(genesis, title: Self.title), Self.obstacle(in: genesis) == nil else {
+        guard let validators = GenesisValidators(genesis, title: Self.title), Self.validate(genesis: genesis) == nil
+        else {
             return nil
         }
         rules = ProgramRules(validators: validators, needsQuorum: Sealing.needsQuorum)
         self.key = key.flatMap { validators.contains($0.publicKey.address) ? $0 : nil }
     }
 
-    package static func obstacle(in genesis: Genesis) -> String? {
+    package static func validate(genesis: Genesis) -> String? {
         GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
             ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
     }
@@ -154,7 +155,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
 
     // MARK: The exchange
 
-    package mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+    package mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         switch (ProgramMethod(rawValue: call.method), call.arguments.first) {
         case (.event, _) where life != nil && reader == nil:
             reader = call.receiver

@@ -39,6 +39,9 @@ public protocol ConsensusDriver: Capability {
     static var methods: [ConsensusMethod] { get }
 
     /// Called when the operator calls one of `methods`. Reply to the call, now or after a job.
+    mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>)
+
+    /// The former name of `handleRPC`, whose default implementation calls it. Deprecated.
     mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>)
 }
 
@@ -67,6 +70,7 @@ extension ConsensusDriver {
     }
 
     public static var methods: [ConsensusMethod] { [] }
+    public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) { called(call, &node) }
     public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         node.reply(.failure(.failed("the consensus has no method \(call.method)")), to: call.receiver)
     }

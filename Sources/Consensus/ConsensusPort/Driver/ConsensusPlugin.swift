@@ -25,8 +25,11 @@ public protocol ConsensusPlugin: ConsensusDriver {
     ///   - period: the time between blocks in seconds.
     static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64)
 
-    /// Why a node can't follow a chain although its genesis names this consensus, as a clause about the chain; nil, the
-    /// default, if the genesis names another one.
+    /// Returns why this consensus can't run a genesis that names it, as a clause about the chain. Returns nil, the
+    /// default, if the genesis is valid or names another consensus.
+    static func validate(genesis: Genesis) -> String?
+
+    /// The former name of `validate(genesis:)`, whose default implementation calls it. Deprecated.
     static func obstacle(in genesis: Genesis) -> String?
 
     /// Whether a node makes blocks with its own key, by which its peers know it. False by default; then it may have a key
@@ -42,6 +45,7 @@ extension ConsensusPlugin {
     public static var title: String { name.name }
     public static var usesNodeKey: Bool { false }
     public static var usesWeights: Bool { false }
+    public static func validate(genesis: Genesis) -> String? { obstacle(in: genesis) }
     public static func obstacle(in genesis: Genesis) -> String? { nil }
 
     /// Why the weights in a genesis don't fit this consensus, as a clause about the chain; nil if they do, or if there are none.

@@ -41,7 +41,7 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
                 case .chainChanged: driver.chainChanged(&node)
                 case .transactionsReady: driver.transactionsReady(&node)
                 case .responded(let response): driver.chainResponded(response, &node)
-                case .called(let call): driver.called(call, &node)
+                case .called(let call): driver.handleRPC(call, &node)
                 }
             }
         }

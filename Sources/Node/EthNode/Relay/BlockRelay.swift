@@ -42,7 +42,7 @@ struct BlockRelay: Sendable {
         guard !others.isEmpty else { return }
         // Nobody else has this node's own block.
         let wanted = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
-        let affordable = min(wanted, node.kernel.uploadRoom / max(1, block.approximateBytes))
+        let affordable = min(wanted, node.kernel.availableUploadBytes / max(1, block.approximateBytes))
         if affordable < wanted { node.ask(.heldBack) }
         node.send(.newBlock(block, totalDifficulty: totalDifficulty), to: Array(others.prefix(affordable)))
         node.send(.newBlockHashes([block.id]), to: Array(others.dropFirst(affordable)))

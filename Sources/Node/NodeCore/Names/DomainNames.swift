@@ -8,7 +8,7 @@ struct DomainNames: Sendable {
     /// Nil unless the node looks for others on its local network.
     var local: LocalSearch?
 
-    init(_ options: HearsayOptions, now: Instant) {
+    init(_ options: PeerSourceOptions, now: Instant) {
         lists = ListedNodes(options.nodeLists, now: now)
         local = options.localNetwork ? LocalSearch(now: now) : nil
     }

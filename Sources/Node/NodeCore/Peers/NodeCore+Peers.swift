@@ -2,7 +2,7 @@ import DevP2P
 import EthCrypto
 import NodeRecord
 import PeerBook
-import Primitives
+package import Primitives
 import SansIO
 import Topics
 
@@ -17,6 +17,8 @@ extension NodeCore {
             limits: limits, table: configuration.reputation, localID: configuration.key.publicKey.nodeID,
             random: random, now: now)
     }
+
+    package func isStaticPeer(_ id: NodeID) -> Bool { peers.isStatic(id) }
 
     /// Restores the records of an earlier run, then adds the operator's peers, which ends their bans.
     mutating func restorePeers() {

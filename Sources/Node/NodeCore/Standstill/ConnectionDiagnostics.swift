@@ -86,6 +86,11 @@ package struct ConnectionDiagnostics: Sendable {
         }
     }
 
+    /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed.
+    package func obstacle(for id: NodeID) -> Obstacle? {
+        failures[id]?.obstacle ?? ownFailures.values.first { $0.obstacle.scope == .proxy }?.obstacle
+    }
+
     /// Records a decision of the peer book.
     package mutating func note(_ event: PeerEvent, in core: NodeCore, now: Instant) {
         switch event {

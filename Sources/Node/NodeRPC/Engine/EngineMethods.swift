@@ -5,6 +5,7 @@ import Execution
 import Files
 import KeyValue
 import Primitives
+import StarlingAssets
 import Storage
 
 extension RPCMethod {

@@ -1,5 +1,6 @@
 import Files
 import SansIO
+import StarlingAssets
 
 // Metrics of clients and of the program.
 extension NodeMetrics {

@@ -1,6 +1,7 @@
 import Files
 import NIOCore
 import NIOHTTP1
+import StarlingAssets
 
 /// The page for people, from the files of the folder Page. Each is served as it is; there is nothing to build.
 enum PageFiles {

@@ -34,7 +34,7 @@ extension BlockGossip {
         if hashes.isEmpty { mesh.peerPulls(peer.connection) }
         var blocks: [GossipBlock] = []
         var bytes = 0
-        for hash in hashes where bytes < min(limits.softResponseBytes, uploadRoom) {
+        for hash in hashes where bytes < min(limits.softResponseBytes, availableUploadBytes) {
             guard let block = held[hash], block.isPushed else { continue }
             blocks.append(block.block)
             bytes += block.bytes

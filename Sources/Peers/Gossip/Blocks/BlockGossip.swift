@@ -52,7 +52,7 @@ public struct BlockGossip: Capability {
     }
 
     /// The number of bytes that may be sent now. Peers for which a block doesn't fit get an announcement instead.
-    public var uploadRoom = Int.max
+    public var availableUploadBytes = Int.max
 
     /// The mesh of the peers that share the capability.
     public internal(set) var mesh: TopicMesh
@@ -190,7 +190,7 @@ public struct BlockGossip: Capability {
         _ node: inout CapabilityContext<Self>
     ) {
         let compact = compact(block, &node)
-        let count = max(1, uploadRoom / max(1, compact.byteCount))
+        let count = max(1, availableUploadBytes / max(1, compact.byteCount))
         members.send(.compactBlock(compact), to: Array(connections.prefix(count)), &node)
         guard count < connections.count else { return }
         node.noteHeldBack()

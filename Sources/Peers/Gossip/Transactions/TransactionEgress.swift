@@ -27,7 +27,7 @@ struct TransactionEgress: Sendable {
     /// Nil unless local transactions are private.
     var stem: TransactionStem?
     /// The number of bytes that may be sent now.
-    var uploadRoom: Int = .max
+    var availableUploadBytes: Int = .max
     /// The peers that read more slowly than this node sends.
     var congested: Set<ConnectionID> = []
     /// The node's own head; nil if the heads of peers don't matter.
@@ -162,7 +162,7 @@ struct TransactionEgress: Sendable {
             // If the peer's allowance is used up, or its output queue is full, it gets a shorter response, but at least
             // one small transaction: an empty response would claim that we lack what we announced.
             let isFree: Bool = items.isEmpty && item.count <= EthLimits.maxBroadcastTransactionBytes
-            guard isFree || bytes < uploadRoom else { break }
+            guard isFree || bytes < availableUploadBytes else { break }
             guard peers.states[index].served.take(Double(item.count), now: now) || isFree else { break }
             items.append(item)
             served.append(entry)
@@ -283,7 +283,7 @@ struct TransactionEgress: Sendable {
                 peer.window?.admits(entry, of: pool) ?? true
             else { continue }
             let isInOrder: Bool = predecessor.map { peer.known[$0] == .held } ?? true
-            guard uploadRoom > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
+            guard availableUploadBytes > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }

@@ -32,9 +32,9 @@ public struct TransactionGossip: Sendable {
 
     /// The number of bytes that may be sent now. Without room, transactions are announced only, and responses are
     /// short.
-    public var uploadRoom: Int {
-        get { egress.uploadRoom }
-        set { egress.uploadRoom = newValue }
+    public var availableUploadBytes: Int {
+        get { egress.availableUploadBytes }
+        set { egress.availableUploadBytes = newValue }
     }
 
     /// The peers that read more slowly than this node sends.

@@ -14,7 +14,7 @@ struct DialBackoff: Sendable {
         var readyAt: Instant
         /// Where the node wasn't found; nil if it was reached, so that the delay applies to all its endpoints.
         var endpoint: Endpoint?
-        var setback: Setback
+        var failure: DialFailure
 
         func applies(to other: Endpoint) -> Bool { endpoint.map { $0 == other } ?? true }
     }
@@ -39,16 +39,16 @@ struct DialBackoff: Sendable {
     ///
     /// - Parameter wasReached: whether the node itself was at the other end.
     mutating func recordFailure(
-        _ setback: Setback, of id: NodeID, at endpoint: Endpoint, wasReached: Bool, random: inout NodeRandom,
+        _ failure: DialFailure, of id: NodeID, at endpoint: Endpoint, wasReached: Bool, random: inout NodeRandom,
         now: Instant
     ) -> Instant {
-        let (first, limit) = setback.delay(isLAN: endpoint.ip.isLAN)
+        let (first, limit) = failure.delay(isLAN: endpoint.ip.isLAN)
         let earlier = entries[id].map { $0.applies(to: endpoint) || wasReached ? $0.failures : 0 } ?? 0
         let doubled = first * (1 << min(earlier, 20))
         let delay = min(doubled, limit)
         // Nodes that failed together shall not be dialed together.
         let readyAt = now + delay + random.duration(below: delay / 8)
-        set(id, Entry(failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, setback: setback))
+        set(id, Entry(failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, failure: failure))
         return readyAt
     }
 
@@ -64,7 +64,7 @@ struct DialBackoff: Sendable {
 
     /// Forgets the failures that this machine's network may have caused, and returns their nodes in order.
     mutating func resetThoseOfNetwork() -> [NodeID] {
-        let ids = entries.filter(\.value.setback.mayBeOfNetwork).keys.sorted()
+        let ids = entries.filter(\.value.failure.mayBeOfNetwork).keys.sorted()
         for id in ids { entries[id] = nil }
         return ids
     }

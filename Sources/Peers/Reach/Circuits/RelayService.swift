@@ -74,9 +74,9 @@ struct RelayService: Sendable {
         out.append(.send(.opened(circuit: number, asker.publicKey), to: peer.connection))
     }
 
-    /// - Parameter uploadRoom: what the node's upload limits allow now.
+    /// - Parameter availableUploadBytes: what the node's upload limits allow now.
     mutating func pass(
-        _ bytes: ArraySlice<UInt8>, on number: UInt64, from peer: Peer, uploadRoom: Int,
+        _ bytes: ArraySlice<UInt8>, on number: UInt64, from peer: Peer, availableUploadBytes: Int,
         _ out: inout Outbox<ReachEffect>, now: Instant
     ) {
         guard let (index, end) = find(number, peer) else { return }
@@ -85,7 +85,7 @@ struct RelayService: Sendable {
         circuits[index].bytes += cost
         circuits[index].unconfirmed[end] += bytes.count
         guard !bytes.isEmpty, circuits[index].unconfirmed[end] <= ReachMessage.window,
-            circuits[index].bytes <= Self.circuitBytes, cost <= uploadRoom,
+            circuits[index].bytes <= Self.circuitBytes, cost <= availableUploadBytes,
             subnets.take(Double(cost), of: Subnet(peer.endpoint.ip), now: now), all.take(Double(cost), now: now)
         else { return close(number, by: peer, &out) }
         relayedBytes += bytes.count

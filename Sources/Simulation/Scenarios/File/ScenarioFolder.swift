@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import StarlingAssets
 
 /// Finds scenarios by name: in the folder `STARLING_SCENARIOS`, or else in `Testnet/scenarios` at or above the current
 /// folder or the program's folder, or else among the scenarios and playbooks that are embedded in the program.

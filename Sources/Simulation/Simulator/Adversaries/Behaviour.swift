@@ -14,7 +14,7 @@ public protocol Behaviour {
     var period: Duration? { get }
 
     /// The node's immediate actions on a received message.
-    mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [Deed]
+    mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction]
 
     /// The messages to send instead of an outgoing one.
     mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage]
@@ -27,13 +27,13 @@ public protocol Behaviour {
     /// - Parameter others: the UDP endpoints of all other nodes.
     mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed]
+    ) -> [AdversaryAction]
 }
 
 extension Behaviour {
     public var period: Duration? { nil }
 
-    public mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [Deed] { [] }
+    public mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction] { [] }
 
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         [outgoing.message]
@@ -43,11 +43,11 @@ extension Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] { [] }
+    ) -> [AdversaryAction] { [] }
 }
 
 /// An action of a misbehaving node.
-public enum Deed: Sendable {
+public enum AdversaryAction: Sendable {
     case message(OutboundMessage, to: ConnectionID)
     /// Raw bytes on a connection, outside the frames.
     case bytes([UInt8], to: ConnectionID)
@@ -63,12 +63,12 @@ struct SharingPeer {
     let name: CapabilityName
 
     /// A message of a capability that has one version.
-    func deed(_ message: some CapabilityMessage) -> Deed {
+    func deed(_ message: some CapabilityMessage) -> AdversaryAction {
         .message(OutboundMessage(message, capability: place), to: peer.connection)
     }
 
     /// Any message except Status, whose form depends on the version.
-    func deed(_ message: EthMessage) -> Deed {
+    func deed(_ message: EthMessage) -> AdversaryAction {
         .message(OutboundMessage(message, version: name.version, capability: place), to: peer.connection)
     }
 }

@@ -16,7 +16,7 @@ public struct DiscoverySpam: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard !others.isEmpty else { return [] }
         let victim = others[Int.random(in: 0..<others.count, using: &random)]
         return [.datagram(datagram(&random, node), to: victim)]

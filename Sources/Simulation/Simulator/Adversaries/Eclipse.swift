@@ -60,7 +60,7 @@ public struct Eclipse: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         let connected = Set(node.core.peerStatuses.map(\.peer.id))
         let missing = victims.filter { !connected.contains($0.id) }.shuffled(using: &random)
         let pinged = victims.shuffled(using: &random)

@@ -46,7 +46,7 @@ public struct Framer: Behaviour {
 
     // MARK: Blocks
 
-    public mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [Deed] {
+    public mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction] {
         switch incoming.blocksID {
         case .compactBlock:
             guard case .compactBlock(let compact)? = incoming.blocks else { return [] }
@@ -60,7 +60,7 @@ public struct Framer: Behaviour {
 
     private mutating func lie(
         about compact: CompactBlock, from sender: ConnectionID, _ node: SimulatedNode
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         let hash = compact.header.hash
         guard !told.contains(where: { $0.hash == hash }) else { return [] }
         let others = node.peers(sharing: "blocks").filter { $0.peer.connection != sender }
@@ -88,7 +88,7 @@ public struct Framer: Behaviour {
 
     private mutating func answer(
         _ id: UInt64, _ count: Int, to connection: ConnectionID, _ node: SimulatedNode
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard let peer = node.peers(sharing: "blocks").first(where: { $0.peer.connection == connection }) else {
             return []
         }
@@ -107,7 +107,7 @@ public struct Framer: Behaviour {
     /// Once its own chain has the block, it knows the true transactions.
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard let last = told.last, !last.hasCrossed, let block = node.block(behindHead: 0), block.hash == last.hash
         else { return [] }
         told[told.count - 1].hasCrossed = true

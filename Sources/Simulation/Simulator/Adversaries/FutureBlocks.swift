@@ -30,7 +30,7 @@ public struct FutureBlocks: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard let head = node.block(behindHead: 0) else { return [] }
         let sum = node.totalDifficulty(of: head) &+ 2
         return node.peers(sharing: "eth").shuffled(using: &self.random).prefix(Self.victims).map { peer in

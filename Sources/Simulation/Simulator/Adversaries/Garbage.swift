@@ -12,7 +12,7 @@ public struct Garbage: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         let capabilities = node.core.localHello.capabilities
         return node.connectionIDs.map { connection in
             guard Int.random(in: 0..<4, using: &random) > 0 else {

@@ -62,7 +62,7 @@ public struct Gethlighting: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         let due = held.filter { $0.due <= now }
         held.removeAll { $0.due <= now }
         return due.map { .message($0.message, to: $0.connection) }

@@ -33,7 +33,7 @@ public struct HearsayLiar: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(Self.prunesPerSecond).map { peer in
             let prune = MeshPrune(seconds: Self.backoffSeconds, contacts: falsehoods(node))
             return peer.deed(BlocksMessage.prune(prune))

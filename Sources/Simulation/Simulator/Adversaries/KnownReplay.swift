@@ -27,7 +27,7 @@ public struct KnownReplay: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         let back = UInt64.random(in: 0...Self.depth, using: &self.random)
         guard let block = node.block(behindHead: back) else { return [] }
         let sum = node.totalDifficulty(of: block)

@@ -41,7 +41,7 @@ public struct PoolSquatter: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard !transactions.isEmpty else { return [] }
         let batch = (0..<min(Self.perBatch, transactions.count)).map { transactions[(next + $0) % transactions.count] }
         next = (next + batch.count) % transactions.count

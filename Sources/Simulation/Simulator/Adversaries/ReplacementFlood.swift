@@ -31,7 +31,7 @@ public struct ReplacementFlood: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard !accounts.isEmpty else { return [] }
         let key = accounts[turn / 2 % accounts.count]
         let receiver = accounts[(turn / 2 + 1) % accounts.count]

@@ -48,7 +48,7 @@ public struct TransactionSpam: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard !accounts.isEmpty else { return [] }
         let batch = (0..<perBatch).map { _ in transaction(&random) }
         return node.peers(sharing: "eth").map { $0.deed(EthMessage.transactions(EncodedList(batch))) }

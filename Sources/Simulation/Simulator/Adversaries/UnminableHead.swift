@@ -34,10 +34,10 @@ public struct UnminableHead: Behaviour {
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
-    ) -> [Deed] {
+    ) -> [AdversaryAction] {
         guard let block = node.block(behindHead: 0) else { return [] }
         let sum = node.totalDifficulty(of: block)
-        var deeds: [Deed] = []
+        var deeds: [AdversaryAction] = []
         if block.hash != head {
             head = block.hash
             let header = forgery.header(after: block.header, hash: block.hash)
@@ -82,9 +82,9 @@ public struct UnminableHead: Behaviour {
     }
 
     /// Announces a block by all protocols that the peers share.
-    private mutating func announce(_ header: Header, _ sum: UInt256, _ node: SimulatedNode) -> [Deed] {
+    private mutating func announce(_ header: Header, _ sum: UInt256, _ node: SimulatedNode) -> [AdversaryAction] {
         let block = Self.empty(header)
-        let byEth = node.peers(sharing: "eth").flatMap { peer -> [Deed] in
+        let byEth = node.peers(sharing: "eth").flatMap { peer -> [AdversaryAction] in
             let pushed = peer.deed(.newBlock(block, totalDifficulty: sum))
             guard EthVersion(rawValue: peer.name.version)?.hasBlockRange == true else { return [pushed] }
             return [pushed, peer.deed(.blockRangeUpdate(ahead(0, header.number)))]

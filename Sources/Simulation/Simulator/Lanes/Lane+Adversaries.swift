@@ -40,10 +40,10 @@ extension Lane {
     }
 
     /// The actions of a node's behaviour on an input of the node.
-    func deeds(about input: NodeInput, at node: SimulatedNode) -> [Deed] {
+    func deeds(about input: NodeInput, at node: SimulatedNode) -> [AdversaryAction] {
         guard node.behaviour != nil, case .connection(let id, let events) = input else { return [] }
         let capabilities = node.core.localHello.capabilities
-        return events.flatMap { event -> [Deed] in
+        return events.flatMap { event -> [AdversaryAction] in
             guard case .message(let place, let message, let payload) = event, capabilities.indices.contains(place)
             else { return [] }
             let incoming = IncomingMessage(
@@ -52,7 +52,7 @@ extension Lane {
         }
     }
 
-    func perform(_ deeds: [Deed], by node: SimulatedNode) {
+    func perform(_ deeds: [AdversaryAction], by node: SimulatedNode) {
         let local = node.clock.local(now)
         for deed in deeds {
             switch deed {

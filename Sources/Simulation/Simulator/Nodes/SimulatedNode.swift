@@ -32,6 +32,7 @@ public final class SimulatedNode {
     public internal(set) var traffic = Traffic()
     /// The misbehaviour of the node; nil for an honest one.
     public internal(set) var behaviour: (any Behaviour)?
+    private var lastTicket: UInt64 = 0
 
     package internal(set) var fault = NodeFault()
     /// The number of capability messages that it has received.
@@ -82,6 +83,12 @@ public final class SimulatedNode {
     /// The node in its present life, as others see it.
     func remote(_ connection: ConnectionID = ConnectionID(rawValue: 0)) -> Remote {
         Remote(node: Int32(index), life: life, connection: connection)
+    }
+
+    /// Returns a number for a command to a capability that is unique at this node.
+    package func nextTicket() -> UInt64 {
+        lastTicket += 1
+        return lastTicket
     }
 
     /// Numbers a connection that the node hasn't dialed.

@@ -49,11 +49,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
 
     /// The number of bytes that may be relayed now within the node's upload limits.
     @inlinable
-    public var uploadRoom: Int { node.uploadRoom }
+    public var availableUploadBytes: Int { node.availableUploadBytes }
 
     /// Whether a response may be sent without `serve`: upload is unlimited, and the peer reads what it is sent.
     package func mayRespondAtOnce(to peer: Peer) -> Bool {
-        node.uploadRoom == .max && !node.congested.contains(peer.connection)
+        node.availableUploadBytes == .max && !node.congested.contains(peer.connection)
     }
 
     /// The records that this capability keeps in the node's store. They touch the disk, so use them in jobs.
@@ -183,14 +183,14 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.candidateFilter(filter))
     }
 
-    /// Keeps a connection to a node, whatever the number of peers, until `drop`.
-    public mutating func keep(_ contact: NodeContact) { node.effects.append(.keepPeer(contact)) }
+    /// Keeps a connection to a node, whatever the number of peers, until `removeStaticPeer`.
+    public mutating func addStaticPeer(_ contact: NodeContact) { node.effects.append(.keepPeer(contact)) }
 
-    /// Ends what `keep` began: the node is an ordinary candidate again.
-    public mutating func drop(_ id: NodeID) { node.effects.append(.dropPeer(id)) }
+    /// Makes a static peer an ordinary dial candidate again.
+    public mutating func removeStaticPeer(_ id: NodeID) { node.effects.append(.dropPeer(id)) }
 
-    /// Adds nodes that a peer has named to the dial candidates, as hearsay.
-    public mutating func hear(of contacts: [NodeContact], from peer: Peer) {
+    /// Adds nodes that a peer has named to the dial candidates, as unverified addresses.
+    public mutating func addCandidates(_ contacts: [NodeContact], from peer: Peer) {
         node.effects.append(.heard(contacts, from: peer.connection))
     }
 

@@ -10,7 +10,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The node's randomness.
     public var random: NodeRandom
     /// The number of bytes that may be relayed now within the node's upload limits.
-    public var uploadRoom: Int
+    public var availableUploadBytes: Int
     /// The connections whose peers read more slowly than this node sends.
     @usableFromInline package var congested: Set<ConnectionID> = []
     /// The node's store, to be used in jobs.
@@ -20,13 +20,13 @@ public struct HostContext<Event: Sendable>: Sendable {
 
     @inlinable
     public init(
-        now: Instant, wall: WallClock = WallClock(), random: NodeRandom, uploadRoom: Int = .max,
+        now: Instant, wall: WallClock = WallClock(), random: NodeRandom, availableUploadBytes: Int = .max,
         store: any KeyValueStore = MemoryStore()
     ) {
         self.now = now
         self.wall = wall
         self.random = random
-        self.uploadRoom = uploadRoom
+        self.availableUploadBytes = availableUploadBytes
         self.store = store
     }
 
@@ -35,7 +35,8 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// - Returns: the effects of that host.
     @inlinable
     public mutating func lend<Other>(_ body: (inout HostContext<Other>) -> Void) -> [HostEffect<Other>] {
-        var context = HostContext<Other>(now: now, wall: wall, random: random, uploadRoom: uploadRoom, store: store)
+        var context = HostContext<Other>(
+            now: now, wall: wall, random: random, availableUploadBytes: availableUploadBytes, store: store)
         context.congested = congested
         body(&context)
         random = context.random

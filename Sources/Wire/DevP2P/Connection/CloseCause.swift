@@ -27,7 +27,7 @@ public enum CloseCause: Hashable, Sendable {
 }
 
 extension CloseCause: CustomStringConvertible {
-    /// Who ended it and why, for people: for instance `peer said: too many peers`.
+    /// Who closed the connection and why, for example `closed by the peer: too many peers`.
     public var description: String {
         switch self {
         case .remote(let reason?): "closed by the peer: \(reason)"

@@ -32,6 +32,9 @@ public struct ConnectionLimits: Sendable {
 
     public init() {}
 
+    /// Extends the handshake timeouts, because a round trip through Tor may take seconds.
+    package mutating func allowForProxy() { (handshake, hello) = (.seconds(20), .seconds(20)) }
+
     /// The defaults.
     public static let standard = ConnectionLimits()
 }

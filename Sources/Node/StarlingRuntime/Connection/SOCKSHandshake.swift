@@ -1,0 +1,64 @@
+import Primitives
+
+/// The client side of a SOCKS5 CONNECT without authentication (RFC 1928).
+///
+/// Send `greeting`, then pass everything that the proxy sends to `receive`.
+struct SOCKSHandshake {
+    /// The destination that the proxy connects to.
+    enum Target: Hashable, Sendable {
+        case address(Endpoint)
+        /// A host name that the proxy resolves.
+        case domain(String, port: UInt16)
+    }
+
+    enum Action: Hashable {
+        case send([UInt8])
+        /// The tunnel is open. `rest` is data from the destination that followed the proxy's reply.
+        case established(rest: [UInt8])
+    }
+
+    /// Version 5, and one authentication method: none.
+    static let greeting: [UInt8] = [5, 1, 0]
+
+    private let target: Target
+    private var input: [UInt8] = []
+    private var hasRequested: Bool = false
+
+    init(_ target: Target) { self.target = target }
+
+    /// Returns the next action; nil if more bytes are needed. At most 262 bytes are kept between calls.
+    mutating func receive(_ bytes: some Sequence<UInt8>) throws(SOCKSProxy.Failure) -> Action? {
+        input += bytes
+        guard input.first ?? 5 == 5 else { throw .otherProtocol }
+        guard input.count >= 2 else { return nil }
+        guard hasRequested else {
+            guard input[1] == 0 else { throw .authenticationRequired }
+            guard input.count == 2 else { throw .otherProtocol }
+            (input, hasRequested) = ([], true)
+            return .send(try request())
+        }
+        guard input[1] == 0 else { throw .rejected(reply: input[1]) }
+        guard input.count >= 5 else { return nil }
+        let addressLength: Int =
+            switch input[3] {
+            case 1: 4
+            case 3: 1 + Int(input[4])
+            case 4: 16
+            default: throw .otherProtocol
+            }
+        let length: Int = 4 + addressLength + 2
+        return input.count < length ? nil : .established(rest: Array(input[length...]))
+    }
+
+    private func request() throws(SOCKSProxy.Failure) -> [UInt8] {
+        let (address, port): ([UInt8], UInt16)
+        switch target {
+        case .address(let endpoint): (address, port) = ([endpoint.ip.isV4 ? 1 : 4] + endpoint.ip.bytes, endpoint.port)
+        case .domain(let name, let number):
+            // Reply 8 is "address type not supported".
+            guard let length = UInt8(exactly: name.utf8.count) else { throw .rejected(reply: 8) }
+            (address, port) = ([3, length] + name.utf8, number)
+        }
+        return [5, 1, 0] + address + [UInt8(port >> 8), UInt8(port & 0xff)]
+    }
+}

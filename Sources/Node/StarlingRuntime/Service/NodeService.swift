@@ -1,0 +1,333 @@
+public import DevP2P
+public import KeyValue
+import Logging
+import NIOCore
+import NIOPosix
+public import NodeCore
+import Primitives
+import Reach
+import SansIO
+public import Sidecar
+
+/// A node on real sockets, for the program that runs it.
+///
+///     let service = NodeService(configuration: NodeServiceConfiguration(node: node), store: store)
+///     try await service.register(MyConsensus())
+///     try await service.start()
+///     for await decision in service.events(of: MyConsensus.self) { … }
+///     await service.stop()
+///
+/// A program reads the node by `snapshot` and by `events`, and changes it by commands (`send`, `ask`) and by the list
+/// of peers.
+///
+/// Its executor is the node's home loop, so its methods reach the node without a switch of threads. A service that was
+/// started must be stopped; it can't be started again.
+public actor NodeService {
+    /// As given to the initialiser. The ports that were bound are in `snapshot`.
+    public nonisolated let configuration: NodeServiceConfiguration
+
+    private nonisolated let home: any EventLoop
+    private nonisolated let executor: any SerialExecutor
+    private nonisolated let loops: EventLoops
+    private nonisolated let feed = EventFeed()
+    private let store: any KeyValueStore
+    private var hosts: [any HostConfiguration]
+    /// The names of all capabilities, built-in ones included.
+    private(set) var names: Set<CapabilityName>
+    private var attachments: [any RelayAttachment] = []
+    private var state = State.idle
+    let acceptor: Acceptor
+
+    private enum State {
+        case idle
+        case starting
+        case running(Running)
+        case stopping(EventLoopFuture<Void>)
+        case stopped
+    }
+
+    private struct Running {
+        let driver: NodeDriver
+        let listener: Listener
+        let socket: DatagramSocket?
+        let multicast: MulticastSocket?
+    }
+
+    /// Set by `start`, and kept after `stop`, so that the node can still be read.
+    var driver: NodeDriver?
+
+    /// - Parameters:
+    ///   - configuration: the node, its ports and threads.
+    ///   - store: holds what is known of peers, and the tables of the hosts. It is read by `start`, and closed when the
+    ///     service stops.
+    ///   - hosts: what the node does, such as a chain (`EthConfiguration`). No two may share a capability. `register`
+    ///     adds more.
+    public init(
+        configuration: NodeServiceConfiguration, store: any KeyValueStore, hosts: [any HostConfiguration] = []
+    ) {
+        self.configuration = configuration
+        self.hosts = hosts
+        names = Set(hosts.flatMap(\.capabilities)).union(NodeCore.builtIn)
+        if configuration.node.reach != nil { names.insert(ReachCapability.name) }
+        self.store = store
+        acceptor = Acceptor(maxPeers: configuration.node.maxPeers)
+        loops = EventLoops(count: configuration.threads)
+        home = loops.group.next()
+        executor = home.executor
+    }
+
+    /// The node's home loop.
+    public nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+
+    /// Adds a capability, before `start`.
+    ///
+    /// - Throws: `alreadyStarted`; `capabilityExists`.
+    public func register(_ capability: some Capability) throws(NodeServiceError) {
+        try register(CapabilityConfiguration(capability))
+    }
+
+    /// Adds a host that has tables in the node's store, such as a chain, before `start`, which opens it.
+    ///
+    /// - Throws: `alreadyStarted`; `capabilityExists`.
+    public func register(_ host: some HostConfiguration) throws(NodeServiceError) {
+        guard case .idle = state else { throw .alreadyStarted }
+        if let taken = host.capabilities.first(where: names.contains) { throw .capabilityExists(taken) }
+        names.formUnion(host.capabilities)
+        hosts.append(host)
+    }
+
+    /// Adds a capability that is written with `for await`, before `start`.
+    ///
+    /// - Throws: `alreadyStarted`; `capabilityExists`.
+    public func register<Message>(_ capability: AsyncCapability<Message>) throws(NodeServiceError) {
+        try register(capability.relay)
+        attachments.append(capability)
+    }
+
+    /// Adds a capability that a program outside the node serves, before `start`. `NodeEvent.sidecar` says when the
+    /// program comes and goes.
+    ///
+    /// - Throws: `alreadyStarted`; `capabilityExists`.
+    public func register(_ reservation: SidecarReservation) throws(NodeServiceError) {
+        try register(Relay<RawMessage>(reservation.descriptor))
+        attachments.append(SidecarSocket(reservation, logger: configuration.logger))
+    }
+
+    /// Opens the ports and the hosts, and begins to look for peers.
+    ///
+    /// - Throws: `bind` if a socket can't listen; `node` if a host can't be opened, for example because the store is of
+    ///   another chain; `alreadyStarted`; `notRunning` if `stop` was called meanwhile.
+    public func start() async throws(NodeServiceError) {
+        guard case .idle = state else { throw .alreadyStarted }
+        state = .starting
+        do throws(NodeServiceError) {
+            let (listener, socket) = try await bind(acceptor)
+            do throws(NodeServiceError) {
+                // `stop` may have been called in the meantime.
+                guard case .starting = state else { throw .notRunning }
+                let driver = try makeDriver(listener, udpPort: socket?.port)
+                try await openAttachments(driver)
+                let multicast = try await bindMulticast()
+                guard case .starting = state else {
+                    multicast?.close()
+                    throw .notRunning
+                }
+                run(Running(driver: driver, listener: listener, socket: socket, multicast: multicast))
+            } catch {
+                try? await listener.close().get()
+                try? await socket?.close().get()
+                throw error
+            }
+        } catch {
+            state = .stopped
+            await closeAttachments()
+            await closeStore()
+            feed.finish()
+            throw error
+        }
+    }
+
+    private func openAttachments(_ driver: NodeDriver) async throws(NodeServiceError) {
+        do throws(BindError) {
+            for attachment in attachments { try await attachment.open(on: driver) }
+        } catch {
+            throw .bind(error)
+        }
+    }
+
+    private func closeAttachments() async {
+        for attachment in attachments { await attachment.close() }
+    }
+
+    /// On another thread, because `close` waits for calls that others are making.
+    private func closeStore() async {
+        let store = store
+        try? await NIOThreadPool.singleton.runIfActive { store.close() }
+    }
+
+    private func bind(_ acceptor: Acceptor) async throws(NodeServiceError) -> (Listener, DatagramSocket?) {
+        do throws(NodeServiceError) {
+            return try await bind(acceptor, on: configuration.bindHost)
+        } catch .bind(.addressNotAvailable) where configuration.bindHost == "::" {
+            return try await bind(acceptor, on: "0.0.0.0")
+        }
+    }
+
+    private func bind(
+        _ acceptor: Acceptor, on host: String
+    ) async throws(NodeServiceError) -> (Listener, DatagramSocket?) {
+        do throws(BindError) {
+            let listener = try await Listener.bind(
+                host: host, port: configuration.tcpPort ?? configuration.node.tcpPort, on: home, children: loops.group,
+                logger: configuration.logger, onPause: { acceptor.paused() }
+            ) { acceptor.accept($0) }
+            guard configuration.node.discoveryEnabled else { return (listener, nil) }
+            do throws(BindError) {
+                let socket = try await DatagramSocket.bind(
+                    host: host, port: configuration.udpPort ?? configuration.node.udpPort, on: home,
+                    logger: configuration.logger)
+                return (listener, socket)
+            } catch {
+                try? await listener.close().get()
+                throw error
+            }
+        } catch {
+            throw .bind(error)
+        }
+    }
+
+    private func bindMulticast() async throws(NodeServiceError) -> MulticastSocket? {
+        guard configuration.node.peerSources.localNetwork else { return nil }
+        do throws(BindError) {
+            return try await MulticastSocket.bind(host: configuration.bindHost, on: home, logger: configuration.logger)
+        } catch {
+            throw .bind(error)
+        }
+    }
+
+    private func makeDriver(_ listener: Listener, udpPort: UInt16?) throws(NodeServiceError) -> NodeDriver {
+        var node = configuration.node
+        // A node that takes no peers announces no port for them.
+        if node.tcpPort == 0, node.maxPeers > 0 { node.tcpPort = listener.port }
+        node.addresses.reachable.formIntersection(AddressFamilies(reachableFrom: listener.endpoint?.ip))
+        if node.udpPort == 0 { node.udpPort = udpPort ?? 0 }
+        // Half of the processor is for what peers ask, on threads beside those for the node's own jobs.
+        node.maxServing = max(1, System.coreCount / 2)
+        let jobThreads = max(1, configuration.jobThreads) + node.maxServing
+        let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
+        let core: NodeCore
+        do {
+            if let recorder = configuration.recorder {
+                core = try recorder.open(node, hosts: hosts, store: store, now: clock.now)
+            } else {
+                core = try NodeCore(node, hosts: hosts, store: store, random: .system(), now: clock.now)
+            }
+        } catch {
+            throw .node(error)
+        }
+        var setup = ConnectionSetup(
+            identity: node.key, hello: core.localHello, clock: clock, logger: configuration.logger)
+        setup.limits = configuration.connectionLimits
+        (setup.faults, setup.proxy) = (configuration.faults, configuration.proxy)
+        return NodeDriver(
+            core: core, home: home, loops: loops, setup: setup,
+            jobs: NIOThreadPool(numberOfThreads: jobThreads),
+            resolver: configuration.resolver, texts: configuration.textResolver, events: feed,
+            recorder: configuration.recorder)
+    }
+
+    private func run(_ running: Running) {
+        driver = running.driver
+        running.driver.diagnostics = ConnectionDiagnostics(bound: running.listener.endpoint?.ip)
+        running.socket?.faults = configuration.faults
+        running.driver.surroundings = surroundings(of: running)
+        running.listener.sharesPort = running.driver.surroundings != nil
+        acceptor.hand(to: running.driver)
+        running.listener.open()
+        running.driver.start(socket: running.socket, multicast: running.multicast)
+        for node in configuration.trustedNodes { running.driver.expect(node) }
+        if let text = ConnectionDiagnostics.ownIDWarning(in: running.driver.core) { running.driver.warn(text) }
+        acceptor.setTrustedCount(running.driver.core.trustedCount)
+        state = .running(running)
+        configuration.logger.debug(
+            "listening",
+            metadata: [
+                "host": "\(configuration.bindHost)", "tcp": "\(running.listener.port)",
+                "udp": "\(running.socket?.port ?? 0)",
+            ])
+    }
+
+    private func surroundings(of running: Running) -> Surroundings? {
+        guard configuration.node.reach != nil, let listening = running.listener.endpoint else { return nil }
+        let families: [AddressFamilies] = listening.ip == .v6(0, 0) ? [.v4, .v6] : [AddressFamilies(of: listening.ip)]
+        let ports: Ports = Ports(tcp: listening.port, udp: running.socket?.port ?? 0)
+        let mappers: [PortMapper] = families.compactMap { family in
+            guard let mapping = configuration.portMapping else { return nil }
+            return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: home) {
+                [weak driver = running.driver] in driver?.handle(.reach($0))
+            }
+        }
+        return Surroundings(
+            listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
+    }
+
+    /// Disconnects from all peers, writes the node's state, closes the sockets and waits for running jobs, for
+    /// `NodeServiceConfiguration.stopTimeout` at most. Then it closes the store. Later calls wait for the same end.
+    public func stop() async {
+        switch state {
+        case .idle, .starting:
+            state = .stopped
+            await closeAttachments()
+            await closeStore()
+            feed.finish()
+        case .running(let running):
+            let stopped = home.makePromise(of: Void.self)
+            state = .stopping(stopped.futureResult)
+            acceptor.hand(to: nil)
+            try? await running.listener.close().get()
+            try? await running.driver.stop(within: TimeAmount(configuration.stopTimeout)).get()
+            try? await running.socket?.close().get()
+            await closeAttachments()
+            await closeStore()
+            state = .stopped
+            feed.finish()
+            stopped.succeed()
+        case .stopping(let stopped): try? await stopped.get()
+        case .stopped: break
+        }
+    }
+
+    /// All events of the node from now on, until it has stopped.
+    ///
+    /// - Parameter count: events that wait for the reader. One that falls further behind loses the oldest.
+    public nonisolated func events(buffering count: Int = 1024) -> AsyncStream<NodeEvent> {
+        feed.stream(buffering: count) { $0 }
+    }
+
+    /// The events of one capability or host from now on, with their type, until the node has stopped.
+    ///
+    ///     for await decision in service.events(of: RoundRobin.self) { print(decision.height) }
+    ///
+    /// - Parameters:
+    ///   - source: what was registered: the type of a capability, or `EthNode` for the chain.
+    ///   - count: events of it that wait for the reader. One that falls further behind loses the oldest.
+    public nonisolated func events<Source: EventSource>(
+        of source: Source.Type, buffering count: Int = 1024
+    ) -> AsyncStream<Source.Event> {
+        feed.stream(buffering: count) { $0.event(of: source) }
+    }
+
+    /// Where peers connect to; nil unless the node is running.
+    var listening: Endpoint? {
+        guard case .running(let running) = state else { return nil }
+        return running.listener.endpoint
+    }
+
+    /// The driver of the running node.
+    ///
+    /// - Throws: `notRunning` before `start` and after `stop`.
+    func running() throws(NodeServiceError) -> NodeDriver {
+        guard case .running(let running) = state else { throw .notRunning }
+        return running.driver
+    }
+}

@@ -1,0 +1,84 @@
+import Dispatch
+import Synchronization
+
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
+
+/// Catches SIGINT (Ctrl-C) and SIGTERM, so that the program can shut down in order. A second signal ends it at once.
+public final class SignalTrap: @unchecked Sendable {
+    // `isOver` and `signals` are accessed only under `lock`; the sources are created once, and live as long as the
+    // trap.
+    private let lock: Mutex<Void> = Mutex(())
+    private var isOver = false
+    private var signals = 0
+    private var waiting: [CheckedContinuation<Void, Never>] = []
+    private var sources: [any DispatchSourceSignal] = []
+
+    /// Catches the signals from now on.
+    public convenience init() { self.init(alsoWhenStandardInputCloses: false) }
+
+    /// - Parameter alsoAtHangUp: whether to catch SIGHUP, sent when the terminal is closed, unless it is ignored
+    ///   (nohup).
+    package init(alsoWhenStandardInputCloses: Bool = false, alsoAtHangUp: Bool = false) {
+        for number in [SIGINT, SIGTERM] + (alsoAtHangUp && !Self.isIgnored(SIGHUP) ? [SIGHUP] : []) {
+            signal(number, SIG_IGN)
+            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
+            source.setEventHandler { [weak self] in self?.caught() }
+            source.resume()
+            sources.append(source)
+        }
+        guard alsoWhenStandardInputCloses else { return }
+        DispatchQueue(label: "starling.stdin").async { [weak self] in
+            var buffer: [UInt8] = Array(repeating: 0, count: 256)
+            var count: Int = 0
+            repeat { count = read(STDIN_FILENO, &buffer, 256) } while count > 0 || count < 0 && errno == EINTR
+            self?.end()
+        }
+    }
+
+    private static func isIgnored(_ number: Int32) -> Bool {
+        var action = sigaction()
+        guard sigaction(number, nil, &action) == 0 else { return false }
+        // SIG_IGN is the address 1; it can't be compared as a function.
+        return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self) == 1
+    }
+
+    /// Whether the program should end.
+    public var wasCaught: Bool { lock.withLock { _ in isOver } }
+
+    /// Returns when the program should end.
+    public func wait() async {
+        await withCheckedContinuation { continuation in
+            let mayGo = lock.withLock { _ in
+                if !isOver { waiting.append(continuation) }
+                return isOver
+            }
+            if mayGo { continuation.resume() }
+        }
+    }
+
+    /// Like the first signal: the program should shut down in order.
+    package func end() {
+        let resumed: [CheckedContinuation<Void, Never>] = lock.withLock { _ in
+            defer { waiting = [] }
+            isOver = true
+            return waiting
+        }
+        for continuation in resumed { continuation.resume() }
+    }
+
+    private func caught() {
+        let isFirst: Bool = lock.withLock { _ in
+            signals += 1
+            return signals == 1
+        }
+        // `exit` would destroy global objects that running threads still use.
+        guard isFirst else { _exit(130) }
+        end()
+    }
+}

@@ -1,0 +1,100 @@
+import DevP2P
+import Primitives
+import SansIO
+
+/// Why a dial or a connection to a node ended. It decides the delay before the next dial.
+public enum DialFailure: String, CaseIterable, Hashable, Sendable {
+    /// TCP was refused or timed out.
+    case unreachable
+    /// The key exchange or Hello failed.
+    case badHandshake
+    /// The node has no free slot.
+    case tooManyPeers
+    /// Both nodes have dialed at once, and another connection stays.
+    case alreadyConnected
+    /// No shared capability, or another network. That won't change soon.
+    case useless
+    /// Another node has answered at the address.
+    case wrongIdentity
+    /// The session ended, and neither node has made a mistake.
+    case closed
+    /// The node has reported a breach of protocol by this node.
+    case accused
+    /// This node ended it because of an offence.
+    case misbehaved
+
+    /// Classifies the end of a connection.
+    ///
+    /// - Parameter wasReady: whether its session was open.
+    init(_ cause: CloseCause, wasReady: Bool) {
+        switch cause {
+        case .remote(let reason): self = Self.remote(reason, wasReady: wasReady)
+        case .local(let reason): self = Self.local(reason)
+        case .network: self = wasReady ? .closed : .badHandshake
+        case .outputOverflow: self = .closed
+        case .timeout(let phase): self = phase == .idle || phase == .write ? .closed : .badHandshake
+        case .protocolError(let error):
+            switch error.offence {
+            case nil: self = wasReady ? .closed : .badHandshake
+            case .badHandshake?: self = .badHandshake
+            default: self = .misbehaved
+            }
+        }
+    }
+
+    private static func remote(_ reason: DisconnectReason?, wasReady: Bool) -> Self {
+        switch reason {
+        case .tooManyPeers: .tooManyPeers
+        case .alreadyConnected: .alreadyConnected
+        // go-ethereum also rotates peers with this reason: after a session it doesn't mean another chain.
+        case .uselessPeer: wasReady ? .closed : .useless
+        case .incompatibleVersion: .useless
+        case .invalidIdentity, .unexpectedIdentity, .connectedToSelf: .wrongIdentity
+        case .protocolBreach, .subprotocolError: .accused
+        case .requested, .networkError, .quitting, .timeout, nil: .closed
+        }
+    }
+
+    private static func local(_ reason: DisconnectReason) -> Self {
+        switch reason {
+        case .protocolBreach, .subprotocolError: .misbehaved
+        case .uselessPeer, .incompatibleVersion: .useless
+        case .unexpectedIdentity, .invalidIdentity, .connectedToSelf: .wrongIdentity
+        case .alreadyConnected: .alreadyConnected
+        case .tooManyPeers, .requested, .networkError, .quitting, .timeout: .closed
+        }
+    }
+
+    /// Whether it happens to honest nodes while this machine has no network.
+    var mayBeOfNetwork: Bool { self == .unreachable || self == .badHandshake || self == .closed }
+
+    /// The longest delay before a static node is dialed again.
+    ///
+    /// It is 35 s only where the node may throttle this one (see `delay`), or has been down for a while. No throttle
+    /// applies on a private network, after a session that outlasted it, or while the port refuses connections, as
+    /// during a restart.
+    func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
+    {
+        let hasOutlastedThrottle: Bool = self == .closed && link.isReady(for: limits.inboundThrottle, now: now)
+        let isRestarting: Bool = self == .unreachable && now - link.opened < .seconds(2) && failures <= 6
+        return link.endpoint.ip.isLAN || hasOutlastedThrottle || isRestarting ? .seconds(5) : .seconds(35)
+    }
+
+    /// The delay after the first failure, and the limit for its doubling.
+    ///
+    /// On the internet no delay is below 35 s: nodes refuse a second connection from an address within 30 s, and
+    /// go-ethereum's dial history adds 5 s. Local addresses are exempt from that throttle, and a local network of a few
+    /// nodes should heal within seconds.
+    func delay(isLAN: Bool) -> (first: Duration, limit: Duration) {
+        switch self {
+        case .unreachable: isLAN ? (.seconds(1), .seconds(30)) : (.seconds(35), .seconds(3600))
+        case .badHandshake: isLAN ? (.seconds(2), .seconds(60)) : (.seconds(60), .seconds(3600))
+        case .tooManyPeers: isLAN ? (.seconds(2), .seconds(60)) : (.seconds(60), .seconds(600))
+        case .alreadyConnected: isLAN ? (.milliseconds(500), .seconds(10)) : (.seconds(35), .seconds(120))
+        case .useless: isLAN ? (.seconds(60), .seconds(3600)) : (.seconds(900), .seconds(21_600))
+        case .wrongIdentity: isLAN ? (.seconds(30), .seconds(3600)) : (.seconds(3600), .seconds(21_600))
+        case .closed: isLAN ? (.seconds(1), .seconds(30)) : (.seconds(35), .seconds(600))
+        case .accused, .misbehaved: isLAN ? (.seconds(30), .seconds(3600)) : (.seconds(300), .seconds(21_600))
+        }
+    }
+}

@@ -1,0 +1,205 @@
+public import DevP2P
+public import NodeRecord
+public import StarlingMessaging
+public import StarlingRuntime
+import Synchronization
+
+/// A devp2p node without a chain.
+///
+///     try await P2PNode.run("chat") { node in
+///         let peer = try await node.connect(url)
+///         try await peer.send(Line(text: "hello"))
+///     }
+///
+/// Every method that waits throws `MessageError.cancelled` if its task is cancelled, and `MessageError.stopped` once the
+/// node has stopped.
+public final class P2PNode: Sendable {
+    /// The lower-level interface: snapshots, events, and commands to your other capabilities.
+    public let service: NodeService
+
+    private let name: CapabilityName
+    private let lastTicket: Atomic<UInt64> = Atomic(0)
+
+    private init(_ service: NodeService, name: CapabilityName) { (self.service, self.name) = (service, name) }
+
+    // MARK: Lifetime
+
+    /// Starts a node, runs `body`, and stops the node when `body` ends or the task is cancelled.
+    ///
+    /// - Throws: `StartError`, or the error of `body`.
+    public static func run<Result>(
+        _ messages: MessageProtocol, settings: P2PSettings = P2PSettings(), capabilities: [any Capability] = [],
+        isolation: isolated (any Actor)? = #isolation, _ body: (P2PNode) async throws -> Result
+    ) async throws -> Result {
+        let node: P2PNode = try await start(messages, settings: settings, capabilities: capabilities)
+        do {
+            let result: Result = try await withTaskCancellationHandler {
+                try await body(node)
+            } onCancel: {
+                Task { await node.stop() }
+            }
+            await node.stop()
+            return result
+        } catch {
+            await node.stop()
+            throw error
+        }
+    }
+
+    /// Starts a node that runs until you call `stop`.
+    ///
+    /// - Parameters:
+    ///   - messages: the application's protocol, or only its name.
+    ///   - capabilities: further capabilities with their own wire formats.
+    public static func start(
+        _ messages: MessageProtocol, settings: P2PSettings = P2PSettings(), capabilities: [any Capability] = []
+    ) async throws(StartError) -> P2PNode {
+        let name: CapabilityName = messages.capabilityName
+        var store: any KeyValueStore = MemoryStore()
+        var key: PrivateKey? = settings.key
+        if let path = settings.dataDirectory {
+            let directory: DataDirectory = try DataDirectory(path)
+            if key == nil { key = try directory.nodeKey() }
+            store = directory
+        }
+        var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        let configuration: NodeServiceConfiguration = try settings.configuration(
+            key: key ?? .generate(using: &random), clientID: "\(name.name)/v\(name.version)")
+        let service: NodeService = NodeService(configuration: configuration, store: store)
+        do throws(NodeServiceError) {
+            try await service.register(messages)
+            for capability in capabilities { try await service.register(capability) }
+            try await service.start()
+        } catch {
+            await service.stop()
+            throw .service(error)
+        }
+        return P2PNode(service, name: name)
+    }
+
+    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted get two seconds to leave.
+    public func stop() async { await service.stop() }
+
+    // MARK: Peers
+
+    /// The URL at which other nodes can dial this one.
+    public var enode: EnodeURL {
+        get async throws(MessageError) {
+            guard let snapshot = try? await service.snapshot else { throw .stopped }
+            return snapshot.enode
+        }
+    }
+
+    /// The connected peers that run this node's protocol, sorted by node ID.
+    public var peers: [RemotePeer] {
+        get async throws(MessageError) { try await perform(.listPeers).peers.map { RemotePeer($0, of: self) } }
+    }
+
+    /// Connects to the node with an `enode://` URL or an `enr:` record.
+    ///
+    /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
+    /// again to get the peer of the new connection.
+    ///
+    /// - Throws: `connectionFailed`, with the cause of the last attempt.
+    @discardableResult
+    public func connect(_ url: String, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
+        let reference: NodeReference
+        do {
+            reference = try NodeReference(url)
+        } catch {
+            throw .connectionFailed(error.description)
+        }
+        if let reason = reference.dialObstacle { throw .connectionFailed(reason) }
+        let id: NodeID = reference.publicKey.nodeID
+        guard reference.publicKey != service.configuration.node.key.publicKey else {
+            throw .connectionFailed("\(reference) is this node; pass the other node's URL")
+        }
+        let wasStatic: Bool = (try? await service.read { $0.isStaticPeer(id) }) ?? false
+        do {
+            try await service.addPeer(reference)
+        } catch {
+            if case .notRunning = error { throw .stopped }
+            throw .connectionFailed(error.description)
+        }
+        do {
+            return try await awaitPeer(id, timeout: timeout)
+        } catch {
+            if !wasStatic { try? await service.removePeer(id) }
+            throw error
+        }
+    }
+
+    /// Connects to the node with this URL; see `connect(_:timeout:)` for a string.
+    @discardableResult
+    public func connect(_ url: EnodeURL, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
+        try await connect(url.description, timeout: timeout)
+    }
+
+    /// Waits in steps, so that a failure that no retry can fix ends the wait early.
+    private func awaitPeer(_ id: NodeID, timeout: Duration) async throws(MessageError) -> RemotePeer {
+        let end: ContinuousClock.Instant = .now + timeout
+        while true {
+            do {
+                let step: Duration = min(.milliseconds(250), end - .now)
+                if let peer = try await perform(.awaitPeer(id, timeout: step)).peers.first {
+                    return RemotePeer(peer, of: self)
+                }
+            } catch {
+                guard case .timedOut = error else { throw error }
+            }
+            let session: PeerStatus? = try? await service.snapshot.peers.first { $0.peer.id == id }
+            if let session, !session.capabilities.contains(name) {
+                throw .connectionFailed("\(id.short) doesn't run \(name); check its protocol name and version")
+            }
+            let obstacle: Obstacle? = await service.obstacle(for: id)
+            if obstacle?.scope == .mismatch || .now >= end {
+                let cause: String = obstacle?.text ?? "no session within \(timeout); check that the node is running"
+                throw .connectionFailed("can't connect to \(id.short): \(cause)")
+            }
+        }
+    }
+
+    // MARK: Messages
+
+    /// The one-way messages of one type that peers send with `RemotePeer.send`, including those that have already arrived.
+    ///
+    /// Read every type that peers send: a peer's `send` waits while 1 MiB of its messages is unread.
+    public func messages<Value: P2PMessage>(of type: Value.Type) -> MessageStream<Value> {
+        MessageStream(node: self, mailbox: .messages(Value.messageName))
+    }
+
+    /// Subscribes to a topic, whose messages reach all subscribers over any number of hops.
+    ///
+    /// - Parameters:
+    ///   - topic: a name of 1 to 64 bytes that no other capability of this node subscribes to.
+    ///   - isValid: whether to accept and forward a message. It runs on the node's event loop, so it must be fast.
+    public func subscribe<Value: P2PMessage>(
+        to topic: String, of type: Value.Type, isValid: @escaping @Sendable (Value) -> Bool = { _ in true }
+    ) async throws(MessageError) -> P2PTopic<Value> {
+        guard let name = Topic(bytes: topic.utf8) else {
+            throw .subscriptionRefused("the topic name has \(topic.utf8.count) bytes; use 1 to \(Topic.maxBytes)")
+        }
+        try await perform(.subscribe(name) { (try? MessageCoding.decode(Value.self, from: $0)).map(isValid) ?? false })
+        return P2PTopic(node: self, topic: name)
+    }
+
+    /// Runs an operation on the node's event loop, and waits for its result.
+    @discardableResult
+    func perform(_ operation: MessageCommand.Operation) async throws(MessageError) -> MessageCommand.Outcome {
+        let ticket: UInt64 = lastTicket.add(1, ordering: .relaxed).newValue
+        let result: Result<MessageCommand.Outcome, MessageError>? = await withTaskCancellationHandler {
+            // The check runs on the event loop, so a later cancellation reaches the protocol after the operation.
+            try? await service.ask(name) { @Sendable reply in
+                MessageCommand(Task.isCancelled ? .cancel : operation, ticket: ticket, reply: reply)
+            }
+        } onCancel: {
+            let cancel: MessageCommand = MessageCommand(.cancel, ticket: ticket, reply: ReplyTo { _ in })
+            Task { try? await service.send(cancel, to: name) }
+        }
+        switch result {
+        case .success(let outcome): return outcome
+        case .failure(.stopped), nil: throw Task.isCancelled ? .cancelled : .stopped
+        case .failure(let error): throw error
+        }
+    }
+}

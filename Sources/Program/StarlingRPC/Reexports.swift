@@ -1,0 +1,2 @@
+@_exported public import NodeRPC
+@_exported public import StarlingChain

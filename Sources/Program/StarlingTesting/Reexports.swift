@@ -1,0 +1,5 @@
+@_exported public import Links
+@_exported public import Scenarios
+@_exported public import Simulator
+@_exported public import StarlingP2P
+@_exported public import Trials

@@ -1,0 +1,171 @@
+import Foundation
+import StarlingP2P
+import Testing
+
+@Suite("P2PNode on sockets", .serialized, .timeLimit(.minutes(2)))
+struct P2PNodeTests {
+    static let local = P2PSettings(host: "127.0.0.1")
+
+    private func withPair(_ body: (_ client: P2PNode, _ server: P2PNode, RemotePeer) async throws -> Void) async throws
+    {
+        try await P2PNode.run(.tested, settings: Self.local) { server in
+            try await P2PNode.run("tested", settings: Self.local) { client in
+                try await body(client, server, client.connect(server.enode))
+            }
+        }
+    }
+
+    @Test func manyConcurrentRequestsGetTheirOwnResponses() async throws {
+        try await withPair { _, _, peer in
+            try await withThrowingTaskGroup { group in
+                for number in 0..<200 {
+                    group.addTask {
+                        let sum = try await peer.request(Add(left: number, right: 1), timeout: .seconds(60))
+                        #expect(sum == number + 1)
+                    }
+                }
+                try await group.waitForAll()
+            }
+        }
+    }
+
+    /// More than the connection's output limit, which a sender without backpressure would exceed.
+    @Test func aSlowReaderGetsEveryMessageInOrder() async throws {
+        try await withPair { _, server, peer in
+            let sender = Task { for number in 0..<300 { try await peer.send(Chunk(number: number)) } }
+            try await Task.sleep(for: .milliseconds(300))
+            var numbers: [Int] = []
+            for await chunk in server.messages(of: Chunk.self).prefix(300) { numbers.append(chunk.value.number) }
+            try await sender.value
+            #expect(numbers == Array(0..<300))
+        }
+    }
+
+    @Test func aMessageSentJustBeforeStoppingArrives() async throws {
+        try await withPair { client, server, peer in
+            try await peer.send(Line(text: "bye"))
+            await client.stop()
+            #expect(await server.messages(of: Line.self).next()?.value.text == "bye")
+            await #expect(throws: MessageError.stopped) { try await peer.send(Line(text: "late")) }
+        }
+    }
+
+    @Test func topicsRepeatEqualMessagesAndFilterInvalidOnes() async throws {
+        try await withPair { client, server, peer in
+            let heard = try await server.subscribe(to: "room", of: Line.self) { $0.text != "spam" }
+            let room = try await client.subscribe(to: "room", of: Line.self)
+            // The response follows the server's subscription on the same connection.
+            _ = try await peer.request(Add(left: 0, right: 0))
+            for text in ["hi", "spam", "hi"] { try await room.publish(Line(text: text)) }
+            var texts: [String] = []
+            for await line in heard.prefix(2) { texts.append(line.value.text) }
+            #expect(texts == ["hi", "hi"])
+            await #expect(throws: MessageError.self) { try await client.subscribe(to: "room", of: Line.self) }
+            await room.unsubscribe()
+            #expect(await room.makeAsyncIterator().next() == nil)
+            await #expect(throws: MessageError.unsubscribed) { try await room.publish(Line(text: "late")) }
+        }
+    }
+
+    @Test func publishingIsPacedBelowTheRateThatPeersPenalize() async throws {
+        try await P2PNode.run("tested", settings: Self.local) { node in
+            let topic = try await node.subscribe(to: "bulk", of: Chunk.self)
+            let time = try await ContinuousClock().measure {
+                for number in 0..<32 { try await topic.publish(Chunk(number: number)) }
+            }
+            #expect(time >= .milliseconds(500))
+        }
+    }
+
+    @Test func aCancelledReaderTakesNoMessage() async throws {
+        try await withPair { _, server, peer in
+            for pause in [0, 50] {
+                let reader = Task { await server.messages(of: Line.self).next() }
+                try await Task.sleep(for: .milliseconds(pause))
+                reader.cancel()
+                #expect(await reader.value == nil)
+            }
+            try await peer.send(Line(text: "kept"))
+            #expect(await server.messages(of: Line.self).next()?.value.text == "kept")
+        }
+    }
+
+    @Test func cancellationStopsTheNodeEvenIfTheBodyIgnoresIt() async throws {
+        let (nodes, started) = AsyncStream.makeStream(of: P2PNode.self)
+        let task = Task {
+            try await P2PNode.run("tested", settings: Self.local) { node in
+                let events = node.service.events()
+                started.yield(node)
+                await Task { for await _ in events {} }.value
+            }
+        }
+        let node = try #require(await nodes.first { _ in true })
+        task.cancel()
+        try await task.value
+        await #expect(throws: MessageError.stopped) { try await node.peers }
+    }
+
+    @Test func disconnectEndsTheConnectionOfEitherSide() async throws {
+        try await withPair { client, _, peer in
+            await peer.disconnect()
+            await #expect(throws: MessageError.disconnected) { try await peer.request(Add(left: 1, right: 1)) }
+            #expect(try await client.peers.isEmpty)
+        }
+    }
+
+    @Test func failedConnectionsAreExplained() async throws {
+        try await P2PNode.run("tested", settings: Self.local) { node in
+            func failure(_ url: String, _ timeout: Duration = .seconds(60)) async -> String {
+                await #expect(throws: MessageError.self) { try await node.connect(url, timeout: timeout) }?.description
+                    ?? ""
+            }
+            #expect(await failure("enode://12").contains("public key"))
+            #expect(await failure("\(try await node.enode)").contains("is this node"))
+            let url = try await P2PNode.run("other", settings: Self.local) { other in
+                let url = "\(try await other.enode)"
+                #expect(await failure(url).contains("doesn't run tested/1"))
+                return url
+            }
+            try await P2PNode.run("tested", settings: Self.local) { fresh in
+                let error = await #expect(throws: MessageError.self) {
+                    try await fresh.connect(url, timeout: .seconds(2))
+                }
+                #expect(error?.description.contains("refused") == true, "\(String(describing: error))")
+            }
+        }
+    }
+
+    @Test(arguments: [
+        (P2PSettings(host: "127.0.0.1", relay: true), "relay"),
+        (P2PSettings(host: "127.0.0.1", maxPeers: -1), "maxPeers"),
+        (P2PSettings(host: "::", proxy: SOCKSProxy(host: "127.0.0.1", port: 1)), "host"),
+        (P2PSettings(portMapping: .any, proxy: SOCKSProxy(host: "127.0.0.1", port: 1)), "portMapping"),
+    ])
+    func conflictingSettingsAreRefusedByName(settings: P2PSettings, name: String) async {
+        let error = await #expect(throws: StartError.self) { try await P2PNode.start("tested", settings: settings) }
+        #expect(error?.description.hasPrefix(name) == true)
+    }
+
+    @Test func aDataDirectoryKeepsTheKeyAndThePeers() async throws {
+        let path = NSTemporaryDirectory() + "p2p-\(UUID())"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let settings = P2PSettings(host: "127.0.0.1", dataDirectory: path) { $0.node.discoveryEnabled = false }
+        try await P2PNode.run(.tested, settings: Self.local) { server in
+            let key = try await P2PNode.run("tested", settings: settings) { node in
+                _ = try await node.connect(server.enode).request(Add(left: 1, right: 1))
+                let error = await #expect(throws: StartError.self) {
+                    try await P2PNode.start("tested", settings: settings)
+                }
+                #expect(error?.description.contains("another node uses") == true)
+                return try await node.enode.publicKey
+            }
+            try await P2PNode.run("tested", settings: settings) { node in
+                #expect(try await node.enode.publicKey == key)
+                while try await node.peers.isEmpty { try await Task.sleep(for: .milliseconds(50)) }
+            }
+        }
+        try Data([0xc5, 1]).write(to: URL(fileURLWithPath: path + "/peers.rlp"))
+        let error = await #expect(throws: StartError.self) { try await P2PNode.start("tested", settings: settings) }
+        #expect(error?.description.contains("is damaged; remove it") == true)
+    }
+}

@@ -1,0 +1,140 @@
+import StarlingTesting
+import Testing
+
+@testable import StarlingMessaging
+
+@Suite("MessageProtocol in the simulator")
+struct SimulatedMessagingTests {
+    let simulation = Simulation(seed: 1, crypto: .plain)
+
+    private func pair() throws -> (client: SimulatedNode, server: SimulatedNode, SimulatedPeer) {
+        let (client, server) = (try simulation.add(MessageProtocol.tested), try simulation.add(MessageProtocol.tested))
+        return (client, server, try simulation.connect(client, to: server))
+    }
+
+    private func state(of node: SimulatedNode) throws -> MessageProtocol {
+        try #require(node.core.host(CapabilityHost<MessageProtocol>.self)).capability
+    }
+
+    @Test func eachFailureOfARequestHasItsError() throws {
+        let (_, server, peer) = try pair()
+        #expect(try peer.request(Add(left: 2, right: -5)) == -3)
+        #expect(throws: MessageError.unsupported("Unhandled")) { try peer.request(Unhandled()) }
+        let rejection = #expect(throws: MessageError.rejected("negative\u{1b}")) { try peer.request(Fetch(count: -1)) }
+        #expect(rejection?.description.contains("\u{1b}") == false)
+        #expect(throws: MessageError.rejected("its handler failed")) { try peer.request(Fetch(count: -2)) }
+        #expect(throws: MessageError.rejected("its response has 1000004 bytes, above the limit")) {
+            try peer.request(Fetch(count: 1_000_000))
+        }
+        #expect(try peer.request(Fetch(count: 999_996)).count == 999_996)
+        #expect(throws: MessageError.self) {
+            try peer.send(Chunk(number: 0, bytes: Array(repeating: 0, count: 1 << 20)))
+        }
+        simulation.crash(server)
+        #expect(throws: MessageError.disconnected) { try peer.request(Add(left: 1, right: 1)) }
+    }
+
+    @Test func requestsThatTimeOutFreeTheirSlots() throws {
+        let (_, server, peer) = try pair()
+        simulation.setSide(1, of: server)
+        for _ in 0...PeerSession.maxRequests {
+            #expect(throws: MessageError.timedOut(.milliseconds(100))) {
+                try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(100))
+            }
+        }
+        simulation.heal()
+        simulation.run(for: .seconds(10))
+        #expect(try peer.request(Add(left: 3, right: 4)) == 7)
+    }
+
+    @Test func sendWaitsForTheReaderAndLosesNothing() throws {
+        let (_, server, peer) = try pair()
+        for number in 0..<11 { try peer.send(Chunk(number: number)) }
+        #expect(throws: MessageError.backpressure(.seconds(60))) {
+            try peer.send(Chunk(number: -1), timeout: .seconds(60))
+        }
+        #expect(try peer.request(Add(left: 1, right: 1)) == 2, "requests aren't blocked by unread messages")
+        for number in 0..<40 {
+            #expect(try simulation.receive(Chunk.self, at: server).number == number)
+            try peer.send(Chunk(number: number + 11))
+        }
+    }
+
+    @Test func messagesOfDepartedPeersAreKeptUpToALimit() throws {
+        let server = try simulation.add(MessageProtocol.tested)
+        for number in 0..<18 {
+            let client = try simulation.add(MessageProtocol.tested)
+            try simulation.connect(client, to: server).send(
+                Chunk(number: number, bytes: Array(repeating: 0, count: 999_000)))
+            simulation.run(for: .seconds(5))
+            simulation.crash(client)
+            simulation.run(for: .seconds(1))
+        }
+        #expect(try state(of: server).namedMetrics.map(\.value) == [2])
+        for number in 0..<16 { #expect(try simulation.receive(Chunk.self, at: server).number == number) }
+        #expect(throws: MessageError.timedOut(.seconds(1))) {
+            try simulation.receive(Chunk.self, at: server, timeout: .seconds(1))
+        }
+        #expect(try state(of: server).orphanedBytes == 0)
+    }
+
+    /// Sends frames without regard to flow control.
+    struct Flood: Capability {
+        typealias Event = MessageFrame.Body
+        static let name = CapabilityName("tested", version: 1)
+        let frames: [MessageFrame.Body]
+
+        mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+            for body in [.credit(.max), .credit(.max)] + frames { node.send(MessageFrame(body), to: peer) }
+        }
+
+        mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
+            node.emit(message.body)
+        }
+    }
+
+    @Test(arguments: [11, 12])
+    func onlyAPeerThatExceedsItsCreditIsPenalized(count: Int) throws {
+        let node = try simulation.add(MessageProtocol.tested)
+        let flood = try simulation.add(
+            Flood(frames: Array(repeating: .message(Envelope(Chunk(number: 0))), count: count)))
+        _ = try? simulation.connect(node, to: flood)
+        simulation.run(for: .seconds(3))
+        #expect(
+            node.events.contains { if case .offence(_, .protocolBreach) = $0 { true } else { false } } == (count == 12))
+    }
+
+    @Test func excessRequestsAreAnsweredWithBusy() throws {
+        let node = try simulation.add(MessageProtocol.tested)
+        let envelope = try Envelope(Add(left: 1, right: 1))
+        let flood = try simulation.add(Flood(frames: (0..<200).map { .request(id: $0, envelope) }))
+        try simulation.connect(node, to: flood)
+        simulation.run(for: .seconds(3))
+        let statuses = flood.events.compactMap { event -> MessageFrame.Status? in
+            if case .response(_, let status, _) = event.event(of: Flood.self) { status } else { nil }
+        }
+        #expect(statuses.count == 200 && Set(statuses) == [.success, .busy])
+    }
+
+    @Test func aFullTopicDropsItsOldestMessagesAndSaysSo() throws {
+        let (_, _, peer) = try pair()
+        var inbox = Inbox()
+        let mailbox = Mailbox.topic(Topic("t"))
+        for number in UInt8(0)..<20 {
+            inbox.append(Inbox.Entry(payload: Array(repeating: number, count: 1_000_000), peer: peer.info), to: mailbox)
+        }
+        inbox.addReader(1, to: mailbox)
+        let delivery = inbox.popDelivery(from: mailbox)
+        #expect(delivery?.dropped == 4 && delivery?.entry.payload.first == 4)
+    }
+
+    @Test func theSameSeedGivesTheSameTrace() throws {
+        let traces = try [Self(), Self()].map { test in
+            let (_, server, peer) = try test.pair()
+            try peer.send(Line(text: "\(peer.request(Add(left: 1, right: 2)))"))
+            #expect(try test.simulation.receive(Line.self, at: server) == Line(text: "3"))
+            return test.simulation.trace.hash
+        }
+        #expect(traces[0] == traces[1])
+    }
+}
