@@ -109,7 +109,8 @@ struct P2PNodeTests {
         try await withPair { client, _, peer in
             await peer.disconnect()
             await #expect(throws: MessageError.disconnected) { try await peer.request(Add(left: 1, right: 1)) }
-            #expect(try await client.peers.isEmpty)
+            let peers = try await client.peers
+            #expect(peers.isEmpty)
         }
     }
 
@@ -120,7 +121,8 @@ struct P2PNodeTests {
                     ?? ""
             }
             #expect(await failure("enode://12").contains("public key"))
-            #expect(await failure("\(try await node.enode)").contains("is this node"))
+            let own = try await node.enode
+            #expect(await failure("\(own)").contains("is this node"))
             let url = try await P2PNode.run("other", settings: Self.local) { other in
                 let url = "\(try await other.enode)"
                 #expect(await failure(url).contains("doesn't run tested/1"))
@@ -160,7 +162,8 @@ struct P2PNodeTests {
                 return try await node.enode.publicKey
             }
             try await P2PNode.run("tested", settings: settings) { node in
-                #expect(try await node.enode.publicKey == key)
+                let enode = try await node.enode
+                #expect(enode.publicKey == key)
                 while try await node.peers.isEmpty { try await Task.sleep(for: .milliseconds(50)) }
             }
         }
