@@ -70,7 +70,9 @@ struct EraFileTests {
         }
     }
 
-    @Test("mainnet's first blocks go into an archive, and from there into a chain", .enabled(if: TestVectors.isPresent))
+    @Test(
+        "mainnet's first blocks go into an archive, and from there into a chain",
+        .enabled(if: TestVectors.isPresent, "no vectors"))
     func mainnet() throws {
         var headers = RLPReader(try TestVectors.data("05-mainnet-samples/mainnet-headers-0-6143.rlp.gz"))
         var bodies = RLPReader(try TestVectors.data("05-mainnet-samples/mainnet-bodies-0-6143.rlp.gz"))
@@ -128,7 +130,7 @@ struct EraFileTests {
         return blocks
     }
 
-    @Test("each kind of damage has its sentence", .enabled(if: TestVectors.isPresent))
+    @Test("each kind of damage has its sentence", .enabled(if: TestVectors.isPresent, "no vectors"))
     func damage() throws {
         let blocks = try sepolia()
         func failure(_ bytes: [UInt8]) throws -> String? {

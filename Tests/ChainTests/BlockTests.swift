@@ -6,12 +6,10 @@ import TestVectors
 import Testing
 import Trie
 
-@Suite(.enabled(if: TestVectors.isPresent, noVectors))
-struct BlockTests {
+@Suite struct BlockTests {
     /// Real blocks from London to Prague: every root in the header follows from the body and the receipts.
     @Test func mainnetBlocks() throws {
         let blocks = try SampleBlock.mainnet()
-        #expect(blocks.count == 10)
         for sample in blocks {
             try checkRoots(sample)
             var reader = RLPReader(try #require(sample.json["receiptsEth69"]?.bytes))
@@ -23,12 +21,29 @@ struct BlockTests {
             writer.list { list in for receipt in receipts { receipt.encodeWithoutBloom(to: &list) } }
             #expect(writer.bytes == sample.json["receiptsEth69"]?.bytes)
         }
+        guard TestVectors.isPresent else { return }
+        #expect(Set(blocks.map(\.hash)).count == 10)
         #expect(Set(blocks.flatMap { $0.body.transactions.map(\.type) }) == Set(TransactionType.allCases))
+    }
+
+    /// Each fork from Shanghai to Prague adds header fields.
+    @Test func mainnetHeaders() throws {
+        for sample in try TestVectors.knownAnswers("blocks", "headers") {
+            let bytes = try #require(sample["header"]?.bytes)
+            let header = try Header(rlp: bytes)
+            #expect(header.hash.description == sample["hash"]?.string)
+            #expect(header.number == sample["number"]?.uint64)
+            #expect(header.rlp == bytes)
+            guard let encoded = sample["withdrawals"]?.bytes else { continue }
+            var reader = RLPReader(encoded)
+            let withdrawals = try reader.readList(of: Withdrawal.self)
+            #expect(OrderedTrie.root(of: withdrawals.map(\.rlp)) == header.withdrawalsRoot)
+        }
     }
 
     @Test func sepoliaBlocks() throws {
         let blocks = try SampleBlock.sepolia()
-        #expect(blocks.count > 5)
+        #expect(blocks.count > (TestVectors.isPresent ? 6 : 0))
         for sample in blocks {
             try checkRoots(sample)
             let receipts = try [Receipt](receiptsIn: try #require(sample.json["receipts"]?.bytes))
@@ -66,7 +81,8 @@ struct BlockTests {
         #expect(bloom == sample.header.logsBloom)
     }
 
-    @Test func besuBlocks() throws {
+    @Test(.enabled(if: TestVectors.isPresent, noVectors))
+    func besuBlocks() throws {
         // Blocks of early devnets, whose bodies have other elements and blob transactions other fields.
         let foreign = ["block_123.", "block_124.", "block_62718."]
         for file in try TestVectors.files(in: "05-mainnet-samples/besu-blocks") {
@@ -86,7 +102,7 @@ struct BlockTests {
 
     /// go-ethereum's eth message tests: header, body and receipts within answers.
     @Test func ethMessages() throws {
-        let messages = try #require(try TestVectors.json("02c-wire-vectors/eth-messages.json")["messages"]?.array)
+        let messages = try TestVectors.knownAnswers("eth", "messages")
         var seen: Set<String> = []
         for message in messages {
             let name = try #require(message["message"]?.string)
@@ -121,7 +137,8 @@ struct BlockTests {
         }
     }
 
-    @Test func newBlockMessage() throws {
+    @Test(.enabled(if: TestVectors.isPresent, noVectors))
+    func newBlockMessage() throws {
         let bytes = try TestVectors.hex("05-mainnet-samples/reth-eth-wire/new_block_network_rlp.hex.gz")
         var reader = RLPReader(bytes)
         var fields = try reader.readList()

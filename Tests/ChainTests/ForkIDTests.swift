@@ -52,25 +52,39 @@ import Testing
             #expect(forkID.hash == UInt32(try #require(row["hash"]?.string), radix: 16), "\(row)")
             #expect(forkID.next == row["next"]?.uint64, "\(row)")
         }
+    }
+
+    @Test(arguments: TestNetworks.names)
+    func forkIDsOfPublicNetworks(_ name: String) throws {
+        let schedule = try TestNetworks.schedule(name, config: try TestNetworks.config(name))
         let ids = try #require(try TestNetworks.facts(name)["forkIds"]?.array)
         #expect(schedule.forkIDs.count == ids.count)
         for (entry, expected) in zip(schedule.forkIDs, ids) {
             #expect(entry.forkID.hash == UInt32(try #require(expected["hash"]?.string), radix: 16))
             #expect(entry.forkID.next == expected["next"]?.uint64)
         }
+        // The ID changes exactly at the fork's block number or timestamp.
+        for (previous, fork) in zip(schedule.forkIDs, schedule.forkIDs.dropFirst()) {
+            let (number, time) = fork.time == 0 ? (fork.number - 1, 0) : (fork.number, fork.time - 1)
+            #expect(schedule.forkID(number: number, time: time) == previous.forkID)
+            #expect(schedule.forkID(number: fork.number, time: fork.time) == fork.forkID)
+        }
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, noVectors)) func validationTable() throws {
+    @Test func validationTable() throws {
         let config = try TestNetworks.config("mainnet")
         let mainnet = try TestNetworks.schedule("mainnet", config: config)
         let legacy = try TestNetworks.schedule("mainnet", config: config.withoutTimeForks)
-        let rows = try #require(try TestVectors.json("02c-wire-vectors/forkid.json")["validation"]?.array)
-        #expect(rows.count == 45)
+        let more = try TestVectors.ifPresent {
+            let rows = try #require(try TestVectors.json("02c-wire-vectors/forkid.json")["validation"]?.array)
+            #expect(rows.count == 45)
+            return rows
+        }
         let verdicts = [
             "ok": ForkCompatibility.compatible, "ErrRemoteStale": .remoteStale,
             "ErrLocalIncompatibleOrStale": .localIncompatibleOrStale,
         ]
-        for row in rows {
+        for row in try TestVectors.knownAnswers("networks", "forkIDValidation") + more {
             let local = row["local"]?.string == "mainnet" ? mainnet : legacy
             let hash = try #require(row["remoteHash"]?.string)
             let remote = ForkID(

@@ -1,5 +1,6 @@
 import Chain
 import Primitives
+import RLP
 import TestVectors
 import Testing
 
@@ -117,9 +118,11 @@ import Testing
         #expect(GasRules.nextGasLimit(parent: wide, desired: 20_000_001, config: london) == 20_000_001)
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, noVectors)) func consecutiveMainnetBlocks() throws {
+    @Test func consecutiveMainnetBlocks() throws {
         let config = try TestNetworks.config("mainnet")
-        let blocks = try SampleBlock.mainnet().map(\.header).sorted { $0.number < $1.number }
+        let blocks = try TestVectors.knownAnswers("blocks", "headers").map {
+            try Header(rlp: #require($0["header"]?.bytes))
+        }
         var pairs = 0
         for (parent, header) in zip(blocks, blocks.dropFirst()) where header.number == parent.number + 1 {
             #expect(header.parentHash == parent.hash)

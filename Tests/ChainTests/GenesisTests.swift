@@ -1,11 +1,10 @@
 import Chain
 import EthCrypto
 import Primitives
-import TestVectors
 import Testing
 
 @Suite struct GenesisTests {
-    @Test(.enabled(if: TestVectors.isPresent, noVectors), arguments: TestNetworks.names)
+    @Test(arguments: TestNetworks.names)
     func headersOfPublicNetworks(_ name: String) throws {
         let expected = try TestNetworks.genesisHeader(name)
         var genesis = Genesis(

@@ -88,7 +88,7 @@ import Testing
         #expect(other < bloom || bloom < other)
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, noVectors), arguments: TestNetworks.names)
+    @Test(arguments: TestNetworks.names)
     func genesisHeaders(_ name: String) throws {
         let header = try TestNetworks.genesisHeader(name)
         let facts = try TestNetworks.facts(name)

@@ -4,12 +4,13 @@ import RLP
 import TestVectors
 import Testing
 
-/// The public networks' facts, from the test vectors.
+/// The public networks' genesis blocks and fork schedules, from the known answers.
 enum TestNetworks {
     static let names = ["mainnet", "sepolia", "holesky", "hoodi"]
 
     static func facts(_ name: String) throws -> JSONValue {
-        try #require(try TestVectors.json("03-networks/networks.json")["networks"]?[name])
+        let networks = try TestVectors.knownAnswers("networks", "networks")
+        return try #require(networks.first { $0["name"]?.string == name })
     }
 
     /// The config with the forks of go-ethereum's `params/config.go`.
@@ -57,14 +58,19 @@ struct SampleBlock {
     }
 
     static func mainnet() throws -> [SampleBlock] {
-        try TestVectors.files(in: "05-mainnet-samples/blocks").map { try SampleBlock(try TestVectors.json($0)) }
+        let more = try TestVectors.ifPresent {
+            try TestVectors.files(in: "05-mainnet-samples/blocks").map(TestVectors.json)
+        }
+        return try (TestVectors.knownAnswers("blocks", "mainnet") + more).map(SampleBlock.init)
     }
 
     static func sepolia() throws -> [SampleBlock] {
-        let names = ["sepolia-172032-174079-blocks-with-tx", "sepolia-more-blocks-with-tx"]
-        return try names.flatMap { name in
-            try #require(try TestVectors.json("05-mainnet-samples/\(name).json.gz").array).map(SampleBlock.init)
+        let more = try TestVectors.ifPresent {
+            try ["sepolia-172032-174079-blocks-with-tx", "sepolia-more-blocks-with-tx"].flatMap { name in
+                try #require(try TestVectors.json("05-mainnet-samples/\(name).json.gz").array)
+            }
         }
+        return try (TestVectors.knownAnswers("blocks", "sepolia") + more).map(SampleBlock.init)
     }
 }
 

@@ -5,8 +5,7 @@ import RLP
 import TestVectors
 import Testing
 
-@Suite(.enabled(if: TestVectors.isPresent, noVectors))
-struct TransactionVectorTests {
+@Suite struct TransactionVectorTests {
     private static let forks: [(name: String, fork: Fork)] = [
         ("Frontier", .frontier), ("Homestead", .homestead), ("EIP150", .tangerineWhistle),
         ("EIP158", .spuriousDragon), ("Byzantium", .byzantium), ("Constantinople", .constantinople),
@@ -22,7 +21,8 @@ struct TransactionVectorTests {
     }
 
     /// github ethereum/tests, TransactionTests: 161 transactions, each by the rules of 13 forks.
-    @Test func ethereumTests() throws {
+    @Test(.enabled(if: TestVectors.isPresent, noVectors))
+    func ethereumTests() throws {
         var (valid, invalid) = (0, 0)
         for file in try TestVectors.files(in: "01-ethereum-tests/TransactionTests", suffix: ".json") {
             for (name, test) in try #require(try TestVectors.json(file).members) {
@@ -76,19 +76,23 @@ struct TransactionVectorTests {
     }
 
     @Test func samplesOfEachType() throws {
-        let types = try #require(try TestVectors.json("05-mainnet-samples/tx-samples.json").members)
-        #expect(types.map(\.key) == ["0", "1", "2", "3", "4"])
-        for (type, samples) in types {
-            for sample in try #require(samples.array) {
-                let bytes = try #require(sample["raw"]?.bytes)
-                let transaction = try Transaction(encoded: bytes)
-                #expect(String(transaction.type.rawValue) == type)
-                #expect(transaction.hash.description == sample["hash"]?.string)
-                #expect(try transaction.sender().description == sample["from"]?.string)
-                #expect(transaction.encoded == bytes)
-                try transaction.check(at: .prague, chainID: 1)
-                #expect(try Transaction(rlp: transaction.rlp).encoded == bytes)
-            }
+        let known = try TestVectors.knownAnswers("blocks", "transactions")
+        #expect(known.map { $0["type"]?.int } == [0, 1, 2, 3, 4])
+        let more = try TestVectors.ifPresent {
+            let types = try #require(try TestVectors.json("05-mainnet-samples/tx-samples.json").members)
+            #expect(types.map(\.key) == ["0", "1", "2", "3", "4"])
+            return try types.flatMap { try #require($0.value.array) }
+        }
+        for sample in known + more {
+            let bytes = try #require(sample["raw"]?.bytes)
+            let transaction = try Transaction(encoded: bytes)
+            #expect(Int(transaction.type.rawValue) == sample["type"]?.int)
+            #expect(transaction.hash.description == sample["hash"]?.string)
+            #expect(try transaction.sender().description == sample["from"]?.string)
+            #expect(transaction.encoded == bytes)
+            #expect(rebuilt(transaction) == bytes)
+            try transaction.check(at: .prague, chainID: 1)
+            #expect(try Transaction(rlp: transaction.rlp).encoded == bytes)
         }
     }
 
@@ -128,7 +132,8 @@ struct TransactionVectorTests {
         return writer.bytes
     }
 
-    @Test func damagedSeedsNeverTrap() throws {
+    @Test(.enabled(if: TestVectors.isPresent, noVectors))
+    func damagedSeedsNeverTrap() throws {
         let files = try TestVectors.files(in: "06-fuzz-seeds/seeds/transaction")
         #expect(files.count == 32)
         for file in files {

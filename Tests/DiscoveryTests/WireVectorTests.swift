@@ -6,8 +6,7 @@ import TestVectors
 import Testing
 
 /// Packets of other implementations.
-@Suite(.enabled(if: TestVectors.isPresent, "the folder of test vectors is absent"))
-struct WireVectorTests {
+@Suite struct WireVectorTests {
     static func endpoint(_ value: JSONValue?) throws -> EndpointV4 {
         EndpointV4(
             ip: try IPAddress(#require(value?[0]?.string)), udpPort: UInt16(try #require(value?[1]?.uint64)),
@@ -15,9 +14,8 @@ struct WireVectorTests {
     }
 
     @Test func packetsOfEIP8() throws {
-        let file = try #require(TestVectors.json("02c-wire-vectors/eip8.json")["discv4"])
-        let signer = try PrivateKey(hex: #require(file["signerKey"]?.string)).publicKey
-        let vectors = try #require(file["packets"]?.array)
+        let signer = try PrivateKey(hex: "b71c71a67e1177ad4e901695e1b4b9ee17ae16c6668d313eac2f96dbcda3f291").publicKey
+        let vectors = try TestVectors.knownAnswers("discv4", "packets")
         #expect(vectors.count == 6)
         for vector in vectors {
             let datagram = try #require(vector["packet"]?.bytes)
@@ -69,7 +67,8 @@ struct WireVectorTests {
     }
 
     /// Real packets of January 2018: hash and signature fit, and each decodes.
-    @Test func packetsOfACapture() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func packetsOfACapture() throws {
         let lines = try TestVectors.lines("07-discovery/discv4-capture.txt.gz")
         #expect(lines.count == 1196)
         var counts = [Int](repeating: 0, count: 7)

@@ -28,16 +28,18 @@ import Testing
         #expect(state.digest() == Keccak256.empty)
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, "the folder of vectors is absent"))
-    func hashesVectors() throws {
-        let vectors = try TestVectors.json("08-crypto/keccak256.json")
-        let stream = try #require(vectors["stream4096"]?.bytes)
-        let short = try #require(vectors["kats"]?.array)
-        let long = try #require(vectors["shakeOnly"]?.array)
-        #expect(short.count > 280 && long.count > 0)
+    @Test func hashesVectors() throws {
         let longStream = SHAKE256.hash(Array("swift-devp2p-keccak".utf8), byteCount: 65536)
-        #expect(longStream.starts(with: stream))
-        for vector in short + long {
+        let more = try TestVectors.ifPresent {
+            let vectors = try TestVectors.json("08-crypto/keccak256.json")
+            let stream = try #require(vectors["stream4096"]?.bytes)
+            let short = try #require(vectors["kats"]?.array)
+            let long = try #require(vectors["shakeOnly"]?.array)
+            #expect(short.count > 280 && long.count > 0)
+            #expect(longStream.starts(with: stream))
+            return short + long
+        }
+        for vector in try TestVectors.knownAnswers("crypto", "keccak256") + more {
             let count = try #require(vector["len"]?.int)
             let expected = try #require(vector["hash"]?.bytes)
             let message = longStream.prefix(count)

@@ -152,12 +152,11 @@ import Testing
     }
 
     /// The ECRECOVER precompile's tests of go-ethereum.
-    @Test(.enabled(if: TestVectors.isPresent, "the folder of vectors is absent"))
-    func recoversVectors() throws {
-        let vectors = try #require(try TestVectors.json("08-crypto/ecRecover.json").array)
+    @Test func recoversVectors() throws {
+        let more = try TestVectors.ifPresent { try #require(try TestVectors.json("08-crypto/ecRecover.json").array) }
         var recovered = 0
         var failed = 0
-        for vector in vectors {
+        for vector in try TestVectors.knownAnswers("crypto", "ecrecover") + more {
             let name = try #require(vector["Name"]?.string)
             let input = try #require(vector["Input"]?.bytes)
             let expected = try #require(vector["Expected"]?.bytes)

@@ -7,8 +7,7 @@ import TestVectors
 import Testing
 
 /// Messages of go-ethereum's, besu's and reth's tests.
-@Suite(.enabled(if: TestVectors.isPresent, "the folder of test vectors is absent"))
-struct MessageVectorTests {
+@Suite struct MessageVectorTests {
     static let names: [String: EthMessageID] = [
         "GetBlockHeadersPacket": .getBlockHeaders, "BlockHeadersPacket": .blockHeaders,
         "GetBlockBodiesPacket": .getBlockBodies, "BlockBodiesPacket": .blockBodies,
@@ -31,7 +30,7 @@ struct MessageVectorTests {
     }
 
     @Test func messagesOfGoEthereum() throws {
-        let messages = try #require(try TestVectors.json("02c-wire-vectors/eth-messages.json")["messages"]?.array)
+        let messages = try TestVectors.knownAnswers("eth", "messages")
         #expect(messages.count == 9)
         for vector in messages {
             let name = try #require(vector["message"]?.string)
@@ -43,7 +42,8 @@ struct MessageVectorTests {
         }
     }
 
-    @Test func messagesOfBesu() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func messagesOfBesu() throws {
         var count = 0
         for path in try TestVectors.files(in: "02c-wire-vectors/besu/eth66", suffix: ".json") {
             let vector = try TestVectors.json(path)
@@ -65,7 +65,8 @@ struct MessageVectorTests {
     }
 
     /// From a proof-of-authority chain: each block's difficulty is 2.
-    @Test func aRealBlock() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func aRealBlock() throws {
         let bytes = try TestVectors.hex("05-mainnet-samples/reth-eth-wire/new_block_network_rlp.hex.gz")
         let message = try EthForm(id: EthMessageID.newBlock.rawValue, payload: bytes[...], .eth68)
         guard case .newBlock(let encoded, let totalDifficulty) = message.message else {
@@ -81,7 +82,8 @@ struct MessageVectorTests {
         #expect(message.payload == bytes)
     }
 
-    @Test func aPooledBlobTransaction() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func aPooledBlobTransaction() throws {
         let list = try TestVectors.hex("05-mainnet-samples/reth-eth-wire/pooled_transactions_with_blob.hex.gz")
         // The file is the list; the message has the request id before it.
         let message = EthForm(
@@ -100,7 +102,8 @@ struct MessageVectorTests {
             EthForm(.pooledTransactions(requestID: 0, EncodedList(transactions)), .eth68).payload == message.payload)
     }
 
-    @Test func announcementsOfEth66AreNoneOfOurs() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func announcementsOfEth66AreNoneOfOurs() throws {
         let bytes = try TestVectors.hex("05-mainnet-samples/reth-eth-wire/new_pooled_transactions_network_rlp.hex.gz")
         #expect(throws: WireError.malformed(.expectedList)) {
             try EthForm(id: EthMessageID.newPooledTransactionHashes.rawValue, payload: bytes[...], .eth68)
@@ -109,8 +112,11 @@ struct MessageVectorTests {
 
     @Test func receiptsOfMainnetInBothForms() throws {
         var count = 0
-        for path in try TestVectors.files(in: "05-mainnet-samples/blocks").filter({ $0.contains(".json") }) {
-            guard let encoded = try TestVectors.json(path)["receiptsEth69"]?.bytes else { continue }
+        let more = try TestVectors.ifPresent {
+            try TestVectors.files(in: "05-mainnet-samples/blocks").map(TestVectors.json)
+        }
+        for block in try TestVectors.knownAnswers("blocks", "mainnet") + more {
+            let encoded = try #require(block["receiptsEth69"]?.bytes)
             let received = EncodedReceipts(encoded: [encoded], form: .withoutBloom)
             let receipts = try received.decoded()
             #expect(EncodedReceipts(receipts, form: .withoutBloom).payload == encoded[...])
@@ -118,10 +124,11 @@ struct MessageVectorTests {
             #expect(try older.decoded() == receipts)
             count += receipts[0].count
         }
-        #expect(count > 500)
+        #expect(count > (TestVectors.isPresent ? 500 : 0))
     }
 
-    @Test func seedsOfFuzzersNeverTrap() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func seedsOfFuzzersNeverTrap() throws {
         let files = try TestVectors.files(in: "06-fuzz-seeds/seeds/eth-message", suffix: ".bin")
         #expect(!files.isEmpty)
         for path in files {

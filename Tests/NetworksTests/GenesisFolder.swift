@@ -26,7 +26,8 @@ enum GenesisFolder {
     }
 
     static func facts(_ name: String) throws -> JSONValue {
-        try #require(try TestVectors.json("03-networks/networks.json")["networks"]?[name])
+        let networks = try TestVectors.knownAnswers("networks", "networks")
+        return try #require(networks.first { $0["name"]?.string == name })
     }
 
     /// The genesis of the test vectors: its config may stop at an early fork.

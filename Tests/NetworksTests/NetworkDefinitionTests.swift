@@ -44,7 +44,7 @@ import Testing
         #expect(!network.hasPublicSigners)
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, noVectors), arguments: GenesisFolder.names)
+    @Test(arguments: GenesisFolder.names)
     func factsOfPublicNetworks(_ name: String) throws {
         let (network, facts) = (try GenesisFolder.network(name), try GenesisFolder.facts(name))
         let expected = try #require(network.expected)
@@ -59,9 +59,10 @@ import Testing
         let nexts = known.map(\.forkID.next)
         #expect(nexts.dropLast() == ids.map { $0["next"]?.uint64 }.dropLast().compactMap { $0 }[...])
         #expect(expected.forkIDs.count == ids.count + (name == "sepolia" ? 1 : 0))
+        #expect(network.bootnodes.count >= (name == "holesky" ? 4 : 5))
+        guard TestVectors.isPresent else { return }
         #expect(network.genesis.alloc == (try GenesisFolder.vector(name).alloc))
         #expect(network.genesis == (try GenesisFolder.completed(name)))
-        #expect(network.bootnodes.count >= (name == "holesky" ? 4 : 5))
     }
 
     /// Amsterdam, and the bootnodes of September 2026, which speak discovery only.

@@ -7,7 +7,7 @@ import Testing
 @testable import NodeRPC
 
 /// Mainnet blocks from their RLP, beside what a mainnet node answered for them.
-@Suite("Blocks as mainnet nodes show them", .enabled(if: TestVectors.isPresent, "no vectors"))
+@Suite("Blocks as mainnet nodes show them")
 struct MainnetSampleTests {
     static let folder = "05-mainnet-samples"
 
@@ -30,7 +30,7 @@ struct MainnetSampleTests {
         return config
     }()
 
-    @Test(arguments: samples)
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"), arguments: samples)
     func wholeBlock(_ answer: String, _ number: String) throws {
         let expected = try TestVectors.json("\(Self.folder)/rpc-json/\(answer).json.gz")
         let block = try Self.block(number)
@@ -42,7 +42,7 @@ struct MainnetSampleTests {
         try Self.compare(found, expected)
     }
 
-    @Test(arguments: samples)
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"), arguments: samples)
     func blockWithHashes(_ answer: String, _ number: String) throws {
         let expected = try TestVectors.json("\(Self.folder)/rpc-json/\(answer).json.gz")
         let json = JSON.block(try Self.block(number), isFull: false, totalDifficulty: nil, config: Self.config)
@@ -52,16 +52,21 @@ struct MainnetSampleTests {
     }
 
     /// Headers of all forks since Frontier, made from the answer; that the hash is right shows that they are whole.
-    @Test(arguments: try TestVectors.isPresent ? TestVectors.files(in: "05-mainnet-samples/rpc-json") : [])
-    func header(_ path: String) throws {
-        let expected = try TestVectors.json(path)
+    @Test func headers() throws {
+        let more = try TestVectors.ifPresent {
+            try TestVectors.files(in: "\(Self.folder)/rpc-json").map(TestVectors.json)
+        }
+        for answer in try TestVectors.knownAnswers("blocks", "rpcHeaders") + more { try checkHeader(answer) }
+    }
+
+    private func checkHeader(_ expected: JSONValue) throws {
         let header = try Header(answer: expected)
         #expect(header.hash.description == expected["hash"]?.string)
         let json = JSON.block(
             Block(header: header, body: BlockBody()), isFull: false, totalDifficulty: nil, config: Self.config)
         let found = try #require(try JSONValue(parsing: json.encoded).object)
         for (name, value) in found where !["size", "transactions", "uncles"].contains(name) {
-            #expect(value == expected[name], "\(name)")
+            #expect(value == expected[name], "\(name) of block \(header.number)")
         }
         let missing = Set(try #require(expected.object).keys).subtracting(found.keys)
         #expect(missing.isSubset(of: ["totalDifficulty", "withdrawals"]))

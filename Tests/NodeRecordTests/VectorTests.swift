@@ -5,13 +5,9 @@ import TestVectors
 import Testing
 
 /// Records and URLs of other implementations and of live networks.
-@Suite(.enabled(if: TestVectors.isPresent, "the folder of test vectors is absent"))
-struct VectorTests {
+@Suite struct VectorTests {
     @Test func recordsOfTheSpecification() throws {
-        let file = try TestVectors.json("02c-wire-vectors/enr.json")
-        let valid = try #require(file["valid"]?.array)
-        #expect(valid.count >= 1)
-        for vector in valid {
+        for vector in try TestVectors.knownAnswers("enr", "valid") {
             let text = try #require(vector["text"]?.string)
             let record = try NodeRecord(text: text)
             #expect(record.id.hex == vector["nodeId"]?.string)
@@ -27,18 +23,21 @@ struct VectorTests {
             let key = try PrivateKey(hex: #require(vector["key"]?.string))
             #expect(try NodeRecordDraft(record).signed(seq: record.seq, by: key) == record)
         }
-        let invalid = try #require(file["invalid"]?.array)
+        let invalid = try TestVectors.knownAnswers("enr", "invalid")
         #expect(invalid.count >= 4)
         for vector in invalid {
-            let text = try #require(vector["text"]?.string)
-            #expect(throws: NodeRecordError.self, "\(vector["reason"]?.string ?? "")") { try NodeRecord(text: text) }
+            let text = try #require(vector.string)
+            #expect(throws: NodeRecordError.self, "\(text)") { try NodeRecord(text: text) }
         }
     }
 
     @Test func enodeURLs() throws {
-        let vectors = try #require(TestVectors.json("02c-wire-vectors/enode-urls.json")["tests"]?.array)
-        #expect(vectors.count >= 14)
-        for vector in vectors {
+        let more = try TestVectors.ifPresent {
+            let vectors = try #require(TestVectors.json("02c-wire-vectors/enode-urls.json")["tests"]?.array)
+            #expect(vectors.count >= 14)
+            return vectors
+        }
+        for vector in try TestVectors.knownAnswers("enr", "enodeURLs") + more {
             let text = try #require(vector["url"]?.string)
             guard vector["error"] == nil else {
                 #expect(throws: EnodeURL.ParseError.self) { try EnodeURL(text) }
@@ -55,14 +54,24 @@ struct VectorTests {
         }
     }
 
+    @Test func recordsOfMainnet() throws {
+        try check(try TestVectors.knownAnswers("enr", "mainnet").map { try #require($0.string) })
+    }
+
     /// Every record was checked by independent code when the files were made: "<id> <seq> <text>" a line.
-    @Test(arguments: [
-        ("enr-2020-02-latest.txt.gz", 3111), ("enr-2020-02-older-seqs.txt.gz", 1200), ("enr-quai-2023.txt.gz", 400),
-        ("enr-mainnet-2026-06.txt", 23), ("enr-hoodi-2026-06.txt", 9),
-    ])
+    @Test(
+        .enabled(if: TestVectors.isPresent, "no vectors"),
+        arguments: [
+            ("enr-2020-02-latest.txt.gz", 3111), ("enr-2020-02-older-seqs.txt.gz", 1200), ("enr-quai-2023.txt.gz", 400),
+            ("enr-mainnet-2026-06.txt", 23), ("enr-hoodi-2026-06.txt", 9),
+        ])
     func recordsOfLiveNetworks(_ file: String, _ count: Int) throws {
         let lines = try TestVectors.lines("07-discovery/" + file).filter { !$0.hasPrefix("#") }
         #expect(lines.count == count)
+        try check(lines)
+    }
+
+    private func check(_ lines: [String]) throws {
         var withFork = 0
         for line in lines {
             let parts = line.split(separator: " ")
@@ -73,6 +82,6 @@ struct VectorTests {
             #expect(record.description == parts[2])
             if record.ethEntry != nil { withFork += 1 }
         }
-        #expect(withFork > count / 2)
+        #expect(withFork > lines.count / 2)
     }
 }

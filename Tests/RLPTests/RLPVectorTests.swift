@@ -4,15 +4,18 @@ import TestVectors
 import Testing
 
 /// github ethereum/tests, RLPTests, and nim-eth's invalid cases.
-@Suite(.enabled(if: TestVectors.isPresent, "no test vectors beside the repository"))
-struct RLPVectorTests {
+@Suite struct RLPVectorTests {
     private static let folder = "01-ethereum-tests/RLPTests"
 
     @Test func validOnesEncodeAndDecode() throws {
-        let cases = try #require(try TestVectors.json("\(Self.folder)/rlptest.json").members)
-        #expect(cases.count == 22)
-        for (name, test) in cases {
+        let more = try TestVectors.ifPresent {
+            let cases = try #require(try TestVectors.json("\(Self.folder)/rlptest.json").members)
+            #expect(cases.count == 22)
+            return cases.map(\.value)
+        }
+        for test in try TestVectors.knownAnswers("rlp", "valid") + more {
             let (input, bytes) = (try #require(test["in"]), try #require(test["out"]?.bytes))
+            let name = Hex.encode(bytes)
             var writer = RLPWriter()
             try write(input, &writer)
             #expect(writer.bytes == bytes, "\(name)")
@@ -23,10 +26,19 @@ struct RLPVectorTests {
         }
     }
 
-    @Test(arguments: [
-        "01-ethereum-tests/RLPTests/invalidRLPTest.json", "01-ethereum-tests/extra/nim-eth-pyRlpInvalidCases.json",
-        "01-ethereum-tests/RLPTests/RandomRLPTests/example.json",
-    ])
+    @Test func invalidOnesAreRejected() throws {
+        for test in try TestVectors.knownAnswers("rlp", "invalid") {
+            let bytes = try #require(test.bytes)
+            #expect(throws: RLPError.self, "\(test)") { try RLPValidator.validate(bytes[...]) }
+        }
+    }
+
+    @Test(
+        .enabled(if: TestVectors.isPresent, "no vectors"),
+        arguments: [
+            "01-ethereum-tests/RLPTests/invalidRLPTest.json", "01-ethereum-tests/extra/nim-eth-pyRlpInvalidCases.json",
+            "01-ethereum-tests/RLPTests/RandomRLPTests/example.json",
+        ])
     func verdicts(_ path: String) throws {
         let cases = try #require(try TestVectors.json(path).members)
         #expect(!cases.isEmpty)
@@ -39,7 +51,8 @@ struct RLPVectorTests {
         }
     }
 
-    @Test func seedsHaveTheVerdictOfTheirName() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func seedsHaveTheVerdictOfTheirName() throws {
         let files = try TestVectors.files(in: "06-fuzz-seeds/seeds/rlp")
         #expect(!files.isEmpty)
         for file in files {
@@ -50,7 +63,8 @@ struct RLPVectorTests {
     }
 
     /// Every prefix and every flipped bit is an error or canonical RLP: nothing traps.
-    @Test func damagedSeedsNeverTrap() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func damagedSeedsNeverTrap() throws {
         for file in try TestVectors.files(in: "06-fuzz-seeds/seeds/rlp") {
             let bytes = Array(try TestVectors.data(file).prefix(400))
             for count in 0..<bytes.count { try RLPTree.expectCanonical(Array(bytes.prefix(count))) }

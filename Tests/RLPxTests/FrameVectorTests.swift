@@ -60,17 +60,21 @@ struct FrameVectorTests {
         #expect(wire[32..<48] == frame[32..<48])
     }
 
-    @Test(
-        "frames that besu has received", .enabled(if: TestVectors.isPresent, "no vectors"),
-        arguments: ["peer1.json.gz", "peer2.json"])
-    func besu(_ name: String) throws {
-        let file = try TestVectors.json("02c-wire-vectors/besu/" + name)
+    @Test("frames that besu has received")
+    func besu() throws {
+        let more = try TestVectors.ifPresent {
+            try ["peer1.json.gz", "peer2.json"].map { try TestVectors.json("02c-wire-vectors/besu/" + $0) }
+        }
+        for session in try TestVectors.knownAnswers("rlpx", "sessions") + more { try openFrames(of: session) }
+    }
+
+    private func openFrames(of session: JSONValue) throws {
         var codec = FrameCodec(
             HandshakeSecrets(
-                aes: try #require(Hash32(hex: file["aes_secret"]?.string ?? "")),
-                mac: try #require(Hash32(hex: file["mac_secret"]?.string ?? "")),
-                egress: try runningHash(file["egress_gen"]), ingress: try runningHash(file["ingress_gen"])))
-        let messages = try #require(file["messages"]?.array)
+                aes: try #require(Hash32(hex: session["aes_secret"]?.string ?? "")),
+                mac: try #require(Hash32(hex: session["mac_secret"]?.string ?? "")),
+                egress: try runningHash(session["egress_gen"]), ingress: try runningHash(session["ingress_gen"])))
+        let messages = try #require(session["messages"]?.array)
         #expect(!messages.isEmpty)
         for message in messages {
             codec.append(try #require(message["data"]?.bytes)[...])

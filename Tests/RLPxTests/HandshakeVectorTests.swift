@@ -122,12 +122,9 @@ struct HandshakeVectorTests {
         #expect(try KnownAnswers.secrets(isInitiator: false).mac.hex == derived["macSecret"]?.string)
     }
 
-    @Test(
-        "the form before EIP-8 is refused or waited for, as any junk", .enabled(if: TestVectors.isPresent, "no vectors")
-    )
+    @Test("the form before EIP-8 is refused or waited for, as any junk")
     func oldForm() throws {
-        let file = try TestVectors.json("02c-wire-vectors/eip8.json")
-        let packet = try #require(file["rlpxHandshake"]?["auth1"]?["packet"]?.bytes)
+        let packet = try #require(try TestVectors.knownAnswers("rlpx", "legacyAuth")[0].bytes)
         var handshake = Handshake(recipient: keyB, random: .init(seed: 1))
         // Its first two bytes read as a size of 1164: it waits for more.
         #expect(try handshake.receive(packet[...]) == nil)

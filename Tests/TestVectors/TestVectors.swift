@@ -1,15 +1,30 @@
 public import Foundation
 
-/// The folder of test vectors: data files, one folder a subject, each with a README that names its origin.
+/// External test data: the known answers in `Tests/KnownAnswers`, and an optional directory of larger test vectors.
 ///
-/// The folder is not part of this repository. It is found at the path in the environment variable `STARLING_VECTORS`,
-/// else at `../shared/vectors` beside the package. Tests that need it are skipped, with a message, where it is absent:
+/// The optional directory is not part of this repository. Its path is the environment variable `STARLING_VECTORS`, or
+/// `../shared/vectors` beside the package. A test that can't run without it is skipped with a message:
 /// `@Test(.enabled(if: TestVectors.isPresent, "no vectors"))`.
 public enum TestVectors {
-    /// The folder, or nil where it is absent.
+    /// The optional directory, or nil if it is absent.
     public static let root: URL? = locate()
 
     public static var isPresent: Bool { root != nil }
+
+    /// Returns the cases of a table in `Tests/KnownAnswers/FILE.json`. Throws if the table is empty or names no source.
+    public static func knownAnswers(_ file: String, _ table: String) throws -> [JSONValue] {
+        let url: URL = package.appendingPathComponent("Tests/KnownAnswers/\(file).json")
+        let entry: JSONValue? = try JSONValue(parsing: [UInt8](try Data(contentsOf: url)))[table]
+        guard entry?["source"]?.string != nil, let cases = entry?["cases"]?.array, !cases.isEmpty else {
+            throw TestVectorsError.notFound("\(file).json: \(table)")
+        }
+        return cases
+    }
+
+    /// Returns the additional cases that `load` reads from the optional directory, or none if it is absent.
+    public static func ifPresent<Case>(_ load: () throws -> [Case]) rethrows -> [Case] {
+        isPresent ? try load() : []
+    }
 
     /// The bytes of the file at `path`, relative to `root`; a file named `.gz` is unpacked.
     public static func data(_ path: String) throws -> [UInt8] {
@@ -68,14 +83,15 @@ public enum TestVectors {
         return url
     }
 
+    /// The package's directory. Symbolic links are resolved, so that `..` is the parent of the real directory.
+    private static let package: URL = URL(fileURLWithPath: #filePath).resolvingSymlinksInPath()
+        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+
     private static func locate() -> URL? {
         let folder: URL
         if let path = ProcessInfo.processInfo.environment["STARLING_VECTORS"], !path.isEmpty {
             folder = URL(fileURLWithPath: path)
         } else {
-            // The package may be reached through symbolic links: what is beside it is beside the real folder.
-            var package = URL(fileURLWithPath: #filePath).resolvingSymlinksInPath()
-            for _ in 0..<3 { package.deleteLastPathComponent() }
             folder = package.deletingLastPathComponent().appendingPathComponent("shared/vectors")
         }
         var isFolder: ObjCBool = false

@@ -6,12 +6,17 @@ import Testing
 import Trie
 
 /// Replies of the `snap` protocol that were captured from peers.
-@Suite(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
-struct CapturedRangeTests {
-    @Test(arguments: 0...3) func sample(_ number: Int) throws {
-        let replies = try #require(try TestVectors.json("04-snap-trie/snap-ranges/sample\(number).json.gz").array)
-        #expect(!replies.isEmpty)
-        for reply in replies {
+@Suite struct CapturedRangeTests {
+    @Test func samples() throws {
+        let more = try TestVectors.ifPresent {
+            try (0...3).flatMap { number in
+                let replies = try #require(
+                    try TestVectors.json("04-snap-trie/snap-ranges/sample\(number).json.gz").array)
+                #expect(!replies.isEmpty)
+                return replies
+            }
+        }
+        for reply in try TestVectors.knownAnswers("trie", "snapRanges") + more {
             if reply["kind"]?.string == "accounts" { try verifyAccounts(reply) } else { try verifyStorages(reply) }
         }
     }
@@ -42,7 +47,8 @@ struct CapturedRangeTests {
         }
     }
 
-    @Test func oneOfFortyThousandAccounts() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func oneOfFortyThousandAccounts() throws {
         let lines = try TestVectors.lines("04-snap-trie/snap-ranges/account09.txt.gz").filter { !$0.hasPrefix("#") }
         let counts = lines[0].split(separator: " ").compactMap { Int($0) }
         let root = try #require(Hash32(lines[1]))

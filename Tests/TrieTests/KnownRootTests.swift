@@ -64,6 +64,10 @@ struct KnownRootTests {
         }
     }
 
+    @Test func knownAnswers() throws {
+        for vector in try TestVectors.knownAnswers("trie", "roots") { try check(vector, secure: false) }
+    }
+
     @Test(
         .enabled(if: TestVectors.isPresent, "the test vectors are absent"),
         arguments: [
@@ -72,13 +76,7 @@ struct KnownRootTests {
     func ethereumTests(file: String) throws {
         let cases = try #require(try TestVectors.json("01-ethereum-tests/TrieTests/\(file).json").members)
         #expect(!cases.isEmpty)
-        for (name, vector) in cases {
-            var trie = MerkleTrie()
-            for (key, value) in try Self.steps(vector["in"]) {
-                try trie.set(file.lowercased().contains("secure") ? Keccak256.hash(key).bytes : key, to: value ?? [])
-            }
-            #expect(trie.rootHash().description == vector["root"]?.string, "\(name)")
-        }
+        for (_, vector) in cases { try check(vector, secure: file.lowercased().contains("secure")) }
     }
 
     @Test(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
@@ -105,6 +103,14 @@ struct KnownRootTests {
             }
             #expect(previous == (try Self.bytes(#require(test[1]))))
         }
+    }
+
+    private func check(_ vector: JSONValue, secure: Bool) throws {
+        var trie = MerkleTrie()
+        for (key, value) in try Self.steps(vector["in"]) {
+            try trie.set(secure ? Keccak256.hash(key).bytes : key, to: value ?? [])
+        }
+        #expect(trie.rootHash().description == vector["root"]?.string)
     }
 
     private func root(_ entries: [String: String], secure: Bool = false) throws -> String {

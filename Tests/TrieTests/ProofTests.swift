@@ -103,12 +103,14 @@ struct ProofTests {
         }
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
-    func mainnetAccountAndStorageProofs() throws {
-        let proofs = try #require(try TestVectors.json("04-snap-trie/mainnet-proofs-portal.json").array)
-        #expect(proofs.count > 5)
+    @Test func mainnetAccountAndStorageProofs() throws {
+        let more = try TestVectors.ifPresent {
+            let proofs = try #require(try TestVectors.json("04-snap-trie/mainnet-proofs-portal.json").array)
+            #expect(proofs.count > 5)
+            return proofs
+        }
         var leaves = 0
-        for proof in proofs {
+        for proof in try TestVectors.knownAnswers("trie", "proofs") + more {
             let nodes = try nodes(proof["proof"])
             let rootName = proof["kind"]?.string == "account" ? "stateRoot" : "storageRoot"
             let root = try #require((proof[rootName] ?? proof["storageRoot"])?.string.flatMap { Hash32($0) })
