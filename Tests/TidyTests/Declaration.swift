@@ -14,7 +14,6 @@ struct Declaration: Sendable {
     var names: [String]
     /// What is written, or follows from the place: the requirements of a protocol and the cases of an enum are as its type.
     let access: Access
-    let isStatic: Bool
     /// The lines with the declaration, by index, its body included.
     let first: Int
     var last: Int
@@ -105,14 +104,12 @@ private struct DeclarationScan {
     private func declaration(_ line: Int, _ owner: Int?) -> Declaration? {
         var words = Words(file: file, line: line)
         var access: Declaration.Access?
-        var isStatic = false
         var kind = ""
         while let word = words.next() {
             switch word {
             case "public": access = access ?? .public
             case "package": access = access ?? .package
             case "private", "fileprivate", "internal": access = access ?? .own
-            case "static": isStatic = true
             // `class func` is a modifier too, which nobody here uses.
             default: if !Declaration.modifiers.contains(word) { kind = word }
             }
@@ -124,7 +121,7 @@ private struct DeclarationScan {
         let isPart = kind == "case" || ownerType?.kind == "protocol"
         return Declaration(
             kind: kind, names: names(kind, words, line), access: isPart ? ownerType?.access ?? .own : access ?? .own,
-            isStatic: isStatic, first: line, last: line, indent: file.lines[line].indent, owner: owner)
+            first: line, last: line, indent: file.lines[line].indent, owner: owner)
     }
 
     private func names(_ kind: String, _ words: Words, _ line: Int) -> [String] {

@@ -3,7 +3,6 @@ struct TypeTable: Sendable {
     /// By module, then by name with the types around it.
     private var access: [String: [String: Declaration.Access]] = [:]
     private var highest: [String: Declaration.Access] = [:]
-    private var aliases: [String: String] = [:]
     private var protocols: Set<String> = []
     /// The names that each protocol requires.
     private var requirements: [String: Set<String>] = [:]
@@ -21,9 +20,6 @@ struct TypeTable: Sendable {
                 if declaration.isType { words[name, default: []].formUnion(file.header(of: declaration)) }
                 guard declaration.kind != "extension" else { continue }
                 if declaration.kind == "protocol" { protocols.insert(name) }
-                if declaration.kind == "typealias", let target = file[declaration.first].split(separator: "=").last {
-                    aliases[name] = String(target.drop { $0 == " " }.prefix { $0 != "<" && $0 != " " })
-                }
                 access[file.room, default: [:]][name] = max(declaration.access, access[file.room]?[name] ?? .own)
                 highest[name] = max(declaration.access, highest[name] ?? .own)
             }
@@ -41,9 +37,6 @@ struct TypeTable: Sendable {
         return true
     }
 
-    /// What an alias stands for.
-    func alias(_ name: String) -> String? { aliases[name] }
-
     /// Whether a protocol of the type requires the name.
     func requires(_ name: String, of type: String) -> Bool {
         var (open, seen) = ([type], Set<String>())
@@ -56,7 +49,7 @@ struct TypeTable: Sendable {
     }
 
     /// The protocols of these files that a type conforms to by its own words.
-    func protocols(of type: String) -> [String] {
+    private func protocols(of type: String) -> [String] {
         (words[type] ?? []).filter { protocols.contains($0) && $0 != type }.sorted()
     }
 }
