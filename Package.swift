@@ -10,13 +10,16 @@ let isDependency = Context.packageDirectory.contains("/checkouts/")
 /// STARLING_PLAIN=1 restores SwiftPM's defaults for use with a debugger: debug information, and no optimization in debug builds.
 let hasCustomFlags = !isDependency && !isFuzzing && Context.environment["STARLING_PLAIN"] == nil
 
-/// Compiling a module as a whole and without debug information takes much less CPU time than compiling it file by file.
+/// Tools/test sets this. Whole-module compilation halves the CPU time of a clean debug build, but isn't incremental.
+let compilesWholeModules = Context.environment["STARLING_WHOLE_MODULES"] != nil
+
+let wholeModuleFlags = ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"]
+
+/// Flags that shorten the build.
 let fastBuild: [SwiftSetting] =
     hasCustomFlags
-    ? [
-        .unsafeFlags(["-Xfrontend", "-gnone"]),
-        .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug)),
-    ] : []
+    ? [.unsafeFlags(["-Xfrontend", "-gnone"])]
+        + (compilesWholeModules ? [.unsafeFlags(wholeModuleFlags, .when(configuration: .debug))] : []) : []
 
 /// The settings of every Swift target, in one place.
 let strict: [SwiftSetting] =

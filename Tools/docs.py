@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Makes the reference of `import Starling`: its page with the names that programs begin with, then all others by module.
+"""Generates the HTML reference of a library product: its tutorial and entry points, then all other declarations by module.
 
-    ./Tools/build && ./Tools/docs.py && python3 -m http.server --directory .build/docs
+    ./Tools/build && ./Tools/docs.py [PRODUCT] && python3 -m http.server --directory .build/docs
 
-It takes the modules that a build has left, of the release if there are both."""
+PRODUCT is Starling (the default), StarlingP2P, StarlingChain, StarlingRPC or StarlingTesting. The script uses the modules of the
+release build, or else of the debug build."""
 
 import collections
 import json
@@ -14,7 +15,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-SOURCE = ROOT / "Sources/Program/Starling"
+PRODUCTS = ["Starling", "StarlingP2P", "StarlingChain", "StarlingRPC", "StarlingTesting"]
 WORK = ROOT / ".build/docs-work"
 TARGET = ROOT / ".build/docs"
 
@@ -48,27 +49,28 @@ def compiler_flags(folder: pathlib.Path) -> list[str]:
     return flags
 
 
-def symbols(folder: pathlib.Path, exported: list[str]) -> list[dict]:
-    """Writes the symbol graph of all that `import Starling` brings, and returns its symbols."""
-    flags = compiler_flags(folder)
-    file = folder / "Starling.swiftmodule"
-    if not file.exists():
-        # The program itself doesn't need this module, which has no code.
-        subprocess.run(
-            ["swiftc", "-emit-module", "-module-name", "Starling", "-parse-as-library", "-swift-version", "6"]
-            + ["-package-name", "starling", "-o", str(WORK / file.name), str(SOURCE / "Starling.swift"), *flags],
-            check=True,
-        )
+def symbols(product: str, folder: pathlib.Path, exported: list[str]) -> list[dict]:
+    """Writes the symbol graph of everything that importing the product provides, and returns its symbols."""
+    flags = ["-I", str(WORK), *compiler_flags(folder)]
+    # The CLI doesn't need these modules, so its build leaves them out. They are listed in dependency order.
+    for module in ["StarlingMessaging", *PRODUCTS[1:], "Starling"]:
+        if module in [product, *exported] and not (folder / f"{module}.swiftmodule").exists():
+            subprocess.run(
+                ["swiftc", "-emit-module", "-wmo", "-module-name", module, "-parse-as-library", "-swift-version", "6"]
+                + ["-package-name", ROOT.name.lower().replace("-", "_"), "-o", str(WORK / f"{module}.swiftmodule"), *flags]
+                + [str(file) for file in ROOT.glob(f"Sources/*/{module}/**/*.swift")],
+                check=True,
+            )
     target = json.loads(subprocess.check_output(["swiftc", "-print-target-info"]))["target"]["unversionedTriple"]
     graphs = WORK / "graphs"
     graphs.mkdir()
     subprocess.run(
-        ["swift-symbolgraph-extract", "-module-name", "Starling", "-target", target, "-output-dir", str(graphs)]
-        + ["-I", str(WORK), "-minimum-access-level", "public", "-skip-synthesized-members", "-skip-inherited-docs"]
+        ["swift-symbolgraph-extract", "-module-name", product, "-target", target, "-output-dir", str(graphs)]
+        + ["-minimum-access-level", "public", "-skip-synthesized-members", "-skip-inherited-docs"]
         + [f"-experimental-allowed-reexported-modules={','.join(exported)}", *flags],
         check=True,
     )
-    return json.loads((graphs / "Starling.symbols.json").read_text())["symbols"]
+    return json.loads((graphs / f"{product}.symbols.json").read_text())["symbols"]
 
 
 def home(symbol: dict) -> str:
@@ -77,47 +79,51 @@ def home(symbol: dict) -> str:
     return match[2][: int(match[1])] if match else ""
 
 
-def write_pages(found: list[dict], exported: list[str]) -> None:
+def write_pages(product: str, found: list[dict], exported: list[str]) -> None:
     """Copies the page, with a list of topics below it, and adds a page for each module."""
-    catalog = WORK / "Starling.docc"
-    shutil.copytree(SOURCE / "Starling.docc", catalog)
-    page = (catalog / "Starling.md").read_text()
+    catalog = WORK / f"{product}.docc"
+    shutil.copytree(ROOT / f"Sources/Program/{product}/{product}.docc", catalog)
+    page = (catalog / f"{product}.md").read_text()
     names = {symbol["pathComponents"][0]: home(symbol) for symbol in found if len(symbol["pathComponents"]) == 1}
     first: set[str] = set()
     topics = "\n## Topics\n"
     for section in re.split(r"\n### ", page)[1:]:
         own = [name for line in re.findall(r"(?m)^- (``.*)", section) for name in re.findall(r"``(\w+)``", line)]
         first.update(own)
-        topics += f"\n### {section.splitlines()[0]}\n\n" + "".join(f"- ``{name}``\n" for name in own)
+        if own:
+            topics += f"\n### {section.splitlines()[0]}\n\n" + "".join(f"- ``{name}``\n" for name in own)
     topics += "\n### All others, by module\n\n"
     others: dict[str, list[str]] = collections.defaultdict(list)
     for name, module in sorted(names.items()):
         if name not in first and re.fullmatch(r"\w+", name):
             others[module].append(name)
-    for module in exported:
+    for module in [product, *exported]:
         if others[module]:
             source = next(ROOT.glob(f"Sources/*/{module}/{module}.docc/{module}.md")).read_text()
             summary = source.split("\n\n")[1].replace("``", "`")
             text = f"# {module}\n\n{summary}\n\n## Topics\n\n### Types\n\n"
             (catalog / f"Module-{module}.md").write_text(text + "".join(f"- ``{name}``\n" for name in others[module]))
             topics += f"- <doc:Module-{module}>\n"
-    (catalog / "Starling.md").write_text(page + topics)
+    (catalog / f"{product}.md").write_text(page + topics)
 
 
 def main() -> None:
+    product = sys.argv[1] if len(sys.argv) > 1 else "Starling"
+    if product not in PRODUCTS:
+        sys.exit(__doc__)
     folder = modules()
     shutil.rmtree(WORK, ignore_errors=True)
     WORK.mkdir(parents=True)
-    exported = reexports("Starling")
-    write_pages(symbols(folder, exported), exported)
+    exported = reexports(product)
+    write_pages(product, symbols(product, folder, exported), exported)
     subprocess.run(
-        ["docc", "convert", str(WORK / "Starling.docc"), "--additional-symbol-graph-dir", str(WORK / "graphs")]
-        + ["--output-path", str(TARGET), "--fallback-display-name", "Starling", "--transform-for-static-hosting"]
+        ["docc", "convert", str(WORK / f"{product}.docc"), "--additional-symbol-graph-dir", str(WORK / "graphs")]
+        + ["--output-path", str(TARGET), "--fallback-display-name", product, "--transform-for-static-hosting"]
         + ["--fallback-bundle-identifier", "starling", "--diagnostic-level", "error"],
         check=True,
     )
     shutil.rmtree(WORK)
-    print(f"{TARGET}/documentation/starling/index.html; look at it with python3 -m http.server --directory {TARGET}")
+    print(f"{TARGET}/documentation/{product.lower()}/index.html; look at it with python3 -m http.server --directory {TARGET}")
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 
     pairs     which nodes behind which kinds of NAT become peers, by which way, how fast
     checks    nodes find out whether they can be reached, and those that can't find each other
+    library   two copies of Examples/GroupChat connect through two NATs
     mapping   UPnP, NAT-PMP and PCP with miniupnpd, STUN with coturn; go-ethereum dials in
     proxy     no packet goes past microsocks or Tor
     changes   another network, another outer address, a sleep
@@ -28,6 +29,7 @@ from sites import HOME, KINDS, PORT, FarNode, Site
 PACKAGES = {
     "pairs": ["iproute2", "nftables", "procps"],
     "checks": ["conntrack", "curl"],
+    "library": [],
     "mapping": ["miniupnpd-nftables", "miniupnpd", "libminiupnpc17", "libnatpmp1", "coturn"],
     "proxy": ["tshark", "microsocks", "tor"],
     "changes": ["conntrack"],
@@ -121,6 +123,33 @@ def checks(network: Network) -> None:
     hidden[0].stop()
     subprocess.run([network.starling, "replay", record, "--nodekey", f"{hidden[0].folder}/nodekey"], capture_output=True, check=True)
     network.ok("the record of one of them replays")
+
+
+def library(network: Network) -> None:
+    """The chat is the one beside starling, unless STARLING_CHAT names another."""
+    program = os.environ.get("STARLING_CHAT") or str(Path(network.starling).with_name("starling-group-chat"))
+
+    def start(name: str, site: Site, *urls: str) -> tuple[subprocess.Popen, Path, str]:
+        log = Path(network.folder, f"{name}.log")
+        with log.open("wb") as output:
+            chat = subprocess.Popen([*site.host.prefix, program, *urls], stdin=subprocess.PIPE, stdout=output, stderr=output)
+        network.programs.append(chat)
+        wait_for(lambda: "\n" in log.read_text(), f"{name} has connected", 60)
+        url = log.read_text().splitlines()[0]
+        assert url.startswith("enode://"), url
+        return chat, log, url
+
+    introducer, _, public = start("introducer", Site(network))
+    first, first_log, hidden = start("first", Site(network, "port-restricted"), public)
+    second, second_log, _ = start("second", Site(network, "port-restricted"), public, hidden)
+    # Without the introducer, only a direct connection can carry the lines.
+    introducer.terminate()
+    assert introducer.wait() == 0
+    for chat, log, text in [(first, second_log, "hello"), (second, first_log, "good evening")]:
+        chat.stdin.write(f"{text}\n".encode())
+        chat.stdin.flush()
+        wait_for(lambda log=log, text=text: text in log.read_text(), f"'{text}' arrives", 20)
+    network.ok("two group chats talk through two NATs, after the introducer has stopped")
 
 
 def start_miniupnpd(network: Network, site: Site) -> None:
@@ -306,7 +335,7 @@ def main() -> None:
             folder.mkdir(parents=True)
             with Network(str(folder), options.starling, options.geth) as network:
                 network.write("genesis.json", GENESIS)
-                {"pairs": pairs, "checks": checks, "mapping": mapping, "proxy": proxy, "changes": changes}[part](network)
+                {run.__name__: run for run in (pairs, checks, library, mapping, proxy, changes)}[part](network)
 
 
 if __name__ == "__main__":

@@ -7,8 +7,10 @@ struct ExampleTests {
     /// The maximum number of lines of all Swift files of an example.
     static let limit = 150
 
-    /// Examples that may have more lines, how many, and why.
+    /// Examples with another limit, and why.
     static let exceptions: [String: (lines: Int, reason: String)] = [
+        "GroupChat": (15, "the first program of the networking library"),
+        "Calculator": (25, "the first request/response protocol"),
         "HotStuff": (240, "two kinds of votes with their proofs, and timers that bring validators into one round"),
         "Stake": (165, "a chain that grows without a quorum, and finality on top of it"),
     ]
@@ -35,9 +37,9 @@ struct ExampleTests {
 
     @Test(arguments: folders)
     func everySwiftExampleIsBuiltAndShort(_ folder: String) {
-        let files = Checkout.examples.filter { $0.room == folder }
+        let files = Checkout.examples.filter { $0.module == folder }
         guard !files.isEmpty else { return }
-        #expect(Self.package.contains("path: \"Examples/\(folder)\""), "Package.swift has no target for \(folder)")
+        #expect(Self.package.contains("example(\"\(folder)\""), "Package.swift has no target for \(folder)")
         let lines = files.reduce(0) { $0 + $1.lines.count }
         #expect(lines <= Self.exceptions[folder]?.lines ?? Self.limit, "Examples/\(folder) has \(lines) lines")
     }

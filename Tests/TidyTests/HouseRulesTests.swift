@@ -3,14 +3,15 @@ import Testing
 
 @Suite("House rules: lengths and banned APIs")
 struct HouseRulesTests {
-    /// Rooms that may touch sockets, clocks, threads and files.
+    /// Modules that may touch sockets, clocks, threads and files.
     static let drivers: Set<String> = [
-        "Files", "BlockFiles", "Networks", "NodeNIO", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
+        "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
         "Trials",
-        "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices",
+        "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
+        "StarlingP2P",
     ]
 
-    static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.room) }
+    static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.module) }
 
     /// What makes code depend on more than its arguments.
     static let banned = [
@@ -46,7 +47,7 @@ struct HouseRulesTests {
         let places: Set = ["Output.swift", "ProgressBar.swift", "ProgressLine.swift", "Console.swift"]
         for file in Checkout.sources where !places.contains(String(file.path.split(separator: "/").last ?? "")) {
             for word in raw { report(word, in: file, "prints by itself; see Commands/Output.swift") }
-            guard file.room != "Commands" else { continue }
+            guard file.module != "Commands" else { continue }
             for line in file.lines(with: "print(") where file[line].firstMatch(of: /(^|[^\w.])print\(/) != nil {
                 Issue.record("\(file.path):\(line + 1): prints by itself; see Commands/Output.swift")
             }
@@ -78,7 +79,7 @@ struct HouseRulesTests {
 
     /// A new version of `eth` is added in `EthWire`: others ask what a version has (`EthVersion.hasBlockRange`).
     @Test func onlyEthWireKnowsTheVersionsOfEth() {
-        for file in Checkout.sources where file.room != "EthWire" {
+        for file in Checkout.sources where file.module != "EthWire" {
             for line in file.lines(with: ".eth") where file[line].firstMatch(of: /\.eth\d\d\b/) != nil {
                 Issue.record("\(file.path):\(line + 1): a version of eth by name")
             }
@@ -89,24 +90,24 @@ struct HouseRulesTests {
     /// is in the simulator only; and no driver with sockets asks for sessions or packets without crypto.
     @Test func onlyTheSimulatorIsPlain() {
         let offering: Set<String> = ["RLPx", "DevP2P", "Discovery", "NodeCore", "Simulator"]
-        for file in Checkout.sources where file.room != "Simulator" {
+        for file in Checkout.sources where file.module != "Simulator" {
             for line in file.lines(with: ": PacketSealV4 {") where !file[line].contains("struct SignatureSealV4") {
                 Issue.record("\(file.path):\(line + 1): a seal of packets outside the simulator")
             }
-            guard !offering.contains(file.room) else { continue }
+            guard !offering.contains(file.module) else { continue }
             for word in ["plainWith:", "SealV4"] { report(word, in: file, "outside the simulator") }
         }
     }
 
     /// A stand-in for the curve accepts signatures that nobody has made.
     @Test func onlyTrialsHaveOtherSignatures() {
-        for file in Checkout.sources where file.room != "Trials" {
+        for file in Checkout.sources where file.module != "Trials" {
             report("standIn.withValue", in: file, "outside of a trial")
         }
     }
 
     @Test func onlySimulationsShareResults() {
-        for file in Checkout.sources where file.room != "Simulator" {
+        for file in Checkout.sources where file.module != "Simulator" {
             report("SharedResults.current.withValue", in: file, "outside of a simulation")
         }
     }
@@ -163,10 +164,11 @@ struct HouseRulesTests {
         #expect(found == [[2, 3], [5, 6], [11, 3], [14, 3], [17, 1], [18, 6]])
     }
 
-    @Test func everyLibraryRoomHasItsPage() {
-        for room in Room.all where !room.name.hasPrefix("C") || room.name.dropFirst().first?.isLowercase == true {
-            guard room.name != "StarlingMain" else { continue }
-            let page = "Sources/\(room.shelf)/\(room.name)/\(room.name).docc/\(room.name).md"
+    @Test func everyLibraryModuleHasItsPage() {
+        for module in Module.all where !module.name.hasPrefix("C") || module.name.dropFirst().first?.isLowercase == true
+        {
+            guard module.name != "StarlingMain" else { continue }
+            let page = "Sources/\(module.layer)/\(module.name)/\(module.name).docc/\(module.name).md"
             #expect(Checkout.text(page) != nil, "there is no \(page)")
         }
     }

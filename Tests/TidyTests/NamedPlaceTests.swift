@@ -8,7 +8,7 @@ struct NamedPlaceTests {
 
     /// ``Type/member(_:)`` on a module's page is something that the module's code names.
     @Test func linksAreInTheModule() {
-        let modules = Dictionary(grouping: Checkout.sources, by: \.room).mapValues { WordCount($0) }
+        let modules = Dictionary(grouping: Checkout.sources, by: \.module).mapValues { WordCount($0) }
         let all = WordCount(Checkout.sources)
         for page in Page.ofModules {
             let module = page.path.components(separatedBy: "/")[2]
@@ -32,14 +32,14 @@ struct NamedPlaceTests {
                 var places: [(path: Substring, isThere: Bool)] = []
                 let files = line.has(".swift`") ? line.matches(of: /`(\w+)\/([\w\/+]+\.swift)`/) : []
                 for match in files where match.1 != "Sources" {
-                    let room = Room.all.first { $0.name == match.1 }
-                    let path = "Sources/\(room?.shelf ?? "")/\(match.1)/\(match.2)"
+                    let module = Module.all.first { $0.name == match.1 }
+                    let path = "Sources/\(module?.layer ?? "")/\(match.1)/\(match.2)"
                     places.append((match.0, isThere(Checkout.root.appendingPathComponent(path))))
                 }
                 for match in folders.contains(where: line.has) ? line.matches(of: path) : [] {
                     // A path below Sources may be one of the reader's package.
                     let folders = match.1.split(separator: "/").map(String.init)
-                    guard folders[0] != "Sources" || Room.shelves.contains(folders[1]) else { continue }
+                    guard folders[0] != "Sources" || Module.layers.contains(folders[1]) else { continue }
                     places.append((match.1, isThere(Checkout.root.appendingPathComponent(String(match.1)))))
                 }
                 for place in places where !place.isThere {

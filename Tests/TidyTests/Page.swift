@@ -19,5 +19,6 @@ struct Page: Sendable, CustomStringConvertible {
     static let ofModules = all(in: "Sources")
     static let forUsers =
         ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].compactMap(Page.init)
-        + ["docs", "Examples", "Genesis", "Testnet", "Sources/Program/Starling"].flatMap(all)
+        + ["docs", "Examples", "Genesis", "Testnet"].flatMap(all)
+        + ["", "P2P", "Chain", "RPC", "Testing"].flatMap { all(in: "Sources/Program/Starling\($0)") }
 }

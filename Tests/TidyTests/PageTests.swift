@@ -33,7 +33,7 @@ struct PageTests {
     }
 
     /// What examples and their tests have, line by line, without indentation.
-    static let code = (Checkout.examples + Checkout.tests.filter { $0.room == "ExamplesTests" }).map { file in
+    static let code = (Checkout.examples + Checkout.tests.filter { $0.module == "ExamplesTests" }).map { file in
         file.lines.indices.map { file[$0] }.joined(separator: "\n")
     }
 

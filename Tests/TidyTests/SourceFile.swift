@@ -15,8 +15,8 @@ struct SourceFile: Sendable, CustomStringConvertible {
     }
 
     let path: String
-    /// The module that the file belongs to: the folder below a shelf of Sources, or below Tests or Examples.
-    let room: String
+    /// The module that the file belongs to: the folder below a layer of Sources, or below Tests or Examples.
+    let module: String
     let lines: [Line]
     /// The types and their members, and what is declared beside them.
     private(set) var declarations: [Declaration] = []
@@ -28,13 +28,13 @@ struct SourceFile: Sendable, CustomStringConvertible {
     init(path: String, bytes: [UInt8]) {
         self.path = path
         let folders = path.split(separator: "/")
-        room = String(folders.count > 3 && folders[0] == "Sources" ? folders[2] : folders[1])
+        module = String(folders.count > 3 && folders[0] == "Sources" ? folders[2] : folders[1])
         self.bytes = bytes + [0]
         lines = Self.lines(of: self.bytes)
         declarations = Declaration.all(in: self)
     }
 
-    init(_ text: String) { self.init(path: "Sources/Shelf/Room/Text.swift", bytes: Array(text.utf8)) }
+    init(_ text: String) { self.init(path: "Sources/Layer/Module/Text.swift", bytes: Array(text.utf8)) }
 
     private static func lines(of bytes: [UInt8]) -> [Line] {
         bytes.withUnsafeBufferPointer { buffer in

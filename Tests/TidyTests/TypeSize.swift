@@ -11,12 +11,13 @@ struct TypeSize: Sendable {
             for type in declarations where type.isType {
                 let name = (file.type(of: type).map { "\($0)." } ?? "") + type.name
                 // What is nested is taken off its owner, which comes first.
-                sizes["\(file.room).\(name)", default: TypeSize(module: file.room, name: name)].lines += type.lineCount
-                if let owner = file.type(of: type) { sizes["\(file.room).\(owner)"]?.lines -= type.lineCount }
+                sizes["\(file.module).\(name)", default: TypeSize(module: file.module, name: name)].lines +=
+                    type.lineCount
+                if let owner = file.type(of: type) { sizes["\(file.module).\(owner)"]?.lines -= type.lineCount }
             }
             for function in declarations where function.isFunction {
                 guard let owner = file.type(of: function) else { continue }
-                sizes["\(file.room).\(owner)"]?.functions += 1
+                sizes["\(file.module).\(owner)"]?.functions += 1
             }
         }
         return sizes.values.sorted { ($0.lines, $0.name) > ($1.lines, $1.name) }

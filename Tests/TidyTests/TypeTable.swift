@@ -20,7 +20,7 @@ struct TypeTable: Sendable {
                 if declaration.isType { words[name, default: []].formUnion(file.header(of: declaration)) }
                 guard declaration.kind != "extension" else { continue }
                 if declaration.kind == "protocol" { protocols.insert(name) }
-                access[file.room, default: [:]][name] = max(declaration.access, access[file.room]?[name] ?? .own)
+                access[file.module, default: [:]][name] = max(declaration.access, access[file.module]?[name] ?? .own)
                 highest[name] = max(declaration.access, highest[name] ?? .own)
             }
         }
@@ -32,7 +32,7 @@ struct TypeTable: Sendable {
         for part in file.type(of: declaration)?.split(separator: ".") ?? [] {
             type += type.isEmpty ? String(part) : ".\(part)"
             // Types of nobody here are the standard library's.
-            guard access[file.room]?[type] ?? highest[type] ?? .public == .public else { return false }
+            guard access[file.module]?[type] ?? highest[type] ?? .public == .public else { return false }
         }
         return true
     }

@@ -72,7 +72,7 @@ struct UnusedDeclarationTests {
             """)
         #expect(
             Self.unused(in: [file], by: [file]) == [
-                "Counter.half": "Sources/Shelf/Room/Text.swift:3", "text": "Sources/Shelf/Room/Text.swift:10",
+                "Counter.half": "Sources/Layer/Module/Text.swift:3", "text": "Sources/Layer/Module/Text.swift:10",
             ])
     }
 }

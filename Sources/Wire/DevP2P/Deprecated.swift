@@ -48,3 +48,9 @@ extension HostContext {
         self.init(now: now, wall: wall, random: random, availableUploadBytes: uploadRoom, store: store)
     }
 }
+
+extension CapabilityHost {
+    /// The descriptor of the newest version.
+    @available(*, deprecated, message: "use descriptors, which has one for each version")
+    public var descriptor: CapabilityDescriptor { descriptors.last ?? C.descriptor }
+}
