@@ -6,9 +6,11 @@ RUN ./Tools/package --output /package
 
 FROM debian:bookworm-slim
 COPY --from=build /package/*.deb /package/
+# curl needs the CA certificates for https URLs. The package generates an Engine API secret, which all containers of this image
+# would share; without it, each node generates its own.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends /package/*.deb \
-    && rm -rf /package /var/lib/apt/lists/*
+    && apt-get install --yes --no-install-recommends /package/*.deb ca-certificates \
+    && rm -rf /package /var/lib/apt/lists/* /var/lib/starling/jwtsecret
 USER starling
 WORKDIR /var/lib/starling
 VOLUME /var/lib/starling
