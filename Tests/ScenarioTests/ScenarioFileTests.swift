@@ -115,6 +115,14 @@ struct ScenarioFileTests {
                 ]))
     }
 
+    @Test("an escaped surrogate pair is one character, and half of one is an error")
+    func surrogatePairs() throws {
+        #expect(try Self.parse(#"{"about": "launch \ud83d\ude80"}"#).about == "launch 🚀")
+        for unpaired in [#"\ud83d"#, #"\ude80"#, #"\ud83d\u0041"#, #"\ude80\ud83d"#] {
+            #expect(throws: ScenarioError.self) { try Self.parse("{ about: '\(unpaired)' }") }
+        }
+    }
+
     @Test("the program carries the scenarios of the folder")
     func embedded() throws {
         for name in try ScenarioFolder.names() {

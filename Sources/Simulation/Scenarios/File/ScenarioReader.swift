@@ -210,12 +210,23 @@ struct ScenarioReader {
         }
     }
 
+    /// Decodes a hexadecimal escape, or two `\u` escapes that form a surrogate pair.
     private mutating func scalar(digits: Int) throws(ScenarioError) -> String {
-        let end = offset + digits
-        guard end <= text.count, let code = UInt32(String(text[offset..<end]), radix: 16),
-            let scalar = Unicode.Scalar(code)
-        else { throw error("expected \(digits) hexadecimal digits of a Unicode character") }
+        var units: [UInt16] = [try codeUnit(digits: digits)]
+        if UTF16.isLeadSurrogate(units[0]), follows("\\u") {
+            offset += 2
+            units.append(try codeUnit(digits: 4))
+        }
+        guard let string = String(validating: units, as: UTF16.self) else { throw error("unpaired surrogate") }
+        return string
+    }
+
+    private mutating func codeUnit(digits: Int) throws(ScenarioError) -> UInt16 {
+        let end: Int = offset + digits
+        guard end <= text.count, let unit = UInt16(String(text[offset..<end]), radix: 16) else {
+            throw error("expected \(digits) hexadecimal digits of a Unicode character")
+        }
         offset = end
-        return String(Character(scalar))
+        return unit
     }
 }
