@@ -1,3 +1,4 @@
+import JSONText
 import Testing
 
 @testable import NodeRPC
@@ -19,14 +20,15 @@ struct JSONTests {
 
     @Test(arguments: [
         "", " ", "nul", "[1,]", "[1 2]", "{\"a\"}", "{\"a\":1,}", "{a:1}", "01", "1.", ".5", "+1", "1e", "--1", "\"",
-        "\"\\x\"", "\"\\u12\"", "\"\\u+123\"", "\"\\ud800\"", "\"\\ud800\\u0041\"", "\"\n\"", "[1]]", "NaN", "{1:2}",
+        "\"\\x\"", "\"\\u12\"", "\"\\u+123\"", "\"\\u-000\"", "\"\\ud800\"", "\"\\ud800\\u0041\"", "\"\n\"", "[1]]",
+        "NaN", "{1:2}",
     ])
     func refuses(_ text: String) {
         #expect(throws: JSONError.self) { try JSONReader.read(Array(text.utf8)) }
     }
 
     @Test func refusesBytesThatAreNoUTF8() {
-        #expect(throws: JSONError.invalid(at: 2)) { try JSONReader.read([0x22, 0xff, 0x22]) }
+        #expect(throws: JSONError(.expected("valid UTF-8"), at: 2)) { try JSONReader.read([0x22, 0xff, 0x22]) }
     }
 
     @Test func theLastOfTwoMembersCounts() throws {
@@ -36,12 +38,27 @@ struct JSONTests {
 
     @Test func depthAndCountAreBounded() throws {
         let deep = [UInt8](repeating: UInt8(ascii: "["), count: 100_000)
-        #expect(throws: JSONError.tooDeep) { try JSONReader.read(deep) }
-        let allowed = JSONReader.maxDepth - 1
+        #expect(throws: JSONError(.tooDeep, at: 64)) { try JSONReader.read(deep) }
+        let allowed = JSONReader.Options().maxDepth - 1
         let text = String(repeating: "[", count: allowed) + "0" + String(repeating: "]", count: allowed)
         #expect(throws: Never.self) { try JSONReader.read(Array(text.utf8)) }
-        let many = "[" + String(repeating: "0,", count: JSONReader.maxValues) + "0]"
-        #expect(throws: JSONError.tooManyValues) { try JSONReader.read(Array(many.utf8)) }
+        let many = "[" + String(repeating: "0,", count: JSONReader.Options().maxValues) + "0]"
+        #expect(throws: JSONError(.tooManyValues, at: 999_999)) { try JSONReader.read(Array(many.utf8)) }
+    }
+
+    @Test func writesASCIIOnRequest() {
+        var bytes: [UInt8] = []
+        (["é": ["a\"\n😀"]] as JSON).write(to: &bytes, asciiOnly: true)
+        #expect(String(decoding: bytes, as: UTF8.self) == #"{"\u00e9":["a\u0022\u000a\ud83d\ude00"]}"#)
+    }
+
+    @Test func recordsThePositionsOfEachTopLevelValue() throws {
+        var reader = JSONReader(file: Array(#"{"a":[[1],2], "b": 3} [4]"#.utf8), options: .init())
+        let first = try reader.next()
+        #expect(first.mapMembers { [$1.keyOffset, $1.offset] } == [[1, 5], [14, 19]])
+        #expect(first.member { $0 == "a" }?.elements?.map(\.offset) == [6, 10])
+        #expect(try reader.next().elements?.map(\.offset) == [23])
+        #expect(reader.isAtEnd)
     }
 
     @Test func everyTruncationIsAnError() throws {

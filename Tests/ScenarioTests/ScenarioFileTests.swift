@@ -1,4 +1,5 @@
 import Foundation
+import JSONText
 import Links
 import SansIO
 import Simulator
@@ -106,13 +107,13 @@ struct ScenarioFileTests {
             // A comment.
             { 'a': +1.5, "b": .5, $c_1: 0x1F, d: [5., -1e2,], /* another */ e: 'x\\'\\u0041\\x42\\n', f: null, g: true, }
             """
-        let value = try ScenarioReader.read(Array(text.utf8), file: "test").value
+        let value = try ScenarioDocument(Array(text.utf8), file: "test").root.value
         #expect(
             value
-                == .object([
-                    "a": .number(1.5), "b": .number(0.5), "$c_1": .number(31), "d": .list([.number(5), .number(-100)]),
-                    "e": .string("x'AB\n"), "f": .null, "g": .bool(true),
-                ]))
+                == [
+                    "a": .number("1.5"), "b": .number("0.5"), "$c_1": .number("31.0"),
+                    "d": [.number("5.0"), .number("-100.0")], "e": "x'AB\n", "f": .null, "g": true,
+                ])
     }
 
     @Test("an escaped surrogate pair is one character, and half of one is an error")

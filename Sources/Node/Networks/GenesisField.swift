@@ -1,3 +1,4 @@
+import JSONText
 import Primitives
 
 /// A value of a genesis file together with its key and position, for error messages.
@@ -6,14 +7,14 @@ struct GenesisField {
     /// The path of keys from the top, joined with dots; empty for the whole document.
     let key: String
     /// Nil if the key is absent; `offset` is then that of the object.
-    let json: JSONNode?
+    let json: LocatedJSON?
     let offset: Int
 
-    init(_ source: GenesisSource, document: JSONNode) {
+    init(_ source: GenesisSource, document: LocatedJSON) {
         self.init(source: source, key: "", json: document, offset: document.offset)
     }
 
-    private init(source: GenesisSource, key: String, json: JSONNode?, offset: Int) {
+    private init(source: GenesisSource, key: String, json: LocatedJSON?, offset: Int) {
         self.source = source
         self.key = key
         self.json = json
@@ -22,7 +23,7 @@ struct GenesisField {
 
     /// Whether the key has a value other than null.
     var isPresent: Bool {
-        if case .null? = json?.value { false } else { json != nil }
+        if case .some(.null) = json?.value { false } else { json != nil }
     }
 
     var isObject: Bool { if case .object? = json?.value { true } else { false } }
@@ -33,7 +34,7 @@ struct GenesisField {
         case .bool(let flag): !flag
         case .array(let elements): elements.isEmpty
         case .object(let members): members.isEmpty
-        case .string(""), .null, nil: true
+        case .string(""), .null, .none: true
         case .string, .number: (try? uint256())?.isZero ?? false
         }
     }
@@ -48,7 +49,7 @@ struct GenesisField {
 
     private var name: String { key.isEmpty ? "the document" : key }
 
-    private func present() throws(GenesisFileError) -> JSONNode.Value {
+    private func present() throws(GenesisFileError) -> JSON {
         guard isPresent, let json else { throw .missing(at: position, key: name) }
         return json.value
     }
@@ -57,19 +58,18 @@ struct GenesisField {
 
     /// The value of a key of this object. The case of keys is ignored, as by Go's decoder: some files have `mixhash`.
     func member(_ name: String) throws(GenesisFileError) -> GenesisField {
-        guard case .object(let members) = try present() else { throw invalid("an object") }
-        let member = members.first { $0.key.lowercased() == name.lowercased() }
-        return GenesisField(
-            source: source, key: path(name), json: member?.value, offset: member?.value.offset ?? offset)
+        guard case .object = try present() else { throw invalid("an object") }
+        let lowercased: String = name.lowercased()
+        let member: LocatedJSON? = json?.member { $0.lowercased() == lowercased }
+        return GenesisField(source: source, key: path(name), json: member, offset: member?.offset ?? offset)
     }
 
     /// All members in the order of the file, with the keys as written; their positions are those of the keys.
     func members() throws(GenesisFileError) -> [(name: String, field: GenesisField)] {
-        guard case .object(let members) = try present() else { throw invalid("an object") }
-        return members.map { member in
-            let field = GenesisField(source: source, key: path(member.key), json: member.value, offset: member.offset)
-            return (member.key, field)
-        }
+        guard case .object = try present() else { throw invalid("an object") }
+        return json?.mapMembers { name, value in
+            (name, GenesisField(source: source, key: path(name), json: value, offset: value.keyOffset))
+        } ?? []
     }
 
     private func path(_ name: String) -> String { key.isEmpty ? name : key + "." + name }

@@ -1,4 +1,5 @@
 import Chain
+import JSONText
 
 // The members of a config besides forks and consensus, in lower case. Whatever changes the rules of a chain is used or refused.
 extension GenesisFile {
@@ -46,7 +47,8 @@ extension GenesisFile {
             let key = name.lowercased()
             if let expected = unsupported[key] {
                 let isDefault =
-                    ["eccurve": "\"secp256k1\"", "evmstacksize": "1024"][key] == value.json?.text.lowercased()
+                    ["eccurve": "\"secp256k1\"", "evmstacksize": "1024"][key]
+                    == value.json?.value.settingText.lowercased()
                 guard isDefault || !isFork(key) && value.isOff else {
                     throw try config.member(name).invalid(expected)
                 }
@@ -80,7 +82,7 @@ extension GenesisFile {
                 settings.numbers[key] = number
             } else if try value.string().map({ !$0.allSatisfy(\.isWhitespace) }) ?? true {
                 // As in Besu, a blank text is none.
-                settings.others[key] = value.json?.text
+                settings.others[key] = value.json?.value.settingText
             }
         }
         return settings
@@ -95,7 +97,7 @@ extension GenesisFile {
         for (name, changes) in try transitions.members() where changes.isPresent && !changes.isOff {
             guard try config.member(name).isPresent else { continue }
             if name.lowercased() == "clique" { throw changes.invalid(unsupported["transitions"] ?? "absent") }
-            kept.others[name] = changes.json?.text
+            kept.others[name] = changes.json?.value.settingText
         }
         return kept.others.isEmpty ? nil : kept
     }

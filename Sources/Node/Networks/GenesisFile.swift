@@ -1,5 +1,6 @@
 public import Chain
 import Files
+import JSONText
 import Primitives
 
 /// go-ethereum's genesis.json (core/genesis.go), and Besu's form of it: reading and writing.
@@ -31,13 +32,13 @@ public enum GenesisFile {
         _ json: [UInt8], file: String
     ) throws(GenesisFileError) -> (genesis: Genesis, notes: [String]) {
         let source = GenesisSource(file: file, text: json)
-        let node: JSONNode
-        do throws(JSONFault) {
-            node = try JSONDocument.read(json)
+        let root: LocatedJSON
+        do throws(JSONError) {
+            root = try JSONReader.read(file: json, options: GenesisSource.options)
         } catch {
             throw source.error(error)
         }
-        let document = GenesisField(source, document: node)
+        let document = GenesisField(source, document: root)
         var notes: [String] = []
         let configField = try document.member("config")
         let config = try parseConfig(configField, notes: &notes)

@@ -1,7 +1,10 @@
 import JSONText
 
-/// The text of a genesis file, to convert offsets to positions.
+/// The text of a genesis file or state dump, which can convert byte offsets to lines and columns.
 struct GenesisSource {
+    /// Duplicate keys are errors, because clients disagree on which value to use. Case is ignored, as in Go's decoder.
+    static let options: JSONReader.Options = JSONReader.Options(maxValues: .max, duplicateKeys: .rejectedIgnoringCase)
+
     let file: String
     let text: [UInt8]
 
@@ -14,11 +17,14 @@ struct GenesisSource {
         return FilePosition(file: file, line: before.count { $0 == 0x0a } + 1, column: column + 1)
     }
 
-    func error(_ fault: JSONFault) -> GenesisFileError {
-        switch fault {
-        case .syntax(let error): .notJSON(at: position(of: error.offset), expected: error.expected)
-        case .duplicate(let offset, let key, let first):
-            .duplicate(at: position(of: offset), key: key, firstLine: position(of: first).line)
+    func error(_ error: JSONError) -> GenesisFileError {
+        let at: FilePosition = position(of: error.offset)
+        return switch error.reason {
+        case .expected(let token): .notJSON(at: at, expected: token)
+        case .trailingText: .notJSON(at: at, expected: "the end of the file")
+        case .tooDeep: .notJSON(at: at, expected: "at most \(Self.options.maxDepth) levels of nesting")
+        case .malformed, .tooManyValues: .notJSON(at: at, expected: "valid JSON")
+        case .duplicateKey(let key, let first): .duplicate(at: at, key: key, firstLine: position(of: first).line)
         }
     }
 }

@@ -1,5 +1,6 @@
 public import Chain
 import EthCrypto
+import JSONText
 public import Primitives
 import RLP
 
@@ -26,19 +27,19 @@ public struct StateDump: Sendable {
     /// - Parameter file: the name of the file in errors.
     public init(_ json: [UInt8], file: String) throws(GenesisFileError) {
         let source = GenesisSource(file: file, text: json)
-        var document = JSONDocument(json)
+        var reader: JSONReader = JSONReader(file: json, options: GenesisSource.options)
         func next() throws(GenesisFileError) -> GenesisField {
-            do throws(JSONFault) { return GenesisField(source, document: try document.next()) } catch {
+            do throws(JSONError) { return GenesisField(source, document: try reader.next()) } catch {
                 throw source.error(error)
             }
         }
         var accounts: [Entry] = []
         let whole = try next().member("accounts")
-        if whole.isPresent || document.isAtEnd {
-            do throws(JSONFault) { try document.end() } catch { throw source.error(error) }
+        if whole.isPresent || reader.isAtEnd {
+            do throws(JSONError) { try reader.expectEnd() } catch { throw source.error(error) }
             for (name, field) in try whole.members() { accounts.append(try Self.entry(name, field)) }
         }
-        while !document.isAtEnd {
+        while !reader.isAtEnd {
             let field = try next()
             let address = try field.member("address").optional { (text) throws(GenesisFileError) in try text.string() }
             accounts.append(try Self.entry(address.flatMap { $0 } ?? "", field))

@@ -1,3 +1,5 @@
+// `JSON` is part of this module's API, so importing NodeRPC is enough to use it.
+@_exported public import JSONText
 public import Primitives
 
 extension JSON {

@@ -1,5 +1,6 @@
 import Chain
 import Faults
+import JSONText
 import Links
 import Networks
 
@@ -16,7 +17,7 @@ extension Scenario {
 
     mutating func readNetwork(_ members: [String: ScenarioField]) throws(ScenarioError) {
         if let field = members["pool_slots"] {
-            let sizes: [ScenarioField] = if case .list = field.value { try field.list() } else { [field] }
+            let sizes: [ScenarioField] = if case .array = field.value { try field.list() } else { [field] }
             poolSlotsByNode = try sizes.map { field throws(ScenarioError) in try field.whole(64...1_000_000) }
         }
         hasPublicAddresses = try members["addresses"]?.choice(Addresses.self) != .private

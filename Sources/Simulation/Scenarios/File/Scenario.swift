@@ -75,7 +75,7 @@ public struct Scenario: Sendable {
     package var consensusName: String?
     /// Creates the consensus engines in place of `consensus`, to connect them to an external plugin.
     package var contender: Contender?
-    /// The paths of the values that the file has, such as `network.loss`.
+    /// The keys that the top two levels of the file set, such as `network.loss`.
     package var given: Set<String> = []
 
     struct Expectation: Sendable {

@@ -1,32 +1,25 @@
 import Faults
 import Foundation
-
-/// Any value of a JSON document.
-enum ScenarioValue: Equatable {
-    case null
-    case bool(Bool)
-    case number(Double)
-    case string(String)
-    case list([ScenarioValue])
-    case object([String: ScenarioValue])
-}
+import JSONText
 
 /// A value of a scenario with its position, for error messages.
 struct ScenarioField {
     let place: String
-    let value: ScenarioValue
+    let value: JSON
+
+    private var double: Double? { if case .number(let text) = value { Double(text) } else { nil } }
 
     func error(_ what: String) -> ScenarioError { ScenarioError("\(place) \(what)") }
 
     func number(_ range: ClosedRange<Double>) throws(ScenarioError) -> Double {
-        guard case .number(let number) = value, range.contains(number) else {
+        guard let number = double, range.contains(number) else {
             throw error("must be a number from \(Self.short(range.lowerBound)) to \(Self.short(range.upperBound))")
         }
         return number
     }
 
     func whole(_ range: ClosedRange<Int>) throws(ScenarioError) -> Int {
-        guard case .number(let number) = value, let whole = Int(exactly: number), range.contains(whole) else {
+        guard let number = double, let whole = Int(exactly: number), range.contains(whole) else {
             throw error("must be a whole number from \(range.lowerBound) to \(range.upperBound)")
         }
         return whole
@@ -52,27 +45,26 @@ struct ScenarioField {
     }
 
     func list() throws(ScenarioError) -> [ScenarioField] {
-        guard case .list(let list) = value else { throw error("must be a list") }
+        guard case .array(let list) = value else { throw error("must be a list") }
         return list.enumerated().map { ScenarioField(place: "\(place)[\($0)]", value: $1) }
     }
 
     /// The members of an object. A key that isn't in `known` is an error.
     func members(_ known: [String]) throws(ScenarioError) -> [String: ScenarioField] {
         guard case .object(let members) = value else { throw error("must be an object") }
-        for key in members.keys.sorted() where !known.contains(key) {
+        for key in members.map(\.name).sorted() where !known.contains(key) {
             throw error("has an unknown key '\(key)'; valid keys are \(known.joined(separator: ", "))")
         }
         let prefix = place.hasSuffix(":") ? place + " " : place + "."
-        return Dictionary(uniqueKeysWithValues: members.map { ($0, ScenarioField(place: prefix + $0, value: $1)) })
+        return Dictionary(
+            uniqueKeysWithValues: members.map { ($0.name, ScenarioField(place: prefix + $0.name, value: $0.value)) })
     }
 
     /// Nodes as `Roster` reads them: a text, a number, or a list of these.
     func nodes() throws(ScenarioError) -> String {
-        switch value {
-        case .number(let number): Self.short(number)
-        case .list: try list().map { field throws(ScenarioError) in try field.nodes() }.joined(separator: ",")
-        default: try string()
-        }
+        if let double { return Self.short(double) }
+        guard case .array = value else { return try string() }
+        return try list().map { field throws(ScenarioError) in try field.nodes() }.joined(separator: ",")
     }
 
     /// Gives an error of `body` this value's position.

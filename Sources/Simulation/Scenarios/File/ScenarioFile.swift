@@ -2,6 +2,7 @@ import Discovery
 import Faults
 import Files
 import Foundation
+import JSONText
 import Links
 import Reach
 import Simulator
@@ -21,9 +22,9 @@ public enum ScenarioFile {
 
     /// Reads a scenario from a document. Errors refer to it as `file`.
     public static func parse(_ document: [UInt8], file: String) throws(ScenarioError) -> Scenario {
-        let (value, lines) = try ScenarioReader.read(document, file: file)
+        let document: ScenarioDocument = try ScenarioDocument(document, file: file)
         let name = file.split(separator: ".").first.map(String.init) ?? file
-        let field = ScenarioField(place: "\(file):", value: value)
+        let field = ScenarioField(place: "\(file):", value: document.root.value)
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
             "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early", "reach",
@@ -31,7 +32,7 @@ public enum ScenarioFile {
         ])
         var scenario = try scenario(field, members, name: name)
         scenario.reach = try members["reach"]?.choice(ReachChoice.self).options
-        scenario.given = Set(lines.keys)
+        scenario.given = document.keyPaths
         scenario.load = try members["transactions"].map { field throws(ScenarioError) in try scenario.readLoad(field) }
         scenario.endsEarly = try members.bool("end_early")
         let roster = scenario.roster
@@ -44,8 +45,10 @@ public enum ScenarioFile {
             }
             scenario.faults.append(fault)
         }
-        for (index, field) in try (members["expect"]?.list() ?? []).enumerated() {
-            let place = "\(file):\(lines["expect[\(index)].that"] ?? 0)"
+        let expectations: [LocatedJSON] = document.root.member { $0 == "expect" }?.elements ?? []
+        for (field, located) in zip(try members["expect"]?.list() ?? [], expectations) {
+            let line: Int = document.line(of: located.member { $0 == "that" } ?? located)
+            let place: String = "\(file):\(line)"
             scenario.expectations.append(try expectation(field, at: place, scenario.seconds, roster))
         }
         if members["expect"] != nil { scenario.limits.lost = scenario.limits.lost ?? 0 }
@@ -151,7 +154,7 @@ public enum ScenarioFile {
             let bounds = (try delays[0].number(0...60_000), try delays[1].number(0...60_000))
             links.distance = .uniform(.seconds(bounds.0 / 1000), .seconds(max(bounds.0, bounds.1) / 1000))
         }
-        if let regions = members["regions"], case .list = regions.value {
+        if let regions = members["regions"], case .array = regions.value {
             let names = try regions.list().map { field throws(ScenarioError) in try field.string() }
             try regions.checking { () throws(Misstatement) in try links.place(in: names) }
         } else if let regions = members["regions"] {

@@ -17,27 +17,31 @@ public indirect enum JSON: Hashable, Sendable {
         /// The value.
         public var value: JSON
 
-        /// A member of an object.
+        /// Creates a member.
+        @inlinable
         public init(_ name: String, _ value: JSON) {
             self.name = name
             self.value = value
         }
     }
 
-    /// The value of the member with this name, the last one if there are several; nil for other values than objects.
+    /// The value of the last member with this name, or nil if there is none or this isn't an object.
     ///
     /// - Complexity: O(members).
+    @inlinable
     public subscript(name: String) -> JSON? {
         guard case .object(let members) = self else { return nil }
         return members.last { $0.name == name }?.value
     }
 
     /// The text of a string; nil for other values.
+    @inlinable
     public var string: String? {
         if case .string(let text) = self { text } else { nil }
     }
 
     /// The elements of an array; nil for other values.
+    @inlinable
     public var array: [JSON]? {
         if case .array(let elements) = self { elements } else { nil }
     }
@@ -46,10 +50,16 @@ public indirect enum JSON: Hashable, Sendable {
 extension JSON: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral, ExpressibleByStringLiteral,
     ExpressibleByBooleanLiteral, ExpressibleByIntegerLiteral, ExpressibleByNilLiteral
 {
+    @inlinable
     public init(dictionaryLiteral elements: (String, JSON)...) { self = .object(elements.map { Member($0.0, $0.1) }) }
+    @inlinable
     public init(arrayLiteral elements: JSON...) { self = .array(elements) }
+    @inlinable
     public init(stringLiteral value: String) { self = .string(value) }
+    @inlinable
     public init(booleanLiteral value: Bool) { self = .bool(value) }
+    @inlinable
     public init(integerLiteral value: Int64) { self = .number(String(value)) }
+    @inlinable
     public init(nilLiteral: ()) { self = .null }
 }
