@@ -11,9 +11,9 @@ import RLP
 import Storage
 
 @testable import DevP2P
-@testable import EthService
 @testable import QBFT
 @testable import Sidecar
+@testable import StarlingPlugins
 @testable import Topics
 
 /// The messages between nodes, and those between a node and programs beside it.

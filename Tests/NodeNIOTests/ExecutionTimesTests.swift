@@ -2,7 +2,7 @@ import Primitives
 import SansIO
 import Testing
 
-@testable import EthService
+@testable import StarlingPlugins
 
 @Suite("How long transactions of new blocks may take")
 struct ExecutionTimesTests {

@@ -43,7 +43,7 @@ struct SocketExecutorTests {
     }
 
     private func executeForNobody(_ executor: SocketExecutor) throws {
-        _ = try ProgramCall.run(until: { true }) { Result { try execute(executor) } }.get()
+        _ = try PluginCall.run(until: { true }) { Result { try execute(executor) } }.get()
     }
 
     /// `[status, gas used, output, logs, changes]`

@@ -17,7 +17,7 @@ import Testing
 @Suite("Consensus programs in virtual time", .timeLimit(.minutes(2)))
 struct SimulatedProgramTests {
     /// Four validators, which run the programs in turn.
-    private func network(_ programs: [LockstepProgram], genesis: Genesis = Committee.genesis()) throws -> Simulation {
+    private func network(_ programs: [LockstepPlugin], genesis: Genesis = Committee.genesis()) throws -> Simulation {
         let simulation = Simulation(seed: 1)
         var contacts: [NodeContact] = []
         for (index, key) in Committee.keys.enumerated() {
@@ -51,7 +51,7 @@ struct SimulatedProgramTests {
     private func runStreamlet(_ files: [String]) throws -> Hash32 {
         let programs = try files.map { try ExampleProgram($0) }
         defer { programs.forEach { $0.end() } }
-        let simulation = try network(programs.map { LockstepProgram(path: $0.path) })
+        let simulation = try network(programs.map { LockstepPlugin(path: $0.path) })
         let nodes = simulation.nodes
         simulation.run(for: .seconds(12))
         #expect(try finals(nodes).allSatisfy { $0 >= 5 })
@@ -89,7 +89,7 @@ struct SimulatedProgramTests {
             contentsOfFile: ExampleProgram.folder + "/../../docs/specs/consensus-plugin.md", encoding: .utf8)
         let program = try ExampleProgram(code: String(try #require(page.firstMatch(of: /(?s)```python\n(.*?)```/)).1))
         let simulation = try network(
-            [LockstepProgram(path: program.path)], genesis: Committee.genesis(ProgramConsensus<AuthorSealing>.self))
+            [LockstepPlugin(path: program.path)], genesis: Committee.genesis(ProgramConsensus<AuthorSealing>.self))
         simulation.run(for: .milliseconds(12_500))
         let heads = simulation.nodes.map(\.chain.status.head)
         #expect(heads[0].number >= 10 && Set(heads.map(\.hash)).count == 1 && faults(simulation) == [])
@@ -98,7 +98,7 @@ struct SimulatedProgramTests {
 
     @Test func anExceptionIsReportedWithItsText() throws {
         let program = try ExampleProgram(methods: "def on_started(self, record, blocks): {}['lacking']")
-        let lockstep = LockstepProgram(path: program.path)
+        let lockstep = LockstepPlugin(path: program.path)
         let simulation = try network([lockstep])
         simulation.run(for: .seconds(1))
         #expect(faults(simulation).count { $0.hasSuffix("KeyError: 'lacking'\n") } == 4 && !lockstep.isLost)
@@ -107,7 +107,7 @@ struct SimulatedProgramTests {
 
     @Test func aProgramThatDiesIsLost() throws {
         let program = try ExampleProgram("streamlet.py")
-        let lockstep = LockstepProgram(path: program.path)
+        let lockstep = LockstepPlugin(path: program.path)
         let simulation = try network([lockstep])
         simulation.run(for: .seconds(2))
         #expect(!lockstep.isLost)
@@ -122,7 +122,7 @@ struct SimulatedProgramTests {
                 def on_started(self, *_): self.send("a", quotes=["0x00"])
                 def on_failed(self, *_): self.on_started()
                 """)
-        let simulation = try network([LockstepProgram(path: program.path)])
+        let simulation = try network([LockstepPlugin(path: program.path)])
         simulation.run(for: .seconds(1))
         #expect(Set(faults(simulation)) == ["it keeps triggering events without becoming idle"])
         program.end()

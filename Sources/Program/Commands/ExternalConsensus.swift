@@ -56,7 +56,7 @@ struct ExternalConsensus: Sendable {
     func contender(_ plugin: any ConsensusPlugin.Type) -> Contender {
         var contender: Contender = Contender(plugin)
         guard let socket else { return contender }
-        let program: LockstepProgram = LockstepProgram(path: socket)
+        let program: LockstepPlugin = LockstepPlugin(path: socket)
         (contender.driver, contender.isLost) = (program.driver, { program.isLost })
         return contender
     }

@@ -120,7 +120,7 @@ struct RPCContext: Sendable {
         let chain = chain
         return try await workers[.execution].run(for: caller, contract: contract ?? .zero) {
             (isOver) throws(RPCError) in
-            try ProgramCall.run(until: isOver) {
+            try PluginCall.run(until: isOver) {
                 Result { () throws(RPCError) in try body(chain) }
             }.get()
         }

@@ -25,13 +25,13 @@ public final class SocketExecutor: ContractExecutor {
     }
 
     private struct Question {
-        var socket: ProgramSocket
+        var socket: PluginSocket
         let asked = ContinuousClock.now
     }
 
     private struct State {
         /// The connections that nobody uses now.
-        var idle: [ProgramSocket] = []
+        var idle: [PluginSocket] = []
         /// The transactions that have taken too long although the program was able to answer.
         var slow: [Slow] = []
         /// What the program should have answered at once, and hasn't.
@@ -57,7 +57,7 @@ public final class SocketExecutor: ContractExecutor {
     ///
     /// - Throws: `executorFailed` with the reason, if it isn't.
     public func probe() throws(ExecutionError) {
-        do throws(ProgramError) {
+        do throws(PluginError) {
             release(try connect(before: .now + patience))
         } catch {
             throw .executorFailed("\(error)")
@@ -74,7 +74,7 @@ public final class SocketExecutor: ContractExecutor {
         try checkPenalty(of: hash)
         let request = ExecutorFrame.request(transaction, in: context, gasUsed: gasUsed, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.execute, request, context: context)
-        do throws(ProgramError) {
+        do throws(PluginError) {
             return try run(&exchange, &state, patience: patience)
         } catch {
             if let error = exchange.failure { throw error }
@@ -93,7 +93,7 @@ public final class SocketExecutor: ContractExecutor {
         }
         let request = ExecutorFrame.request(contract, input, in: context, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.call, request, context: context)
-        do throws(ProgramError) {
+        do throws(PluginError) {
             return try run(&exchange, &state, patience: patience)
         } catch {
             if let failure = exchange.failure { throw failure }
@@ -106,9 +106,9 @@ public final class SocketExecutor: ContractExecutor {
     /// Has the program answer a request, on a connection that is free, or on a new one.
     func run(
         _ exchange: inout ExecutorExchange, _ state: inout WorldState, patience: Duration
-    ) throws(ProgramError) -> TransactionResult {
+    ) throws(PluginError) -> TransactionResult {
         if let socket = takeIdle() {
-            do throws(ProgramError) {
+            do throws(PluginError) {
                 return try run(&exchange, on: socket, &state, before: .now + patience)
             } catch .lost {
                 // The program may have been started again since; then all of its connections are lost.
@@ -120,21 +120,21 @@ public final class SocketExecutor: ContractExecutor {
     }
 
     private func run(
-        _ exchange: inout ExecutorExchange, on socket: ProgramSocket, _ state: inout WorldState,
+        _ exchange: inout ExecutorExchange, on socket: PluginSocket, _ state: inout WorldState,
         before deadline: ContinuousClock.Instant
-    ) throws(ProgramError) -> TransactionResult {
+    ) throws(PluginError) -> TransactionResult {
         var socket = socket
         defer { if exchange.isComplete { release(socket) } }
         return try exchange.run(on: &socket, &state, before: deadline)
     }
 
-    private func connect(before deadline: ContinuousClock.Instant) throws(ProgramError) -> ProgramSocket {
-        try ProgramSocket(path: path, maxFrameBytes: ExecutorFrame.maxBytes, before: deadline)
+    private func connect(before deadline: ContinuousClock.Instant) throws(PluginError) -> PluginSocket {
+        try PluginSocket(path: path, maxFrameBytes: ExecutorFrame.maxBytes, before: deadline)
     }
 
-    private func takeIdle() -> ProgramSocket? { state.withLock { $0.idle.popLast() } }
+    private func takeIdle() -> PluginSocket? { state.withLock { $0.idle.popLast() } }
 
-    private func release(_ socket: ProgramSocket) {
+    private func release(_ socket: PluginSocket) {
         state.withLock { if $0.idle.count < Self.maxIdle { $0.idle.append(socket) } }
     }
 
@@ -156,7 +156,7 @@ public final class SocketExecutor: ContractExecutor {
         }
         var isSilent = false
         defer { state.withLock { ($0.isSilent, $0.question) = (isSilent, isSilent ? question : nil) } }
-        do throws(ProgramError) {
+        do throws(PluginError) {
             if question == nil { question = try ask(in: context, config, before: deadline) }
             _ = try question?.socket.receive(before: deadline)
             return true
@@ -175,7 +175,7 @@ public final class SocketExecutor: ContractExecutor {
     /// Asks for a transfer of nothing, by nobody. What the program wants to know of the state for that is answer enough.
     private func ask(
         in context: BlockContext, _ config: ChainConfig, before deadline: ContinuousClock.Instant
-    ) throws(ProgramError) -> Question {
+    ) throws(PluginError) -> Question {
         let transfer = LegacyTransaction(
             nonce: 0, gasPrice: context.baseFee ?? .zero, gasLimit: 21_000, to: .zero
         ).signed(by: DevAccounts.key(0), chainID: config.chainID)

@@ -9,20 +9,20 @@ import Synchronization
 /// Each driver has a connection of its own, from its first event until its last copy is released. Drivers of one program may run
 /// on different threads. One that gives up on the program emits a `ProgramFault` with the reason, such as the text of an
 /// exception, and only relays messages from then on.
-package final class LockstepProgram: Sendable {
+package final class LockstepPlugin: Sendable {
     private final class Connection: ProgramLink {
-        private let program: LockstepProgram
-        private let socket = Mutex<ProgramSocket?>(nil)
+        private let program: LockstepPlugin
+        private let socket = Mutex<PluginSocket?>(nil)
 
-        init(_ program: LockstepProgram) { self.program = program }
+        init(_ program: LockstepPlugin) { self.program = program }
 
         func answer(to event: [UInt8]) throws(ProgramFault) -> [UInt8] {
             let deadline = ContinuousClock.now + ProgramLimits.patience
-            do throws(ProgramError) {
-                return try socket.withLock { (kept) throws(ProgramError) in
+            do throws(PluginError) {
+                return try socket.withLock { (kept) throws(PluginError) in
                     var socket = if let open = kept.take() { open } else { try program.connect(before: deadline) }
                     defer { kept = socket }
-                    try socket.send(event + [ProgramLines.end], before: deadline)
+                    try socket.send(event + [PluginLineCodec.end], before: deadline)
                     return try socket.receiveLine(before: deadline)
                 }
             } catch {
@@ -54,7 +54,7 @@ package final class LockstepProgram: Sendable {
         return nil
     }
 
-    private func connect(before deadline: ContinuousClock.Instant) throws(ProgramError) -> ProgramSocket {
-        try ProgramSocket(path: path, maxFrameBytes: ProgramLimits.maxLineBytes, before: deadline)
+    private func connect(before deadline: ContinuousClock.Instant) throws(PluginError) -> PluginSocket {
+        try PluginSocket(path: path, maxFrameBytes: ProgramLimits.maxLineBytes, before: deadline)
     }
 }

@@ -4,12 +4,12 @@ import NodeNIO
 
 /// Carries the lines between a program that is a whole consensus and its driver in the node, for one connection. The driver
 /// says when the program is wrong or late.
-struct ConsensusExchange: Sendable {
+struct ConsensusLineSession: Sendable {
     let service: NodeService
 
     /// Returns when the program has ended.
     ///
-    /// - Throws: `ProgramError` if the node has given up on it.
+    /// - Throws: `PluginError` if the node has given up on it.
     func run(on channel: NIOAsyncChannel<ByteBuffer, ByteBuffer>) async throws {
         try await channel.executeThenClose { inbound, outbound in
             try await call(.attach)
@@ -23,9 +23,9 @@ struct ConsensusExchange: Sendable {
                     _ = try? await call(.detach)
                     try result?.get()
                 }
-            } catch let error as ProgramError {
+            } catch let error as PluginError {
                 // Without waiting: the program may not read any more.
-                let line = ProgramFault("\(error)").lastLine + [ProgramLines.end]
+                let line = ProgramFault("\(error)").lastLine + [PluginLineCodec.end]
                 channel.channel.writeAndFlush(ByteBuffer(bytes: line), promise: nil)
                 throw error
             }
@@ -36,7 +36,7 @@ struct ConsensusExchange: Sendable {
     private func call(_ method: ProgramMethod, _ arguments: [ConsensusValue] = []) async throws -> ConsensusValue {
         switch try await service.call(ConsensusMethod(method.rawValue, ""), arguments) {
         case .success(let value): return value
-        case .failure(.failed(let why)), .failure(.argument(_, let why)): throw ProgramError.broken(why)
+        case .failure(.failed(let why)), .failure(.argument(_, let why)): throw PluginError.broken(why)
         }
     }
 
@@ -47,7 +47,7 @@ struct ConsensusExchange: Sendable {
     }
 
     private func takeAnswers(from inbound: NIOAsyncChannelInboundStream<ByteBuffer>) async throws {
-        var lines = ProgramLines(maxBytes: ProgramLimits.maxLineBytes)
+        var lines = PluginLineCodec(maxBytes: ProgramLimits.maxLineBytes)
         for try await piece in inbound {
             lines.append(piece.readableBytesView)
             while let line = try lines.next() {

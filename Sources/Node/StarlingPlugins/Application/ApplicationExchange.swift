@@ -81,10 +81,10 @@ struct ApplicationExchange {
 
     private mutating func open(
         _ request: Request, number: UInt64, timestamp: UInt64, sender: Address, _ payload: [UInt8]
-    ) throws(ApplicationError) -> ProgramSocket {
-        let socket: ProgramSocket
-        do throws(ProgramError) {
-            socket = try ProgramSocket(path: path, maxFrameBytes: Self.maxFrameBytes, before: deadline)
+    ) throws(ApplicationError) -> PluginSocket {
+        let socket: PluginSocket
+        do throws(PluginError) {
+            socket = try PluginSocket(path: path, maxFrameBytes: Self.maxFrameBytes, before: deadline)
         } catch {
             throw note(error)
         }
@@ -95,14 +95,14 @@ struct ApplicationExchange {
         return socket
     }
 
-    private mutating func send(_ kind: UInt8, _ content: [UInt8], on socket: ProgramSocket) throws(ApplicationError) {
-        do throws(ProgramError) { try socket.send(kind, [content[...]], before: deadline) } catch { throw note(error) }
+    private mutating func send(_ kind: UInt8, _ content: [UInt8], on socket: PluginSocket) throws(ApplicationError) {
+        do throws(PluginError) { try socket.send(kind, [content[...]], before: deadline) } catch { throw note(error) }
     }
 
     private mutating func receive(
-        from socket: inout ProgramSocket
+        from socket: inout PluginSocket
     ) throws(ApplicationError) -> (Reply, ArraySlice<UInt8>) {
-        do throws(ProgramError) {
+        do throws(PluginError) {
             // The socket looks at the deadline only while it waits, and a program may never stop sending.
             guard ContinuousClock.now < deadline else { throw .late("the plugin at \(path) didn't respond in time") }
             let (kind, content) = try socket.receive(before: deadline)
@@ -126,7 +126,7 @@ struct ApplicationExchange {
 
     private func failure(_ clause: String) -> ApplicationError { .unavailable("the plugin at \(path) \(clause)") }
 
-    private mutating func note(_ error: ProgramError) -> ApplicationError {
+    private mutating func note(_ error: PluginError) -> ApplicationError {
         if case .late = error { isLate = true }
         return .unavailable("\(error)")
     }

@@ -1,4 +1,5 @@
 package import Consensus
+import DevP2P
 import EthNode
 import NIOCore
 import NIOPosix
@@ -36,7 +37,10 @@ public struct ConsensusProgram: Sendable {
     ///   - service: a running node.
     /// - Returns: nil if the node's chain has another consensus, or if it has none.
     public init?(path: String, deciding service: NodeService) async throws(NodeServiceError) {
-        let consensus = try await service.chain { $0.configuration.consensus }
+        let consensus: (any ConsensusDriver)? = try await service.read { (core: NodeCore) in
+            core.host(EthNode.self)?.configuration.consensus
+        }
+        guard let consensus else { throw .noSuchCapability(EthNode.builtIn[0]) }
         guard consensus is External || consensus is any ProgramPlugin else { return nil }
         (self.path, self.service, external) = (path, service, consensus as? External)
     }
@@ -51,7 +55,7 @@ public struct ConsensusProgram: Sendable {
             do {
                 try await serve { report("the consensus plugin at \(path) is connected") }
                 text = "the plugin at \(path) has exited"
-            } catch let error as ProgramError {
+            } catch let error as PluginError {
                 text = "the plugin at \(path) was disconnected: \(error)"
             } catch {
                 text = "no plugin is listening at \(path)"
@@ -71,7 +75,7 @@ public struct ConsensusProgram: Sendable {
                 }
             }
         connected()
-        guard let consensus = external else { return try await ConsensusExchange(service: service).run(on: channel) }
+        guard let consensus = external else { return try await ConsensusLineSession(service: service).run(on: channel) }
         let events = service.events(of: EthNode.self)
         try await channel.executeThenClose { inbound, outbound in
             try await Self.write(.attached(consensus), to: outbound)
@@ -125,12 +129,12 @@ public struct ConsensusProgram: Sendable {
             }
         } catch let error as SidecarError {
             try await refuse(.broken("\(error)"), writer)
-        } catch let error as ProgramError {
+        } catch let error as PluginError {
             try await refuse(error, writer)
         }
     }
 
-    private func refuse(_ error: ProgramError, _ writer: Writer) async throws {
+    private func refuse(_ error: PluginError, _ writer: Writer) async throws {
         try await Self.write(.refused("\(error)"), to: writer)
         throw error
     }

@@ -1,5 +1,5 @@
 /// Cuts the bytes from a program into lines.
-struct ProgramLines: Sendable {
+struct PluginLineCodec: Sendable {
     static let end = UInt8(ascii: "\n")
 
     private let maxBytes: Int
@@ -12,7 +12,7 @@ struct ProgramLines: Sendable {
     mutating func append(_ bytes: some Sequence<UInt8>) { buffer += bytes }
 
     /// The next line without its end; nil if more bytes are needed.
-    mutating func next() throws(ProgramError) -> [UInt8]? {
+    mutating func next() throws(PluginError) -> [UInt8]? {
         let end = buffer[searched...].firstIndex(of: Self.end)
         searched = end ?? buffer.count
         guard searched <= maxBytes else { throw .broken("it sent a line of more than \(maxBytes) bytes") }

@@ -27,8 +27,8 @@ struct ExecutorExchange {
     }
 
     mutating func run(
-        on socket: inout ProgramSocket, _ state: inout WorldState, before deadline: ContinuousClock.Instant
-    ) throws(ProgramError) -> TransactionResult {
+        on socket: inout PluginSocket, _ state: inout WorldState, before deadline: ContinuousClock.Instant
+    ) throws(PluginError) -> TransactionResult {
         try socket.send(kind, [request[...]], before: deadline)
         for _ in 0..<Self.maxQuestions {
             let (kind, content) = try socket.receive(before: deadline)
@@ -50,8 +50,7 @@ struct ExecutorExchange {
         throw .broken("the executor has read more than \(Self.maxQuestions) values for one transaction")
     }
 
-    private mutating func finish(_ kind: UInt8, _ content: ArraySlice<UInt8>) throws(ProgramError) -> TransactionResult
-    {
+    private mutating func finish(_ kind: UInt8, _ content: ArraySlice<UInt8>) throws(PluginError) -> TransactionResult {
         isComplete = true
         switch kind {
         case ExecutorFrame.executed:

@@ -11,7 +11,7 @@ import Sidecar
 /// A connection to a program that listens on a Unix socket (docs/guides/plugins.md), for threads that may wait.
 ///
 /// Every call has a deadline, so a program that hangs costs time, and nothing else.
-struct ProgramSocket: Sendable {
+struct PluginSocket: Sendable {
     private final class Descriptor: Sendable {
         let number: Int32
 
@@ -30,7 +30,7 @@ struct ProgramSocket: Sendable {
     private let path: String
     private let descriptor: Descriptor
     private var frames: SidecarFrames
-    private var lines: ProgramLines
+    private var lines: PluginLineCodec
 
     /// Connects to the program.
     ///
@@ -38,10 +38,10 @@ struct ProgramSocket: Sendable {
     ///   - maxFrameBytes: the size of the largest frame or line that the program may send.
     ///   - deadline: when to give up if the program is there and takes no connections.
     /// - Throws: `lost` or `late`, with the reason.
-    init(path: String, maxFrameBytes: Int, before deadline: ContinuousClock.Instant) throws(ProgramError) {
+    init(path: String, maxFrameBytes: Int, before deadline: ContinuousClock.Instant) throws(PluginError) {
         self.path = path
         frames = SidecarFrames(maxBytes: maxFrameBytes)
-        lines = ProgramLines(maxBytes: maxFrameBytes)
+        lines = PluginLineCodec(maxBytes: maxFrameBytes)
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         let bytes = Array(path.utf8)
@@ -76,7 +76,7 @@ struct ProgramSocket: Sendable {
 
     /// Sends a frame.
     func send(_ kind: UInt8, _ parts: [ArraySlice<UInt8>], before deadline: ContinuousClock.Instant)
-        throws(ProgramError)
+        throws(PluginError)
     {
         let count = UInt32(clamping: parts.reduce(1) { $0 + $1.count }).bigEndian
         var frame = withUnsafeBytes(of: count) { Array($0) } + [kind]
@@ -85,7 +85,7 @@ struct ProgramSocket: Sendable {
     }
 
     /// Sends bytes as they are.
-    func send(_ frame: [UInt8], before deadline: ContinuousClock.Instant) throws(ProgramError) {
+    func send(_ frame: [UInt8], before deadline: ContinuousClock.Instant) throws(PluginError) {
         var sent = 0
         while sent < frame.count {
             let new = frame.withUnsafeBytes { all in
@@ -104,7 +104,7 @@ struct ProgramSocket: Sendable {
     /// Waits for the next frame.
     ///
     /// - Returns: its type and its content.
-    mutating func receive(before deadline: ContinuousClock.Instant) throws(ProgramError) -> (UInt8, ArraySlice<UInt8>) {
+    mutating func receive(before deadline: ContinuousClock.Instant) throws(PluginError) -> (UInt8, ArraySlice<UInt8>) {
         while true {
             do throws(SidecarError) {
                 if let frame = try frames.next(), let kind = frame.first { return (kind, frame.dropFirst()) }
@@ -118,14 +118,14 @@ struct ProgramSocket: Sendable {
     /// Waits for the next line.
     ///
     /// - Returns: the line without its end.
-    mutating func receiveLine(before deadline: ContinuousClock.Instant) throws(ProgramError) -> [UInt8] {
+    mutating func receiveLine(before deadline: ContinuousClock.Instant) throws(PluginError) -> [UInt8] {
         while true {
             if let line = try lines.next() { return line }
             lines.append(try receivePiece(before: deadline))
         }
     }
 
-    private func receivePiece(before deadline: ContinuousClock.Instant) throws(ProgramError) -> ArraySlice<UInt8> {
+    private func receivePiece(before deadline: ContinuousClock.Instant) throws(PluginError) -> ArraySlice<UInt8> {
         var piece = [UInt8](repeating: 0, count: 1 << 14)
         while true {
             let new = piece.withUnsafeMutableBytes { recv(descriptor.number, $0.baseAddress, $0.count, Self.flags) }
@@ -138,14 +138,14 @@ struct ProgramSocket: Sendable {
     ///
     /// - Parameter hasEnded: whether the call has found the end of the stream.
     private func wait(for events: some BinaryInteger, before deadline: ContinuousClock.Instant, hasEnded: Bool)
-        throws(ProgramError)
+        throws(PluginError)
     {
         guard !hasEnded else { throw .lost("the plugin at \(path) has exited") }
         guard errno == EAGAIN || errno == EINTR else {
             throw .lost("the connection to the plugin at \(path) was lost: \(Self.reason)")
         }
         var waiting = pollfd(fd: descriptor.number, events: Int16(events), revents: 0)
-        let isOver = ProgramCall.isOver
+        let isOver = PluginCall.isOver
         repeat {
             let left = ContinuousClock.now.duration(to: deadline) / .milliseconds(1)
             guard left > 0 else { throw .late("the plugin at \(path) didn't respond in time") }
@@ -159,7 +159,7 @@ struct ProgramSocket: Sendable {
 }
 
 /// Why a program outside the node hasn't answered, as a sentence.
-enum ProgramError: Error, CustomStringConvertible {
+enum PluginError: Error, CustomStringConvertible {
     /// It isn't there, or has ended.
     case lost(String)
     /// It hasn't answered in time.

@@ -20,7 +20,7 @@ public final class SocketBlobVerifier: BlobVerifier {
 
     private let path: String
     /// Nil if there is none.
-    private let connection = Mutex<ProgramSocket?>(nil)
+    private let connection = Mutex<PluginSocket?>(nil)
 
     /// - Parameter path: of the socket that the program listens on.
     public init(path: String) { self.path = path }
@@ -29,8 +29,8 @@ public final class SocketBlobVerifier: BlobVerifier {
     ///
     /// - Throws: with the reason, if it isn't.
     public func probe() throws(BlobVerifierError) {
-        do throws(ProgramError) {
-            let socket = try ProgramSocket(
+        do throws(PluginError) {
+            let socket = try PluginSocket(
                 path: path, maxFrameBytes: Self.maxFrameBytes, before: .now + Self.patience)
             connection.withLock { $0 = socket }
         } catch {
@@ -60,14 +60,14 @@ public final class SocketBlobVerifier: BlobVerifier {
     private func ask(
         _ kind: UInt8, _ parts: [ArraySlice<UInt8>], for expected: UInt8
     ) throws(BlobVerifierError) -> ArraySlice<UInt8> {
-        let result = connection.withLock { socket -> Result<(UInt8, ArraySlice<UInt8>), ProgramError> in
+        let result = connection.withLock { socket -> Result<(UInt8, ArraySlice<UInt8>), PluginError> in
             let isOld = socket != nil
-            let answer = Result { () throws(ProgramError) in try exchange(kind, parts, &socket) }
+            let answer = Result { () throws(PluginError) in try exchange(kind, parts, &socket) }
             // The program may have been started again since.
             guard isOld, case .failure(.lost) = answer else { return answer }
-            return Result { () throws(ProgramError) in try exchange(kind, parts, &socket) }
+            return Result { () throws(PluginError) in try exchange(kind, parts, &socket) }
         }
-        do throws(ProgramError) {
+        do throws(PluginError) {
             let (answered, content) = try result.get()
             guard answered == expected else {
                 throw .broken("the plugin at \(path) reports: \(String(decoding: content, as: UTF8.self))")
@@ -80,12 +80,12 @@ public final class SocketBlobVerifier: BlobVerifier {
 
     /// - Parameter connection: nil afterwards if it can't be used any more.
     private func exchange(
-        _ kind: UInt8, _ parts: [ArraySlice<UInt8>], _ connection: inout ProgramSocket?
-    ) throws(ProgramError) -> (UInt8, ArraySlice<UInt8>) {
+        _ kind: UInt8, _ parts: [ArraySlice<UInt8>], _ connection: inout PluginSocket?
+    ) throws(PluginError) -> (UInt8, ArraySlice<UInt8>) {
         let deadline = ContinuousClock.now + Self.patience
         var socket =
             if let connection { connection } else {
-                try ProgramSocket(path: path, maxFrameBytes: Self.maxFrameBytes, before: deadline)
+                try PluginSocket(path: path, maxFrameBytes: Self.maxFrameBytes, before: deadline)
             }
         connection = nil
         try socket.send(kind, parts, before: deadline)

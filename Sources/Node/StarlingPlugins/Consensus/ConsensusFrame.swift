@@ -64,7 +64,7 @@ enum ConsensusOrder {
     /// The request that a frame stands for.
     ///
     /// - Throws: why there is none, as a clause.
-    static func request(_ frame: ArraySlice<UInt8>, for consensus: External) throws(ProgramError) -> ChainRequest {
+    static func request(_ frame: ArraySlice<UInt8>, for consensus: External) throws(PluginError) -> ChainRequest {
         let (kind, content) = (frame.first ?? 0, frame.dropFirst())
         switch kind {
         case build:
@@ -85,7 +85,7 @@ enum ConsensusOrder {
         throw .broken("a frame of type \(kind) has the wrong length")
     }
 
-    private static func block(_ content: ArraySlice<UInt8>) throws(ProgramError) -> Block {
+    private static func block(_ content: ArraySlice<UInt8>) throws(PluginError) -> Block {
         do throws(RLPError) { return try Block(rlp: content) } catch {
             throw .broken("a block can't be decoded: \(error)")
         }

@@ -51,7 +51,7 @@ final class NewBlockExecutor: ContractExecutor {
         let request = ExecutorFrame.request(transaction, in: context, gasUsed: gasUsed, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.execute, request, context: context)
         let begin = ContinuousClock.now
-        do throws(ProgramError) {
+        do throws(PluginError) {
             let result = try program.run(&exchange, &state, patience: patience)
             program.times.withLock { $0.finished(task, now: .running) }
             return result
