@@ -81,6 +81,32 @@ struct ConsensusProgramTests {
         try await program.stop()
     }
 
+    @Test("the node reconnects, and reports why each connection ended")
+    func reconnects() async throws {
+        let path = ScriptedProgram.newPath
+        let service = try service()
+        try await service.start()
+        let deciding = try #require(try await ConsensusProgram(path: path, deciding: service))
+        let (reports, report) = AsyncStream.makeStream(of: String.self)
+        let task = Task { await deciding.run { report.yield($0) } }
+        var texts = reports.makeAsyncIterator()
+        let suffix = "; this node produces no blocks without it"
+        #expect(await texts.next() == "no plugin is listening at \(path)" + suffix)
+        let heads = Atomic(0)
+        let plugin = try await ScriptedProgram(path) { type, _ in
+            guard type == 0x02 else { return [] }
+            return heads.add(1, ordering: .relaxed).oldValue == 0 ? [ByteBuffer(bytes: [0, 0, 0, 0])] : nil
+        }
+        for reason in ["was disconnected: a frame of length 0", "has exited"] {
+            #expect(await texts.next() == "the consensus plugin at \(path) is connected")
+            #expect(await texts.next() == "the plugin at \(path) \(reason)" + suffix)
+        }
+        task.cancel()
+        await task.value
+        await service.stop()
+        try await plugin.stop()
+    }
+
     @Test func otherConsensus() async throws {
         let service = try TestNode.service(0)
         try await service.start()
