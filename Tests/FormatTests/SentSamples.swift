@@ -245,6 +245,6 @@ enum SentSamples {
         return [
             ("executor socket execute", ExecutorFrame.request(transaction, in: context, gasUsed: 5, config: config)),
             ("executor socket call", ExecutorFrame.request(Samples.addresses[1], [1, 2], in: context, config: config)),
-        ] + frames.map { ("consensus socket \($0.0)", $0.1.bytes) }
+        ] + frames.map { ("consensus socket \($0.0)", PluginFrameCodec.encode($0.1.message)) }
     }
 }

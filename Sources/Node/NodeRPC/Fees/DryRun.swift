@@ -71,7 +71,7 @@ struct DryRun {
 
     /// Executes the transaction. Only a `ContractExecutor` leaves the state as it is.
     private func run(_ state: inout WorldState, gasLimit: UInt64) throws(RPCError) -> TransactionResult {
-        guard PluginCall.isOver?() != true else { throw .stopping }
+        guard PluginCall.isCancelled?() != true else { throw .stopping }
         // As in go-ethereum, the gas costs nothing: no base fee, and a price of zero.
         var context = BlockContext(header, author: header.beneficiary)
         context.baseFee = nil

@@ -1,10 +1,10 @@
 import Applications
 import Primitives
 
-/// The frames of one call of an application's program: the request, what the program does with the state, and the result
+/// One call to an application plugin, on a connection of its own: the request, the plugin's state accesses and the result
 /// (docs/guides/applications.md).
 struct ApplicationExchange {
-    /// The first frame of a connection.
+    /// The type of a connection's first frame.
     enum Request: UInt8 {
         case hello = 0x01
         case check = 0x02
@@ -12,7 +12,7 @@ struct ApplicationExchange {
         case query = 0x04
     }
 
-    /// The frames of the program.
+    /// The types of the plugin's frames.
     private enum Reply: UInt8 {
         case done = 0x81
         case refused = 0x82
@@ -24,45 +24,49 @@ struct ApplicationExchange {
         case charge = 0x95
     }
 
+    private typealias Connection = PluginTransport<PluginFrameCodec>.Connection
+
+    static let maxFrameBytes: Int = 4 << 20
     private static let version: UInt8 = 1
-    /// The node's answer to `read`.
+    /// The type of the node's response to `read`.
     private static let value: UInt8 = 0x11
-    private static let nameBytes = 16
-    private static let maxFrameBytes = 4 << 20
+    private static let nameBytes: Int = 16
 
     private let name: String
-    private let path: String
+    private let transport: PluginTransport<PluginFrameCodec>
     private let deadline: ContinuousClock.Instant
-    /// Whether the program has taken too long.
-    private(set) var isLate = false
+    private(set) var hasTimedOut: Bool = false
 
-    init(name: String, path: String, patience: Duration) {
+    init(name: String, transport: PluginTransport<PluginFrameCodec>, timeout: Duration) {
         self.name = name
-        self.path = path
-        deadline = .now + patience
+        self.transport = transport
+        deadline = .now + timeout
     }
 
-    /// Throws unless the program says that it has the application.
-    mutating func greet() throws(ApplicationError) {
-        var socket = try open(.hello, number: 0, timestamp: 0, sender: .zero, [])
-        let (reply, content) = try receive(from: &socket)
+    /// Throws unless the plugin confirms that it serves the application.
+    mutating func hello() throws(ApplicationError) {
+        var connection: Connection = try open(.hello, number: 0, timestamp: 0, sender: .zero, [])
+        let (reply, content): (Reply, ArraySlice<UInt8>) = try receive(from: &connection)
         guard reply == .done else { throw failure("reports: \(String(decoding: content, as: UTF8.self))") }
     }
 
-    /// - Returns: the content of the program's last frame.
+    /// - Returns: The payload of the plugin's last frame.
     mutating func run(
         _ request: Request, _ payload: [UInt8], from sender: Address, on state: inout ApplicationState
     ) throws(ApplicationError) -> [UInt8] {
-        var socket = try open(request, number: state.number, timestamp: state.timestamp, sender: sender, payload)
+        var connection: Connection = try open(
+            request, number: state.number, timestamp: state.timestamp, sender: sender, payload)
         while true {
-            let (reply, content) = try receive(from: &socket)
+            let (reply, content): (Reply, ArraySlice<UInt8>) = try receive(from: &connection)
             switch reply {
             case .done: return Array(content)
             case .refused: throw .refused(String(decoding: content, as: UTF8.self))
             case .failed: throw failure("has failed: \(String(decoding: content, as: UTF8.self))")
             case .read:
-                let value = try state.value(for: content)
-                try send(Self.value, value.map { [1] + $0 } ?? [0], on: socket)
+                let response: [UInt8] = try state.value(for: content).map { [1] + $0 } ?? [0]
+                do throws(PluginError) { try connection.send((Self.value, response[...])) } catch {
+                    throw record(error)
+                }
             case .write:
                 let (key, value) = try split(content, countBytes: 4, unit: 1)
                 try state.set(Array(value), for: key)
@@ -79,55 +83,55 @@ struct ApplicationExchange {
         }
     }
 
+    /// Connects and sends the request.
     private mutating func open(
         _ request: Request, number: UInt64, timestamp: UInt64, sender: Address, _ payload: [UInt8]
-    ) throws(ApplicationError) -> PluginSocket {
-        let socket: PluginSocket
-        do throws(PluginError) {
-            socket = try PluginSocket(path: path, maxFrameBytes: Self.maxFrameBytes, before: deadline)
-        } catch {
-            throw note(error)
-        }
-        var content = [Self.version]
+    ) throws(ApplicationError) -> Connection {
+        var content: [UInt8] = [Self.version]
         content += (Array(name.utf8) + [UInt8](repeating: 0, count: Self.nameBytes)).prefix(Self.nameBytes)
-        for field in [number, timestamp] { content += withUnsafeBytes(of: field.bigEndian) { Array($0) } }
-        try send(request.rawValue, content + sender.bytes + payload, on: socket)
-        return socket
-    }
-
-    private mutating func send(_ kind: UInt8, _ content: [UInt8], on socket: PluginSocket) throws(ApplicationError) {
-        do throws(PluginError) { try socket.send(kind, [content[...]], before: deadline) } catch { throw note(error) }
-    }
-
-    private mutating func receive(
-        from socket: inout PluginSocket
-    ) throws(ApplicationError) -> (Reply, ArraySlice<UInt8>) {
+        for field in [number.wireBytes, timestamp.wireBytes, sender.bytes, payload] { content += field }
         do throws(PluginError) {
-            // The socket looks at the deadline only while it waits, and a program may never stop sending.
-            guard ContinuousClock.now < deadline else { throw .late("the plugin at \(path) didn't respond in time") }
-            let (kind, content) = try socket.receive(before: deadline)
-            guard let reply = Reply(rawValue: kind) else {
-                throw .broken("the plugin at \(path) sent an unknown frame of type \(kind)")
-            }
-            return (reply, content)
+            let connection: Connection = try transport.connect(before: deadline)
+            try connection.send((request.rawValue, content[...]))
+            return connection
         } catch {
-            throw note(error)
+            throw record(error)
         }
     }
 
-    /// The two fields of a frame that begins with the length of the first, in units of `unit` bytes.
+    private mutating func receive(from connection: inout Connection) throws(ApplicationError) -> (
+        Reply, ArraySlice<UInt8>
+    ) {
+        let frame: PluginFrameCodec.Message
+        do throws(PluginError) {
+            // Nothing else limits the number of frames that a plugin may send.
+            try connection.checkDeadline()
+            frame = try connection.receive()
+        } catch {
+            throw record(error)
+        }
+        guard let reply = Reply(rawValue: frame.type) else {
+            throw failure("sent an unknown frame of type \(frame.type)")
+        }
+        return (reply, frame.payload)
+    }
+
+    /// Splits a payload into two fields. Its first `countBytes` bytes are the first field's length, in units of `unit` bytes.
     private func split(
         _ content: ArraySlice<UInt8>, countBytes: Int, unit: Int
     ) throws(ApplicationError) -> (ArraySlice<UInt8>, ArraySlice<UInt8>) {
-        let size = unit * content.prefix(countBytes).reduce(0) { $0 << 8 | Int($1) }
+        let size: Int = unit * content.prefix(countBytes).reduce(0) { $0 << 8 | Int($1) }
         guard countBytes + size <= content.count else { throw failure("sent a frame of the wrong length") }
         return (content.dropFirst(countBytes).prefix(size), content.dropFirst(countBytes + size))
     }
 
-    private func failure(_ clause: String) -> ApplicationError { .unavailable("the plugin at \(path) \(clause)") }
+    private func failure(_ clause: String) -> ApplicationError {
+        .unavailable("the plugin at \(transport.path) \(clause)")
+    }
 
-    private mutating func note(_ error: PluginError) -> ApplicationError {
-        if case .late = error { isLate = true }
+    /// Records a timeout, and converts a transport error to an application error.
+    private mutating func record(_ error: PluginError) -> ApplicationError {
+        if case .timedOut = error { hasTimedOut = true }
         return .unavailable("\(error)")
     }
 }

@@ -2,59 +2,61 @@ public import Applications
 public import Primitives
 import Synchronization
 
-/// An application that is a program behind a Unix socket (docs/guides/applications.md; Examples/application-program).
+/// An application that is implemented by an external plugin (docs/guides/applications.md; Examples/application-program).
 ///
-/// Each call has a connection of its own, so the program may be restarted at any time. One that has ended, hangs or sends nonsense makes
-/// that call `unavailable`.
+/// Each call opens its own connection, so the plugin may restart at any time. If the plugin exits, times out or violates the protocol,
+/// the call fails with `unavailable`.
 public final class SocketApplication: Application {
-    /// The time for a transaction of others' blocks.
-    private static let patience = Duration.seconds(10)
-    /// The time for a check, a query, or a transaction of a new block.
-    fileprivate static let shortPatience = Duration.seconds(2)
+    /// The timeout for a transaction of an imported block.
+    private static let timeout = Duration.seconds(10)
+    /// The timeout for a check, a query, or a transaction of a block that this node builds.
+    fileprivate static let shortTimeout = Duration.seconds(2)
 
     public let name: String
-    private let path: String
-    /// The pool and the maker of blocks have other work than to wait. Each has a pause of its own, so that neither stops the other.
-    private let checks = Pause()
-    fileprivate let newBlocks = Pause()
+    private let transport: PluginTransport<PluginFrameCodec>
+    /// The pool and the block builder back off independently, so that a timeout in one doesn't stall the other.
+    private let checkBackoff = Backoff()
+    fileprivate let buildBackoff = Backoff()
 
-    /// - Parameter path: of the socket that the program listens on.
+    /// - Parameter path: The Unix socket that the plugin listens on.
     public init(name: String, path: String) {
         self.name = name
-        self.path = path
+        transport = PluginTransport(path: path, maxFrameBytes: ApplicationExchange.maxFrameBytes)
     }
 
-    /// Asks the program whether it has this application.
+    /// Checks that the plugin serves this application.
     ///
-    /// - Throws: the reason, if it hasn't or isn't there.
+    /// - Throws: The reason why it doesn't, or why the connection failed.
     public func probe() throws(ApplicationError) {
-        var exchange = ApplicationExchange(name: name, path: path, patience: Self.patience)
-        try exchange.greet()
+        var exchange = ApplicationExchange(name: name, transport: transport, timeout: Self.timeout)
+        try exchange.hello()
     }
 
     public func check(
         _ payload: [UInt8], from sender: Address, on state: inout ApplicationState
     ) throws(ApplicationError) {
-        _ = try ask(.check, payload, from: sender, &state, patience: Self.shortPatience, pause: checks)
+        _ = try call(.check, payload, from: sender, &state, timeout: Self.shortTimeout, backoff: checkBackoff)
     }
 
     public func execute(
         _ payload: [UInt8], from sender: Address, on state: inout ApplicationState
     ) throws(ApplicationError) {
-        _ = try ask(.execute, payload, from: sender, &state, patience: Self.patience)
+        _ = try call(.execute, payload, from: sender, &state, timeout: Self.timeout)
     }
 
     public func query(_ request: [UInt8], on state: inout ApplicationState) throws(ApplicationError) -> [UInt8] {
-        try ask(.query, request, from: .zero, &state, patience: Self.shortPatience)
+        try call(.query, request, from: .zero, &state, timeout: Self.shortTimeout)
     }
 
-    fileprivate func ask(
+    fileprivate func call(
         _ request: ApplicationExchange.Request, _ payload: [UInt8], from sender: Address,
-        _ state: inout ApplicationState, patience: Duration, pause: Pause? = nil
+        _ state: inout ApplicationState, timeout: Duration, backoff: Backoff? = nil
     ) throws(ApplicationError) -> [UInt8] {
-        guard pause?.isOn != true else { throw .unavailable("the plugin at \(path) timed out a moment ago") }
-        var exchange = ApplicationExchange(name: name, path: path, patience: patience)
-        defer { if exchange.isLate { pause?.begin() } }
+        guard backoff?.isActive != true else {
+            throw .unavailable("the plugin at \(transport.path) timed out a moment ago")
+        }
+        var exchange = ApplicationExchange(name: name, transport: transport, timeout: timeout)
+        defer { if exchange.hasTimedOut { backoff?.begin() } }
         return try exchange.run(request, payload, from: sender, on: &state)
     }
 }
@@ -63,52 +65,52 @@ extension SocketApplication: RemoteApplication {
     package func forNewBlock(within time: Duration) -> any Application { NewBlockApplication(self, time: time) }
 }
 
-/// The time after a late answer, in which the program isn't asked.
-private final class Pause: Sendable {
+/// The period after a timeout during which the plugin isn't called.
+private final class Backoff: Sendable {
     private static let length = Duration.seconds(5)
 
     private let end = Mutex<ContinuousClock.Instant?>(nil)
 
-    var isOn: Bool { end.withLock { $0.map { $0 > .now } ?? false } }
+    var isActive: Bool { end.withLock { $0.map { $0 > .now } ?? false } }
 
     func begin() { end.withLock { $0 = .now + Self.length } }
 }
 
-/// A program while one block is made. After its first failure its other transactions wait, and the block is filled with those of others.
+/// An application plugin while one block is built. After its first failure, its remaining transactions are postponed.
 private final class NewBlockApplication: Application {
-    private let program: SocketApplication
+    private let plugin: SocketApplication
     private let time: Duration
-    /// The time that its transactions have taken; nil after a failure.
+    /// The total execution time of its transactions; nil after a failure.
     private let spent = Mutex<Duration?>(.zero)
 
-    init(_ program: SocketApplication, time: Duration) {
-        self.program = program
+    init(_ plugin: SocketApplication, time: Duration) {
+        self.plugin = plugin
         self.time = time
     }
 
-    var name: String { program.name }
+    var name: String { plugin.name }
 
     func execute(_ payload: [UInt8], from sender: Address, on state: inout ApplicationState) throws(ApplicationError) {
         guard let before = spent.withLock({ $0 }), before < time else {
             throw ApplicationError(.postponed, "its plugin has used up its time for this block")
         }
         let start = ContinuousClock.now
-        var hasAnswered = true
-        defer { spent.withLock { $0 = hasAnswered ? before + start.duration(to: .now) : nil } }
+        var hasResponded = true
+        defer { spent.withLock { $0 = hasResponded ? before + start.duration(to: .now) : nil } }
         do throws(ApplicationError) {
-            let patience = min(time, SocketApplication.shortPatience)
-            _ = try program.ask(.execute, payload, from: sender, &state, patience: patience, pause: program.newBlocks)
+            let timeout = min(time, SocketApplication.shortTimeout)
+            _ = try plugin.call(.execute, payload, from: sender, &state, timeout: timeout, backoff: plugin.buildBackoff)
         } catch {
-            hasAnswered = error.kind != .unavailable
+            hasResponded = error.kind != .unavailable
             throw error
         }
     }
 
     func check(_ payload: [UInt8], from sender: Address, on state: inout ApplicationState) throws(ApplicationError) {
-        try program.check(payload, from: sender, on: &state)
+        try plugin.check(payload, from: sender, on: &state)
     }
 
     func query(_ request: [UInt8], on state: inout ApplicationState) throws(ApplicationError) -> [UInt8] {
-        try program.query(request, on: &state)
+        try plugin.query(request, on: &state)
     }
 }

@@ -3,58 +3,58 @@ package import Consensus
 package import EthCrypto
 import Synchronization
 
-/// A consensus program for drivers that run in virtual time. Each event is written to the program and its answer is read before
-/// the driver's method returns, so the same seed gives the same run.
+/// An external consensus plugin for engines that run in virtual time.
 ///
-/// Each driver has a connection of its own, from its first event until its last copy is released. Drivers of one program may run
-/// on different threads. One that gives up on the program emits a `ProgramFault` with the reason, such as the text of an
-/// exception, and only relays messages from then on.
+/// An engine sends each event and blocks until the plugin responds, so the same seed produces the same run. Each engine has its own
+/// connection, from its first event until its last copy is released, and engines may run on different threads. An engine whose
+/// plugin fails emits a `ProgramFault` with the reason, and only relays messages from then on.
 package final class LockstepPlugin: Sendable {
-    private final class Connection: ProgramLink {
-        private let program: LockstepPlugin
-        private let socket = Mutex<PluginSocket?>(nil)
+    private typealias Transport = PluginTransport<PluginLineCodec>
 
-        init(_ program: LockstepPlugin) { self.program = program }
+    /// One engine's session. It never reconnects by itself, because the plugin's state belongs to the connection.
+    private final class Session: ProgramLink {
+        private let plugin: LockstepPlugin
+        private let connection: Mutex<Transport.Connection?> = Mutex(nil)
+
+        init(_ plugin: LockstepPlugin) { self.plugin = plugin }
 
         func answer(to event: [UInt8]) throws(ProgramFault) -> [UInt8] {
-            let deadline = ContinuousClock.now + ProgramLimits.patience
+            let deadline: ContinuousClock.Instant = .now + ProgramLimits.patience
             do throws(PluginError) {
-                return try socket.withLock { (kept) throws(PluginError) in
-                    var socket = if let open = kept.take() { open } else { try program.connect(before: deadline) }
-                    defer { kept = socket }
-                    try socket.send(event + [PluginLineCodec.end], before: deadline)
-                    return try socket.receiveLine(before: deadline)
+                return try connection.withLock { (stored) throws(PluginError) in
+                    var connection: Transport.Connection =
+                        if let open = stored.take() { open } else { try plugin.transport.connect(before: deadline) }
+                    defer { stored = connection }
+                    connection.deadline = deadline
+                    try connection.send(event)
+                    return try connection.receive()
                 }
             } catch {
-                if case .broken = error {} else { program.lost.store(true, ordering: .relaxed) }
+                if case .failed = error {} else { plugin.lost.store(true, ordering: .relaxed) }
                 throw ProgramFault("\(error)")
             }
         }
 
-        func close() { socket.withLock { $0 = nil } }
+        func close() { connection.withLock { $0 = nil } }
     }
 
-    private let path: String
-    private let lost = Atomic(false)
+    private let transport: Transport
+    private let lost: Atomic<Bool> = Atomic(false)
 
-    /// - Parameter path: of the socket that the program listens on.
-    package init(path: String) { self.path = path }
+    /// - Parameter path: The Unix socket that the plugin listens on.
+    package init(path: String) { transport = ConsensusLineSession.transport(path: path) }
 
-    /// Whether a driver has found that the program has ended, can't be reached, or doesn't answer in time. After an exception or a
-    /// wrong answer it still serves other connections.
+    /// Whether the plugin has exited, was unreachable or timed out. An exception or an invalid response doesn't count, because the
+    /// plugin still serves other connections.
     package var isLost: Bool { lost.load(ordering: .relaxed) }
 
-    /// The driver for one life of a node; nil unless the genesis has one of `ConsensusProgram.plugins`.
+    /// Returns the engine for one session of a node, or nil unless the genesis selects one of `ConsensusProgram.plugins`.
     package func driver(genesis: Genesis, key: PrivateKey?) -> (any ConsensusDriver)? {
         for plugin in ConsensusProgram.plugins {
             guard var driver = plugin.init(genesis: genesis, key: key) else { continue }
-            driver.link = Connection(self)
+            driver.link = Session(self)
             return driver
         }
         return nil
-    }
-
-    private func connect(before deadline: ContinuousClock.Instant) throws(PluginError) -> PluginSocket {
-        try PluginSocket(path: path, maxFrameBytes: ProgramLimits.maxLineBytes, before: deadline)
     }
 }

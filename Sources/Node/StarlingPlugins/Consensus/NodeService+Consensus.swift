@@ -8,11 +8,11 @@ public import Primitives
 extension NodeService {
     /// Requests a change of the chain: to build, judge or commit a block, to set the head, or to declare finality.
     ///
-    /// Requests are carried out one at a time, between imports. The event `EthNodeEvent.newHead` reports changes of
+    /// Requests are performed one at a time, between imports. The event `EthNodeEvent.newHead` reports changes of
     /// the head.
     ///
     /// - Returns: the response, with the error if the request has failed; nil if the node stops before the request is
-    ///   carried out.
+    ///   performed.
     /// - Throws: `notRunning`; `noSuchCapability` if the node has no chain.
     public func request(_ request: ChainRequest) async throws(NodeServiceError) -> ChainResponse? {
         try await ask(EthNode.builtIn[0]) { EthCommand.request(request, $0) }

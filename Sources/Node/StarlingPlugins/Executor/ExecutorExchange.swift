@@ -3,83 +3,85 @@ import Execution
 import Primitives
 import RLP
 
-/// The exchange of frames about one transaction or call: the request, the program's questions about the state, and the result.
+/// One transaction or system call on an executor plugin: the request, the plugin's state reads and the result.
 struct ExecutorExchange {
-    /// The type of the request.
-    let kind: UInt8
-    /// The content of the request.
+    /// The request's frame type.
+    let type: UInt8
+    /// The request's payload.
     let request: [UInt8]
     let context: BlockContext
-    /// Why there is no result, if that isn't the program's fault.
+    /// The error, if it isn't the plugin's fault.
     private(set) var failure: ExecutionError?
-    /// Whether the program has said anything about the request.
-    private(set) var hasBegun = false
-    /// Whether the program has given its last frame. Then the connection can be used for another transaction.
-    private(set) var isComplete = false
+    /// Whether the plugin has sent any frame for this request.
+    private(set) var hasResponded = false
 
-    /// Each question keeps a value in memory. A contract pays 2,100 gas for a new slot (EIP-2929), and a program asks once.
-    private static let maxQuestions = 1 << 18
+    /// Each read caches a value in memory. A cold slot costs 2,100 gas (EIP-2929), and a plugin reads each slot once.
+    private static let maxReads = 1 << 18
 
-    init(_ kind: UInt8, _ request: [UInt8], context: BlockContext) {
-        self.kind = kind
+    init(_ type: UInt8, _ request: [UInt8], context: BlockContext) {
+        self.type = type
         self.request = request
         self.context = context
     }
 
+    /// Sends the request and serves the plugin's state reads.
+    ///
+    /// - Returns: The plugin's last frame. The connection can then be reused, even if the frame reports a failure.
     mutating func run(
-        on socket: inout PluginSocket, _ state: inout WorldState, before deadline: ContinuousClock.Instant
-    ) throws(PluginError) -> TransactionResult {
-        try socket.send(kind, [request[...]], before: deadline)
-        for _ in 0..<Self.maxQuestions {
-            let (kind, content) = try socket.receive(before: deadline)
-            hasBegun = true
-            if kind < ExecutorFrame.readAccount { return try finish(kind, content) }
-            let answer: [UInt8]
+        on connection: inout PluginTransport<PluginFrameCodec>.Connection, _ state: inout WorldState
+    ) throws(PluginError) -> PluginFrameCodec.Message {
+        try connection.send((type, request[...]))
+        for _ in 0..<Self.maxReads {
+            let (type, payload): PluginFrameCodec.Message = try connection.receive()
+            hasResponded = true
+            if type < ExecutorFrame.readAccount { return (type, payload) }
+            let response: [UInt8]
             do throws(ExecutionError) {
-                guard let found = try self.answer(kind, content, &state) else {
+                guard let found = try read(type, payload, &state) else {
                     throw .executorFailed(
-                        "the executor sent a frame of type \(kind) that is unknown or has the wrong length")
+                        "the executor sent a frame of type \(type) that is unknown or has the wrong length")
                 }
-                answer = found
+                response = found
             } catch {
                 failure = error
-                throw .broken("\(error)")
+                throw .failed("\(error)")
             }
-            try socket.send(kind - ExecutorFrame.readAccount + ExecutorFrame.account, [answer[...]], before: deadline)
+            try connection.send((type - ExecutorFrame.readAccount + ExecutorFrame.account, response[...]))
         }
-        throw .broken("the executor has read more than \(Self.maxQuestions) values for one transaction")
+        throw .failed("the executor has read more than \(Self.maxReads) values for one transaction")
     }
 
-    private mutating func finish(_ kind: UInt8, _ content: ArraySlice<UInt8>) throws(PluginError) -> TransactionResult {
-        isComplete = true
-        switch kind {
+    /// Decodes the plugin's last frame.
+    mutating func result(from frame: PluginFrameCodec.Message) throws(PluginError) -> TransactionResult {
+        let (type, payload): PluginFrameCodec.Message = frame
+        switch type {
         case ExecutorFrame.executed:
             do throws(RLPError) {
-                return try TransactionResult(executed: content)
+                return try TransactionResult(executed: payload)
             } catch {
-                throw .broken("the executor's result can't be decoded: \(error)")
+                throw .failed("the executor's result can't be decoded: \(error)")
             }
         case ExecutorFrame.refused:
-            let why = String(decoding: content.prefix(256), as: UTF8.self)
-            failure = .refused(why)
-            throw .broken(why)
+            let reason = String(decoding: payload.prefix(256), as: UTF8.self)
+            failure = .refused(reason)
+            throw .failed(reason)
         case ExecutorFrame.failed:
-            throw .broken("the executor has failed: \(String(decoding: content.prefix(256), as: UTF8.self))")
-        default: throw .broken("the executor sent an unknown frame of type \(kind)")
+            throw .failed("the executor has failed: \(String(decoding: payload.prefix(256), as: UTF8.self))")
+        default: throw .failed("the executor sent an unknown frame of type \(type)")
         }
     }
 
-    /// What the program wants to know of the state; nil if the question is malformed.
-    private func answer(
-        _ kind: UInt8, _ content: ArraySlice<UInt8>, _ state: inout WorldState
+    /// Returns the state that the plugin requests, or nil if the request is malformed.
+    private func read(
+        _ type: UInt8, _ payload: ArraySlice<UInt8>, _ state: inout WorldState
     ) throws(ExecutionError) -> [UInt8]? {
-        if kind == ExecutorFrame.readBlockHash {
-            guard content.count == 8 else { return nil }
-            return try state.blockHash(content.reduce(0) { $0 << 8 | UInt64($1) }, in: context).bytes
+        if type == ExecutorFrame.readBlockHash {
+            guard payload.count == 8 else { return nil }
+            return try state.blockHash(payload.reduce(0) { $0 << 8 | UInt64($1) }, in: context).bytes
         }
-        guard let address = Address(content.prefix(Address.byteCount)) else { return nil }
-        switch kind {
-        case ExecutorFrame.readAccount where content.count == Address.byteCount:
+        guard let address = Address(payload.prefix(Address.byteCount)) else { return nil }
+        switch type {
+        case ExecutorFrame.readAccount where payload.count == Address.byteCount:
             var writer = RLPWriter()
             let account = try state.account(address)
             writer.list { list in
@@ -89,9 +91,9 @@ struct ExecutorExchange {
                 list.write(account.codeHash)
             }
             return writer.bytes
-        case ExecutorFrame.readCode where content.count == Address.byteCount: return try state.code(of: address)
+        case ExecutorFrame.readCode where payload.count == Address.byteCount: return try state.code(of: address)
         case ExecutorFrame.readSlot:
-            guard let key = Hash32(content.dropFirst(Address.byteCount)) else { return nil }
+            guard let key = Hash32(payload.dropFirst(Address.byteCount)) else { return nil }
             return try state.slot(key, of: address).bigEndian.bytes
         default: return nil
         }

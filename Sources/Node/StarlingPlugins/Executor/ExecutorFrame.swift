@@ -3,7 +3,7 @@ import Execution
 import Primitives
 import RLP
 
-/// The frames between the node and a program that executes transactions (docs/specs/plugin-frames.md).
+/// The frames between the node and an executor plugin (docs/specs/plugin-frames.md).
 enum ExecutorFrame {
     // From the node.
     static let execute: UInt8 = 0x01
@@ -12,7 +12,7 @@ enum ExecutorFrame {
     static let slot: UInt8 = 0x12
     static let code: UInt8 = 0x13
     static let blockHash: UInt8 = 0x14
-    // From the program.
+    // From the plugin.
     static let executed: UInt8 = 0x81
     static let refused: UInt8 = 0x82
     static let failed: UInt8 = 0x8f
@@ -21,10 +21,10 @@ enum ExecutorFrame {
     static let readCode: UInt8 = 0x93
     static let readBlockHash: UInt8 = 0x94
 
-    /// The size of the largest frame from the program. Logs and changes cost gas: a block of 30 million has at most 4 MB of them.
+    /// The size limit for a frame from the plugin. Logs and state changes cost gas, so 30 million gas produce at most 4 MB.
     static let maxBytes = 32 << 20
 
-    /// The content of `execute`.
+    /// Returns the payload of `execute`.
     static func request(
         _ transaction: RecoveredTransaction, in context: BlockContext, gasUsed: UInt64, config: ChainConfig
     ) -> [UInt8] {
@@ -38,7 +38,7 @@ enum ExecutorFrame {
         return writer.bytes
     }
 
-    /// The content of `call`.
+    /// Returns the payload of `call`.
     static func request(
         _ contract: Address, _ input: [UInt8], in context: BlockContext, config: ChainConfig
     ) -> [UInt8] {
@@ -62,7 +62,7 @@ enum ExecutorFrame {
         block.write(context.author)
         block.write(context.difficulty)
         block.write(context.randomness(config) ?? .zero)
-        // What comes last is only there if the chain has it.
+        // The trailing fields are optional.
         guard fork >= .cancun || config.contractSizeLimit != nil else { return }
         block.write(context.blobBaseFee(config) ?? .zero)
         if let limit = config.contractSizeLimit { block.write(limit) }
@@ -70,7 +70,7 @@ enum ExecutorFrame {
 }
 
 extension TransactionResult {
-    /// Reads the content of `executed`: `[status, gas used, output, [log…], [change…]]`.
+    /// Decodes the payload of `executed`: `[status, gas used, output, [log…], [change…]]`.
     init(executed content: ArraySlice<UInt8>) throws(RLPError) {
         var reader = RLPReader(content)
         var list = try reader.readList()
@@ -97,7 +97,7 @@ extension TransactionResult {
 }
 
 extension AccountChange {
-    /// Reads `nonce, balance, [[slot, value]…]` and, if it is new, the code.
+    /// Decodes `nonce, balance, [[slot, value]…]`, followed by the code if it has changed.
     fileprivate init(_ address: Address, _ account: inout RLPReader) throws(RLPError) {
         self.init(address)
         nonce = try account.read(UInt64.self)

@@ -4,61 +4,58 @@ public import Primitives
 import RLP
 import Synchronization
 
-/// Has transactions executed by a program behind a Unix socket (docs/guides/plugins.md; Examples/contracts).
+/// A contract executor that delegates to an external plugin (docs/guides/plugins.md; Examples/contracts).
 ///
-/// The program reads the state through the same connection while it executes. Each thread of the node has a connection of its own.
-/// A program that has ended, hangs or sends nonsense is an error of that transaction; the next one tries again. For blocks that are made here
-/// there is less time (`NewBlockExecutor`).
+/// The plugin reads state over the same connection while it executes, and concurrent transactions use separate connections. If the
+/// plugin exits, times out or violates the protocol, only the current transaction fails. Block building uses shorter timeouts.
 public final class SocketExecutor: ContractExecutor {
-    /// How long a transaction of others' blocks that has taken too long twice isn't tried again. Otherwise it would hold up each import.
+    /// How long a transaction of an imported block is refused after its second timeout, so that it can't delay every import.
     private static let penalty = Duration.seconds(300)
-    private static let maxSlow = 256
-    /// The program may wait for as many transactions at once.
-    private static let maxIdle = 16
-    /// How long the answer to an easy question is waited for before another one is asked.
-    private static let lifetime = Duration.seconds(10)
+    private static let maxSlowTransactions = 256
+    private static let maxIdleConnections: Int = 16
+    /// How long a health check stays pending before it is replaced.
+    private static let healthCheckLifetime = Duration.seconds(10)
 
-    private struct Slow {
+    private struct SlowTransaction {
         let transaction: Hash32
-        /// Nil after the first time.
+        /// The end of the penalty; nil after the first timeout.
         var until: ContinuousClock.Instant?
     }
 
-    private struct Question {
-        var socket: PluginSocket
-        let asked = ContinuousClock.now
+    private struct HealthCheck {
+        var connection: PluginTransport<PluginFrameCodec>.Connection
+        let sentAt: ContinuousClock.Instant = .now
     }
 
     private struct State {
-        /// The connections that nobody uses now.
-        var idle: [PluginSocket] = []
-        /// The transactions that have taken too long although the program was able to answer.
-        var slow: [Slow] = []
-        /// What the program should have answered at once, and hasn't.
-        var question: Question?
-        var isSilent = false
+        /// The transactions that timed out although the plugin was responsive.
+        var slow: [SlowTransaction] = []
+        /// The health check whose response is overdue.
+        var healthCheck: HealthCheck?
+        var isUnresponsive = false
     }
 
-    let path: String
-    private let patience: Duration
+    let transport: PluginTransport<PluginFrameCodec>
+    private let timeout: Duration
     private let state = Mutex(State())
-    /// How long the transactions of new blocks may take.
-    let times = Mutex(ExecutionTimes())
+    /// The timeouts for block building.
+    let budget = Mutex(ExecutionBudget())
 
     /// - Parameters:
-    ///   - path: of the socket that the program listens on.
-    ///   - patience: the time for a transaction of others' blocks. A chain's gas limit should fit what the program does in it.
+    ///   - path: The Unix socket that the plugin listens on.
+    ///   - patience: The timeout for a transaction of an imported block. The plugin must be able to use up the gas limit in this time.
     public init(path: String, patience: Duration = .seconds(10)) {
-        self.path = path
-        self.patience = patience
+        transport = PluginTransport(
+            path: path, maxFrameBytes: ExecutorFrame.maxBytes, maxIdleConnections: Self.maxIdleConnections)
+        timeout = patience
     }
 
-    /// Connects to the program, to find out whether it is there.
+    /// Checks that the plugin accepts connections.
     ///
-    /// - Throws: `executorFailed` with the reason, if it isn't.
+    /// - Throws: `executorFailed`, with the reason why the connection failed.
     public func probe() throws(ExecutionError) {
         do throws(PluginError) {
-            release(try connect(before: .now + patience))
+            try transport.probe(timeout: timeout)
         } catch {
             throw .executorFailed("\(error)")
         }
@@ -75,125 +72,108 @@ public final class SocketExecutor: ContractExecutor {
         let request = ExecutorFrame.request(transaction, in: context, gasUsed: gasUsed, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.execute, request, context: context)
         do throws(PluginError) {
-            return try run(&exchange, &state, patience: patience)
+            return try run(&exchange, &state, timeout: timeout)
         } catch {
             if let error = exchange.failure { throw error }
-            if case .late = error, isAnswering(in: context, config) { noteSlow(hash) }
+            if case .timedOut = error, isResponsive(in: context, config) { recordTimeout(hash) }
             throw .executorFailed("\(error)")
         }
     }
 
-    /// Has the program make the call. While it is away, the node's own EVM does, whose code these contracts have on every chain: blocks
-    /// without transactions go on then.
+    /// Performs a system call on the plugin.
+    ///
+    /// While the plugin is unavailable, the built-in EVM performs the call, so that the node can still produce empty blocks. System
+    /// contracts are EVM bytecode on every chain.
     public func callAsSystem(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> TransactionResult {
-        if isSilent, !isAnswering(in: context, config) {
+        if isUnresponsive, !isResponsive(in: context, config) {
             return try EVMExecutor().callAsSystem(contract, input, on: &state, in: context, config: config)
         }
         let request = ExecutorFrame.request(contract, input, in: context, config: config)
         var exchange = ExecutorExchange(ExecutorFrame.call, request, context: context)
         do throws(PluginError) {
-            return try run(&exchange, &state, patience: patience)
+            return try run(&exchange, &state, timeout: timeout)
         } catch {
             if let failure = exchange.failure { throw failure }
-            if case .broken = error { throw .executorFailed("\(error)") }
-            _ = isAnswering(in: context, config)
+            if case .failed = error { throw .executorFailed("\(error)") }
+            _ = isResponsive(in: context, config)
             return try EVMExecutor().callAsSystem(contract, input, on: &state, in: context, config: config)
         }
     }
 
-    /// Has the program answer a request, on a connection that is free, or on a new one.
+    /// Runs an exchange on a pooled or new connection.
     func run(
-        _ exchange: inout ExecutorExchange, _ state: inout WorldState, patience: Duration
+        _ exchange: inout ExecutorExchange, _ state: inout WorldState, timeout: Duration
     ) throws(PluginError) -> TransactionResult {
-        if let socket = takeIdle() {
-            do throws(PluginError) {
-                return try run(&exchange, on: socket, &state, before: .now + patience)
-            } catch .lost {
-                // The program may have been started again since; then all of its connections are lost.
-                self.state.withLock { ($0.idle, $0.slow) = ([], []) }
+        let frame: PluginFrameCodec.Message = try transport.withConnection(
+            timeout: timeout,
+            // A restarted plugin may be faster.
+            onReconnect: { self.state.withLock { $0.slow = [] } },
+            { (connection) throws(PluginError) in try exchange.run(on: &connection, &state) })
+        return try exchange.result(from: frame)
+    }
+
+    // MARK: Attributing timeouts
+
+    /// Whether the last health check timed out.
+    var isUnresponsive: Bool { state.withLock { $0.isUnresponsive } }
+
+    /// Runs a health check. If it fails, the plugin is paused or overloaded, and a timeout may not be the transaction's fault.
+    ///
+    /// Blocks for at most 300 ms. If the response is still missing then, the next call waits for the same response.
+    func isResponsive(in context: BlockContext, _ config: ChainConfig) -> Bool {
+        let deadline = ContinuousClock.now + .milliseconds(300)
+        var healthCheck = state.withLock { state in
+            defer { state.healthCheck = nil }
+            // A plugin may drop a request.
+            return state.healthCheck.flatMap { $0.sentAt + Self.healthCheckLifetime > .now ? $0 : nil }
+        }
+        var isUnresponsive = false
+        defer {
+            state.withLock {
+                ($0.isUnresponsive, $0.healthCheck) = (isUnresponsive, isUnresponsive ? healthCheck : nil)
             }
         }
-        let deadline = ContinuousClock.now + patience
-        return try run(&exchange, on: try connect(before: deadline), &state, before: deadline)
-    }
-
-    private func run(
-        _ exchange: inout ExecutorExchange, on socket: PluginSocket, _ state: inout WorldState,
-        before deadline: ContinuousClock.Instant
-    ) throws(PluginError) -> TransactionResult {
-        var socket = socket
-        defer { if exchange.isComplete { release(socket) } }
-        return try exchange.run(on: &socket, &state, before: deadline)
-    }
-
-    private func connect(before deadline: ContinuousClock.Instant) throws(PluginError) -> PluginSocket {
-        try PluginSocket(path: path, maxFrameBytes: ExecutorFrame.maxBytes, before: deadline)
-    }
-
-    private func takeIdle() -> PluginSocket? { state.withLock { $0.idle.popLast() } }
-
-    private func release(_ socket: PluginSocket) {
-        state.withLock { if $0.idle.count < Self.maxIdle { $0.idle.append(socket) } }
-    }
-
-    // MARK: Whose fault it is
-
-    /// Whether the program didn't answer when it was asked last.
-    var isSilent: Bool { state.withLock { $0.isSilent } }
-
-    /// Whether the program is able to answer something easy now. If it isn't, it was stopped or is busy, and a transaction that takes long
-    /// needn't be the reason.
-    ///
-    /// - Complexity: takes 300 milliseconds at most. If the answer is still missing then, the next call waits for the same one.
-    func isAnswering(in context: BlockContext, _ config: ChainConfig) -> Bool {
-        let deadline = ContinuousClock.now + .milliseconds(300)
-        var question = state.withLock { state in
-            defer { state.question = nil }
-            // A program may lose a question.
-            return state.question.flatMap { $0.asked + Self.lifetime > .now ? $0 : nil }
-        }
-        var isSilent = false
-        defer { state.withLock { ($0.isSilent, $0.question) = (isSilent, isSilent ? question : nil) } }
         do throws(PluginError) {
-            if question == nil { question = try ask(in: context, config, before: deadline) }
-            _ = try question?.socket.receive(before: deadline)
+            if healthCheck == nil { healthCheck = try sendHealthCheck(in: context, config, before: deadline) }
+            healthCheck?.connection.deadline = deadline
+            _ = try healthCheck?.connection.receive()
             return true
         } catch {
             switch error {
-            case .broken: return true
-            case .late:
-                isSilent = true
+            case .failed: return true
+            case .timedOut:
+                isUnresponsive = true
                 return false
-            // Perhaps it was started again.
-            case .lost: return (try? connect(before: deadline)) != nil
+            // The plugin may have restarted.
+            case .disconnected: return (try? transport.connect(before: deadline)) != nil
             }
         }
     }
 
-    /// Asks for a transfer of nothing, by nobody. What the program wants to know of the state for that is answer enough.
-    private func ask(
+    /// Requests a transfer of zero from the zero address. Any frame, even a state read, counts as a response.
+    private func sendHealthCheck(
         in context: BlockContext, _ config: ChainConfig, before deadline: ContinuousClock.Instant
-    ) throws(PluginError) -> Question {
+    ) throws(PluginError) -> HealthCheck {
         let transfer = LegacyTransaction(
             nonce: 0, gasPrice: context.baseFee ?? .zero, gasLimit: 21_000, to: .zero
         ).signed(by: DevAccounts.key(0), chainID: config.chainID)
         let request = ExecutorFrame.request(
             RecoveredTransaction(transfer, sender: .zero), in: context, gasUsed: 0, config: config)
-        let socket = try connect(before: deadline)
-        try socket.send(ExecutorFrame.execute, [request[...]], before: deadline)
-        return Question(socket: socket)
+        let healthCheck: HealthCheck = HealthCheck(connection: try transport.connect(before: deadline))
+        try healthCheck.connection.send((ExecutorFrame.execute, request[...]))
+        return healthCheck
     }
 
-    private func noteSlow(_ transaction: Hash32) {
+    private func recordTimeout(_ transaction: Hash32) {
         state.withLock { state in
             if let index = state.slow.firstIndex(where: { $0.transaction == transaction }) {
                 state.slow[index].until = .now + Self.penalty
                 return
             }
-            state.slow.append(Slow(transaction: transaction))
-            if state.slow.count > Self.maxSlow { state.slow.removeFirst() }
+            state.slow.append(SlowTransaction(transaction: transaction))
+            if state.slow.count > Self.maxSlowTransactions { state.slow.removeFirst() }
         }
     }
 

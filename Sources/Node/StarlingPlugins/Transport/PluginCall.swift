@@ -1,22 +1,22 @@
 import NIOPosix
 
-/// What a thread that waits for a program's answer knows of its own caller.
+/// The cancellation check of a blocking plugin call, stored per thread.
 ///
-/// Such a thread runs no task. There the runtime of Swift 6.3 crashes on task-local values in release builds.
+/// The calling thread runs no task, and the Swift 6.3 runtime crashes on task-local values outside a task in release builds.
 package final class PluginCall: Sendable {
-    private static let current = ThreadSpecificVariable<PluginCall>()
+    private static let current: ThreadSpecificVariable<PluginCall> = ThreadSpecificVariable()
 
-    /// Says whether nobody needs the answer any more. It is asked ten times a second; nil if somebody always needs it.
-    package static var isOver: (@Sendable () -> Bool)? { current.currentValue?.isOver }
+    /// Returns whether the current thread's call was cancelled; nil if it can't be. A blocked call polls this every 100 ms.
+    package static var isCancelled: (@Sendable () -> Bool)? { current.currentValue?.isCancelled }
 
-    private let isOver: @Sendable () -> Bool
+    private let isCancelled: @Sendable () -> Bool
 
-    private init(_ isOver: @escaping @Sendable () -> Bool) { self.isOver = isOver }
+    private init(_ isCancelled: @escaping @Sendable () -> Bool) { self.isCancelled = isCancelled }
 
-    /// Runs `body` on this thread, where `isOver` is as given meanwhile.
-    package static func run<Value>(until isOver: @escaping @Sendable () -> Bool, _ body: () -> Value) -> Value {
-        let outer = current.currentValue
-        current.currentValue = PluginCall(isOver)
+    /// Runs `body` on the current thread, and cancels its plugin calls once `isCancelled` returns true.
+    package static func run<Value>(until isCancelled: @escaping @Sendable () -> Bool, _ body: () -> Value) -> Value {
+        let outer: PluginCall? = current.currentValue
+        current.currentValue = PluginCall(isCancelled)
         defer { current.currentValue = outer }
         return body()
     }

@@ -1,5 +1,3 @@
-import Sidecar
-
 #if canImport(Glibc)
     import Glibc
 #elseif canImport(Musl)
@@ -8,168 +6,101 @@ import Sidecar
     import Darwin
 #endif
 
-/// A connection to a program that listens on a Unix socket (docs/guides/plugins.md), for threads that may wait.
-///
-/// Every call has a deadline, so a program that hangs costs time, and nothing else.
-struct PluginSocket: Sendable {
-    private final class Descriptor: Sendable {
-        let number: Int32
-
-        init(_ number: Int32) { self.number = number }
-
-        deinit { close(number) }
-    }
-
-    /// A program that has ended is an error, not a signal.
+/// A connected Unix socket. Each call blocks the thread until it completes or its deadline passes.
+final class PluginSocket: Sendable {
+    /// Writing to a plugin that has exited must return an error instead of raising SIGPIPE.
     #if canImport(Darwin)
-        private static let flags = Int32(MSG_DONTWAIT)
+        private static let flags: Int32 = Int32(MSG_DONTWAIT)
     #else
-        private static let flags = Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)
+        private static let flags: Int32 = Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)
     #endif
 
     private let path: String
-    private let descriptor: Descriptor
-    private var frames: SidecarFrames
-    private var lines: PluginLineCodec
+    private let descriptor: Int32
 
-    /// Connects to the program.
-    ///
-    /// - Parameters:
-    ///   - maxFrameBytes: the size of the largest frame or line that the program may send.
-    ///   - deadline: when to give up if the program is there and takes no connections.
-    /// - Throws: `lost` or `late`, with the reason.
-    init(path: String, maxFrameBytes: Int, before deadline: ContinuousClock.Instant) throws(PluginError) {
+    init(path: String, before deadline: ContinuousClock.Instant) throws(PluginError) {
         self.path = path
-        frames = SidecarFrames(maxBytes: maxFrameBytes)
-        lines = PluginLineCodec(maxBytes: maxFrameBytes)
-        var address = sockaddr_un()
+        descriptor = try Self.open(path, before: deadline)
+    }
+
+    deinit { close(descriptor) }
+
+    /// Connects to `path` and returns a file descriptor that the caller owns.
+    ///
+    /// - Parameter deadline: When to stop retrying while the plugin's listen backlog is full.
+    static func open(_ path: String, before deadline: ContinuousClock.Instant) throws(PluginError) -> Int32 {
+        var address: sockaddr_un = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
-        let bytes = Array(path.utf8)
-        guard bytes.count < MemoryLayout.size(ofValue: address.sun_path) else {
-            throw .lost("the path \(path) is too long for a socket")
+        guard path.utf8.count < MemoryLayout.size(ofValue: address.sun_path) else {
+            throw .disconnected("the path \(path) is too long for a socket")
         }
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
+        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
         #if canImport(Darwin)
-            descriptor = Descriptor(socket(AF_UNIX, SOCK_STREAM, 0))
+            let descriptor: Int32 = socket(AF_UNIX, SOCK_STREAM, 0)
         #else
-            // With a full queue of connections `connect` would wait for ever.
-            let kind = SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue
-            descriptor = Descriptor(socket(AF_UNIX, Int32(kind), 0))
+            // A blocking `connect` would wait indefinitely while the backlog is full.
+            let type: Int32 = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
+            let descriptor: Int32 = socket(AF_UNIX, type, 0)
         #endif
-        let number = descriptor.number
+        var isConnected: Bool = false
+        defer { if !isConnected { close(descriptor) } }
         while true {
-            let result = withUnsafePointer(to: address) { pointer in
+            isConnected = withUnsafePointer(to: address) { pointer in
                 pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    connect(number, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+                    connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
                 }
             }
-            guard result != 0 else { return }
-            guard errno == EAGAIN || errno == EINTR else {
-                throw .lost("no plugin is listening at \(path): \(Self.reason)")
-            }
+            if isConnected { return descriptor }
+            guard shouldRetry else { throw .disconnected("no plugin is listening at \(path): \(lastError)") }
             guard ContinuousClock.now < deadline else {
-                throw .late("the plugin at \(path) doesn't accept connections")
+                throw .timedOut("the plugin at \(path) doesn't accept connections")
             }
             usleep(10_000)
         }
     }
 
-    /// Sends a frame.
-    func send(_ kind: UInt8, _ parts: [ArraySlice<UInt8>], before deadline: ContinuousClock.Instant)
-        throws(PluginError)
-    {
-        let count = UInt32(clamping: parts.reduce(1) { $0 + $1.count }).bigEndian
-        var frame = withUnsafeBytes(of: count) { Array($0) } + [kind]
-        for part in parts { frame += part }
-        try send(frame, before: deadline)
-    }
-
-    /// Sends bytes as they are.
-    func send(_ frame: [UInt8], before deadline: ContinuousClock.Instant) throws(PluginError) {
-        var sent = 0
-        while sent < frame.count {
-            let new = frame.withUnsafeBytes { all in
-                #if canImport(Darwin)
-                    Darwin.send(descriptor.number, all.baseAddress.map { $0 + sent }, all.count - sent, Self.flags)
-                #elseif canImport(Musl)
-                    Musl.send(descriptor.number, all.baseAddress.map { $0 + sent }, all.count - sent, Self.flags)
-                #else
-                    Glibc.send(descriptor.number, all.baseAddress.map { $0 + sent }, all.count - sent, Self.flags)
-                #endif
-            }
-            if new > 0 { sent += new } else { try wait(for: POLLOUT, before: deadline, hasEnded: false) }
+    /// Writes all of `bytes`.
+    func write(_ bytes: [UInt8], before deadline: ContinuousClock.Instant) throws(PluginError) {
+        var rest: ArraySlice<UInt8> = bytes[...]
+        while !rest.isEmpty {
+            let count: Int = rest.withUnsafeBytes { send(descriptor, $0.baseAddress, $0.count, Self.flags) }
+            if count > 0 { rest = rest.dropFirst(count) } else { try wait(for: POLLOUT, before: deadline) }
         }
     }
 
-    /// Waits for the next frame.
-    ///
-    /// - Returns: its type and its content.
-    mutating func receive(before deadline: ContinuousClock.Instant) throws(PluginError) -> (UInt8, ArraySlice<UInt8>) {
+    /// Reads at least one byte.
+    func read(before deadline: ContinuousClock.Instant) throws(PluginError) -> ArraySlice<UInt8> {
+        var buffer: [UInt8] = [UInt8](repeating: 0, count: 1 << 14)
         while true {
-            do throws(SidecarError) {
-                if let frame = try frames.next(), let kind = frame.first { return (kind, frame.dropFirst()) }
-            } catch {
-                throw .broken("the plugin at \(path) sent \(error)")
-            }
-            frames.append(try receivePiece(before: deadline))
+            let count: Int = buffer.withUnsafeMutableBytes { recv(descriptor, $0.baseAddress, $0.count, Self.flags) }
+            if count > 0 { return buffer[..<count] }
+            guard count < 0 else { throw .disconnected("the plugin at \(path) has exited") }
+            try wait(for: POLLIN, before: deadline)
         }
     }
 
-    /// Waits for the next line.
-    ///
-    /// - Returns: the line without its end.
-    mutating func receiveLine(before deadline: ContinuousClock.Instant) throws(PluginError) -> [UInt8] {
+    /// Throws `timedOut` if the deadline has passed. Reads and writes check it only when they would block.
+    func check(_ deadline: ContinuousClock.Instant) throws(PluginError) {
+        guard ContinuousClock.now < deadline else { throw .timedOut("the plugin at \(path) didn't respond in time") }
+    }
+
+    /// Waits for the socket to become ready after a failed `send` or `recv`.
+    private func wait(for events: some BinaryInteger, before deadline: ContinuousClock.Instant) throws(PluginError) {
+        guard Self.shouldRetry else {
+            throw .disconnected("the connection to the plugin at \(path) was lost: \(Self.lastError)")
+        }
+        var request: pollfd = pollfd(fd: descriptor, events: Int16(events), revents: 0)
+        let isCancelled: (@Sendable () -> Bool)? = PluginCall.isCancelled
         while true {
-            if let line = try lines.next() { return line }
-            lines.append(try receivePiece(before: deadline))
+            try check(deadline)
+            guard isCancelled?() != true else { throw .failed("the request to the plugin at \(path) was cancelled") }
+            let remaining: Double = max(0, ContinuousClock.now.duration(to: deadline) / .milliseconds(1))
+            let milliseconds: Double = isCancelled == nil ? remaining : min(remaining, 100)
+            if poll(&request, 1, Int32(milliseconds.rounded(.up))) != 0 { return }
         }
     }
 
-    private func receivePiece(before deadline: ContinuousClock.Instant) throws(PluginError) -> ArraySlice<UInt8> {
-        var piece = [UInt8](repeating: 0, count: 1 << 14)
-        while true {
-            let new = piece.withUnsafeMutableBytes { recv(descriptor.number, $0.baseAddress, $0.count, Self.flags) }
-            if new > 0 { return piece[..<new] }
-            try wait(for: POLLIN, before: deadline, hasEnded: new == 0)
-        }
-    }
+    private static var shouldRetry: Bool { errno == EAGAIN || errno == EINTR }
 
-    /// Waits until the socket can go on after a call that has done nothing.
-    ///
-    /// - Parameter hasEnded: whether the call has found the end of the stream.
-    private func wait(for events: some BinaryInteger, before deadline: ContinuousClock.Instant, hasEnded: Bool)
-        throws(PluginError)
-    {
-        guard !hasEnded else { throw .lost("the plugin at \(path) has exited") }
-        guard errno == EAGAIN || errno == EINTR else {
-            throw .lost("the connection to the plugin at \(path) was lost: \(Self.reason)")
-        }
-        var waiting = pollfd(fd: descriptor.number, events: Int16(events), revents: 0)
-        let isOver = PluginCall.isOver
-        repeat {
-            let left = ContinuousClock.now.duration(to: deadline) / .milliseconds(1)
-            guard left > 0 else { throw .late("the plugin at \(path) didn't respond in time") }
-            guard isOver?() != true else { throw .broken("the request to the plugin at \(path) was cancelled") }
-            let pause = isOver == nil ? left : min(left, 100)
-            if poll(&waiting, 1, Int32(pause.rounded(.up))) != 0 { return }
-        } while true
-    }
-
-    private static var reason: String { String(cString: strerror(errno)) }
-}
-
-/// Why a program outside the node hasn't answered, as a sentence.
-enum PluginError: Error, CustomStringConvertible {
-    /// It isn't there, or has ended.
-    case lost(String)
-    /// It hasn't answered in time.
-    case late(String)
-    /// What it has sent isn't an answer.
-    case broken(String)
-
-    var description: String {
-        switch self {
-        case .lost(let text), .late(let text), .broken(let text): text
-        }
-    }
+    private static var lastError: String { String(cString: strerror(errno)) }
 }

@@ -5,33 +5,33 @@ import Testing
 @testable import StarlingPlugins
 
 @Suite("How long transactions of new blocks may take")
-struct ExecutionTimesTests {
-    private typealias Task = ExecutionTimes.Task
+struct ExecutionBudgetTests {
+    private typealias Task = ExecutionBudget.Task
 
     private static func task(_ number: UInt64, calling contract: UInt8? = nil) -> Task {
         let address = contract.flatMap { Address([UInt8](repeating: $0, count: 20)) }
-        return Task(transaction: UInt256(number).bigEndian, kind: address.map(ExecutionTimes.Kind.call) ?? .transfer)
+        return Task(transaction: UInt256(number).bigEndian, kind: address.map(ExecutionBudget.Kind.call) ?? .transfer)
     }
 
     /// Blocks for 100 seconds, one a second if nothing is in the way. Returns their number, and what was executed.
     private static func run(
         _ tasks: [Task], loops: (Task) -> Bool
     ) -> (blocks: Int, executed: Set<Task>) {
-        var times = ExecutionTimes()
+        var budget = ExecutionBudget()
         var (now, blocks, executed) = (Instant(unixSeconds: 1_000), 0, Set<Task>())
         let end = now + .seconds(100)
         while now < end {
             now = now + .seconds(1)
             blocks += 1
             for task in tasks where !executed.contains(task) {
-                guard let time = times.time(for: task, now: now) else { continue }
+                guard let time = budget.timeout(for: task, now: now) else { continue }
                 if loops(task) {
                     now = now + time
-                    times.missed(task, after: time, now: now)
+                    budget.timedOut(task, after: time, now: now)
                     // The block's time is over.
                     break
                 }
-                times.finished(task, now: now)
+                budget.finished(task, now: now)
                 executed.insert(task)
             }
         }
@@ -49,14 +49,14 @@ struct ExecutionTimesTests {
 
     @Test("a transaction that needs five seconds is executed in the end")
     func heavy() {
-        var times = ExecutionTimes()
+        var budget = ExecutionBudget()
         var now = Instant(unixSeconds: 1_000)
         let heavy = Self.task(1, calling: 1)
         var waited = 0
         while waited < 300 {
-            if let time = times.time(for: heavy, now: now) {
+            if let time = budget.timeout(for: heavy, now: now) {
                 if time >= .seconds(5) { break }
-                times.missed(heavy, after: time, now: now)
+                budget.timedOut(heavy, after: time, now: now)
             }
             now = now + .seconds(1)
             waited += 1
@@ -66,12 +66,12 @@ struct ExecutionTimesTests {
 
     @Test("a program that falls silent once is nobody's fault")
     func silence() {
-        var times = ExecutionTimes()
+        var budget = ExecutionBudget()
         let now = Instant(unixSeconds: 1_000)
         let call = Self.task(1, calling: 1)
-        times.fellSilent(during: call, after: .seconds(2), now: now)
-        #expect(times.time(for: call, now: now) == ExecutionTimes.first)
-        times.fellSilent(during: call, after: .seconds(2), now: now)
-        #expect(times.time(for: call, now: now) == nil)
+        budget.pluginStalled(during: call, after: .seconds(2), now: now)
+        #expect(budget.timeout(for: call, now: now) == ExecutionBudget.initialTimeout)
+        budget.pluginStalled(during: call, after: .seconds(2), now: now)
+        #expect(budget.timeout(for: call, now: now) == nil)
     }
 }
