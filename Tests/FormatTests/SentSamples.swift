@@ -11,9 +11,9 @@ import RLP
 import Storage
 
 @testable import DevP2P
-@testable import EthService
 @testable import QBFT
 @testable import Sidecar
+@testable import StarlingPlugins
 @testable import Topics
 
 /// The messages between nodes, and those between a node and programs beside it.
@@ -245,6 +245,6 @@ enum SentSamples {
         return [
             ("executor socket execute", ExecutorFrame.request(transaction, in: context, gasUsed: 5, config: config)),
             ("executor socket call", ExecutorFrame.request(Samples.addresses[1], [1, 2], in: context, config: config)),
-        ] + frames.map { ("consensus socket \($0.0)", $0.1.bytes) }
+        ] + frames.map { ("consensus socket \($0.0)", PluginFrameCodec.encode($0.1.message)) }
     }
 }
