@@ -1,3 +1,4 @@
+import Files
 import Foundation
 import NodeRecord
 import Primitives
@@ -196,7 +197,8 @@ struct ClusterLayoutTests {
     }
 
     @Test func aNodeMayBeStoppedBeforeItCatchesSignals() {
-        #expect(Ending.signal(SIGTERM).isOrderly && !Ending.signal(SIGKILL).isOrderly)
+        #expect(
+            ChildProcess.Termination.signal(SIGTERM).isOrderly && !ChildProcess.Termination.signal(SIGKILL).isOrderly)
     }
 
     @Test func memoryIsLookedAt() {

@@ -59,7 +59,7 @@ struct FollowedChainTests {
             while true {
                 let text = (try? String(contentsOfFile: folder + "/\(name).log", encoding: .utf8)) ?? ""
                 if found(text) { return text }
-                try #require(process.ending == nil, "\(text)")
+                try #require(process.termination == nil, "\(text)")
                 await Task.yield()
             }
         }
@@ -110,7 +110,7 @@ struct FollowedChainTests {
                 + ["--http.port", "\(ports[1])"] + copy, log: folder + "/node.log")
         defer { node.kill() }
         while try !String(contentsOfFile: folder + "/node.log", encoding: .utf8).contains("JSON-RPC http") {
-            try #require(node.ending == nil)
+            try #require(node.termination == nil)
             await Task.yield()
         }
         let url = try #require(URL(string: "http://127.0.0.1:\(ports[1])"))

@@ -80,7 +80,7 @@ struct GenesisNewTests {
                 ] + options, log: folder + "/log")
             defer { process.kill() }
             while try !String(contentsOfFile: folder + "/log", encoding: .utf8).contains(text) {
-                try #require(process.ending == nil)
+                try #require(process.termination == nil)
                 await Task.yield()
             }
         }

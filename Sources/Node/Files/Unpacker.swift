@@ -1,5 +1,3 @@
-import CSpawn
-
 #if canImport(Glibc)
     import Glibc
 #elseif canImport(Musl)
@@ -31,7 +29,7 @@ final class Unpacker: Sendable {
     /// This end of the program's standard input: a socket, so that writing to a program that has ended is no signal.
     private let input: Int32
     private let output: Int32
-    private let process: pid_t
+    private let process: ChildProcess
 
     /// Starts the program of a packing; nil with `errno` if that fails: `ENOENT` if it isn't installed.
     init?(_ packing: Packing) {
@@ -41,21 +39,26 @@ final class Unpacker: Sendable {
             return nil
         }
         for descriptor in toProgram + fromProgram { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
-        var process: pid_t = 0
-        let error = Self.spawn([packing.program, "-dc"], &process, input: toProgram[1], output: fromProgram[1])
-        close(toProgram[1])
-        close(fromProgram[1])
-        (input, output, self.process) = (toProgram[0], fromProgram[0], process)
-        guard error == 0 else {
-            errno = error
+        defer {
+            close(toProgram[1])
+            close(fromProgram[1])
+        }
+        do {
+            // Standard error is discarded, because the caller reports a damaged file itself.
+            process = try ChildProcess([packing.program, "-dc"], input: toProgram[1], output: fromProgram[1])
+        } catch {
+            close(toProgram[0])
+            close(fromProgram[0])
+            errno = error.code
             return nil
         }
+        (input, output) = (toProgram[0], fromProgram[0])
     }
 
     deinit {
         close(input)
         close(output)
-        if process > 0 { waitpid(process, nil, 0) }
+        process.wait()
     }
 
     #if canImport(Glibc)
@@ -64,40 +67,6 @@ final class Unpacker: Sendable {
         private static let stream = SOCK_STREAM
     #endif
     private static let flags = Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)
-
-    /// Starts a program in a group of processes of its own: Ctrl-C is for this program, which then ends the other.
-    private static func spawn(_ words: [String], _ process: inout pid_t, input: Int32, output: Int32) -> Int32 {
-        #if canImport(Darwin)
-            var (files, attributes): (posix_spawn_file_actions_t?, posix_spawnattr_t?) = (nil, nil)
-        #else
-            var (files, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
-        #endif
-        posix_spawn_file_actions_init(&files)
-        posix_spawnattr_init(&attributes)
-        defer {
-            posix_spawn_file_actions_destroy(&files)
-            posix_spawnattr_destroy(&attributes)
-        }
-        posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO)
-        posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO)
-        // What is wrong with the file is said once, by this program.
-        posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0)
-        // The program would keep open what others have opened meanwhile: the other end of the pipe that is read, for example,
-        // which then never ends.
-        _ = spawn_closing_from(&files, STDERR_FILENO + 1)
-        // Threads of this program block signals; the other must be stoppable.
-        var signals = sigset_t()
-        sigemptyset(&signals)
-        posix_spawnattr_setsigmask(&attributes, &signals)
-        var flags = Int16(POSIX_SPAWN_SETPGROUP) | Int16(POSIX_SPAWN_SETSIGMASK)
-        #if canImport(Darwin)
-            flags |= Int16(POSIX_SPAWN_CLOEXEC_DEFAULT)
-        #endif
-        posix_spawnattr_setflags(&attributes, flags)
-        var arguments = words.map { strdup($0) } + [nil]
-        defer { for argument in arguments { free(argument) } }
-        return posix_spawnp(&process, words[0], &files, &attributes, &arguments, environ)
-    }
 
     /// What the program has unpacked next; empty at the end, nil with `errno` if the packed bytes can't be read.
     ///
@@ -135,9 +104,5 @@ final class Unpacker: Sendable {
     }
 
     /// Waits for the end of the program. Returns whether the file was packed as a whole and without damage.
-    func hasSucceeded() -> Bool {
-        var status: Int32 = 0
-        while waitpid(process, &status, 0) < 0 { if errno != EINTR { return false } }
-        return status == 0
-    }
+    func hasSucceeded() -> Bool { process.wait() == .exit(0) }
 }

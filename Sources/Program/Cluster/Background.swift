@@ -16,13 +16,13 @@ package enum Background {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { throw failure(errno) }
         defer { close(ends[0]) }
-        var process: pid_t = 0
-        let error = spawn(executable, words, output: ends[1], &process)
-        close(ends[1])
-        guard error == 0 else { throw failure(error) }
+        let process: ChildProcess = try spawn(executable, words, output: ends[1])
         var (buffer, isStopped) = ([UInt8](repeating: 0, count: 4_096), false)
         while true {
-            if !isStopped, stop() { isStopped = kill(process, SIGTERM) == 0 }
+            if !isStopped, stop() {
+                process.send(SIGTERM)
+                isStopped = true
+            }
             var state = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
             guard poll(&state, 1, 100) > 0 else { continue }
             let count = read(ends[0], &buffer, buffer.count)
@@ -30,7 +30,7 @@ package enum Background {
             OutputDescriptor.standardOutput.write(buffer[..<count].filter { $0 != 0 })
             if buffer[count - 1] == 0, !isStopped { return 0 }
         }
-        waitpid(process, nil, 0)
+        process.wait()
         return isStopped ? 130 : 1
     }
 
@@ -38,12 +38,20 @@ package enum Background {
         .control("the cluster can't be started in the background: \(String(cString: strerror(error)))")
     }
 
-    private static func spawn(_ executable: String, _ words: [String], output: Int32, _ process: inout pid_t) -> Int32 {
-        // The variables as they were at the start: those with options have been removed since, so that nodes don't get them.
-        let original = (try? FileHandle(forReadingAtPath: "/proc/self/environ")?.readToEnd()) ?? Data()
-        let variables = original.split(separator: 0).map { [UInt8]($0) }
-        return Spawn(streams: [nil, output, STDERR_FILENO], isDetached: true, variables: variables).start(
-            executable, words, &process)
+    /// Starts the cluster's process, and closes `output` in this one.
+    private static func spawn(_ executable: String, _ words: [String], output: Int32) throws(ClusterError)
+        -> ChildProcess
+    {
+        defer { close(output) }
+        // The child needs the original environment. Variables that set options have since been removed, to hide them from the nodes.
+        let original: Data = (try? FileHandle(forReadingAtPath: "/proc/self/environ")?.readToEnd()) ?? Data()
+        do {
+            return try ChildProcess(
+                words, executable: executable, output: output, error: STDERR_FILENO,
+                environment: original.split(separator: 0).map { [UInt8]($0) }, startsSession: true)
+        } catch {
+            throw failure(error.code)
+        }
     }
 
     /// Lets the command that has started this process end.

@@ -1,4 +1,5 @@
 import Faults
+import Files
 import Foundation
 
 /// The state of one node of a running cluster.
@@ -14,7 +15,7 @@ struct ClusterMember {
         case stopping(since: Date)
         case stopped
         /// The process has ended without a request, or with an error.
-        case dead(Ending, lastLine: String)
+        case dead(ChildProcess.Termination, lastLine: String)
     }
 
     private(set) var state = State.waiting
@@ -27,7 +28,7 @@ struct ClusterMember {
     /// What faults have done to the process.
     private var life = NodeFault.Life.running
 
-    var isAlive: Bool { process?.ending == nil && process != nil }
+    var isAlive: Bool { process?.termination == nil && process != nil }
     var pid: Int32? { isAlive ? process?.pid : nil }
     var isSuspended: Bool { isAlive && process?.isSuspended == true }
     /// Whether the node counts in conditions on all nodes, such as `--until-block`.
@@ -92,17 +93,17 @@ struct ClusterMember {
             return nil
         }
         guard let process, state != .waiting, state != .stopped, !isDead else { return nil }
-        guard let ending = process.ending else {
+        guard let termination = process.termination else {
             if case .stopping(let since) = state, now.timeIntervalSince(since) > grace { process.kill() }
             return nil
         }
-        if case .stopping = state, ending.isOrderly {
+        if case .stopping = state, termination.isOrderly {
             state = .stopped
             return nil
         }
         let wasStopping = if case .stopping = state { true } else { false }
-        state = .dead(ending, lastLine: process.lastLine)
-        let what = "\(name) \(wasStopping ? "failed while stopping:" : "died:") \(ending): \(process.lastLine)"
+        state = .dead(termination, lastLine: process.lastLine)
+        let what = "\(name) \(wasStopping ? "failed while stopping:" : "died:") \(termination): \(process.lastLine)"
         guard restart, !wasStopping else { return what + " (log: \(process.log))" }
         quickEnds = now.timeIntervalSince(startedAt) < 10 ? quickEnds + 1 : 0
         let pause = quickEnds == 0 ? 0 : min(30, 1 << min(quickEnds, 5))

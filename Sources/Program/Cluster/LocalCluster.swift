@@ -171,8 +171,8 @@ public struct LocalCluster {
     }
 
     private func obituary(of index: Int) -> String {
-        guard case .dead(let ending, let lastLine) = members[index].state else { return "" }
-        return "\(layout.nodes[index].name) died: \(ending): \(lastLine) (log: \(layout.nodes[index].log))"
+        guard case .dead(let termination, let lastLine) = members[index].state else { return "" }
+        return "\(layout.nodes[index].name) died: \(termination): \(lastLine) (log: \(layout.nodes[index].log))"
     }
 
     /// Prints the introduction as soon as every node has started or died.
@@ -304,7 +304,9 @@ public struct LocalCluster {
 
     /// Removes a temporary folder, unless the logs in it may be needed.
     private func leave(failed: Bool) {
-        let crashed = members.contains { if case .dead(let ending, _) = $0.state { ending.isCrash } else { false } }
+        let crashed = members.contains {
+            if case .dead(let termination, _) = $0.state { termination.isCrash } else { false }
+        }
         guard layout.folder.isTemporary else { return }
         guard failed || crashed else { return layout.folder.remove() }
         Console.say("The logs are kept in \(layout.root) until the next cluster fails.")

@@ -1,16 +1,14 @@
+import Files
 import Foundation
-import Synchronization
 
 /// The process of a node, and its log.
 ///
 /// The node's standard input is a pipe from this process. The node stops when the pipe closes, so that no node
 /// outlives its cluster, even if the cluster is killed.
 final class NodeProcess: Sendable {
-    let pid: Int32
     let log: String
+    private let child: ChildProcess
     private let lifeline = Pipe()
-    /// Set when the process is reaped. Until then its id can't be another's.
-    private let reaped = Mutex<Ending?>(nil)
 
     init(executable: String, arguments: [String], log: String) throws(ClusterError) {
         self.log = log
@@ -23,29 +21,25 @@ final class NodeProcess: Sendable {
             close(output)
             try? input.close()
         }
-        var process: pid_t = 0
-        let error = Spawn(streams: [input.fileDescriptor, output, output]).start(
-            executable, [executable] + arguments, &process)
-        guard error == 0 else { throw .spawn("\(executable): \(String(cString: strerror(error)))") }
-        pid = process
-    }
-
-    /// The node stops when the pipe closes, and must not stay as a zombie.
-    deinit {
-        guard ending == nil else { return }
-        Thread.detachNewThread { [pid] in while waitpid(pid, nil, 0) < 0, errno == EINTR {} }
-    }
-
-    /// How the process ended; nil while it is running.
-    var ending: Ending? {
-        reaped.withLock { ending in
-            var status: Int32 = 0
-            guard ending == nil, waitpid(pid, &status, WNOHANG) != 0 else { return ending }
-            // wait(2): the lowest seven bits are the signal.
-            ending = status & 0x7f == 0 ? .exit(status >> 8 & 0xff) : .signal(status & 0x7f)
-            return ending
+        do {
+            child = try ChildProcess(
+                [executable] + arguments, executable: executable, input: input.fileDescriptor, output: output,
+                error: output)
+        } catch {
+            throw .spawn("\(executable): \(error)")
         }
     }
+
+    /// The node stops when the pipe closes, and must not remain as a zombie.
+    deinit {
+        guard termination == nil else { return }
+        Thread.detachNewThread { [child] in child.wait() }
+    }
+
+    var pid: Int32 { child.pid }
+
+    /// How the process terminated, or nil while it is running.
+    var termination: ChildProcess.Termination? { child.termination }
 
     /// Requests the node to stop, even if it is suspended.
     func terminate() {
@@ -61,9 +55,7 @@ final class NodeProcess: Sendable {
 
     func resume() { send(SIGCONT) }
 
-    func send(_ signal: Int32) {
-        reaped.withLock { if $0 == nil { Foundation.kill(pid, signal) } }
-    }
+    func send(_ signal: Int32) { child.send(signal) }
 
     /// Whether the node is suspended, by this cluster or by somebody else.
     var isSuspended: Bool {

@@ -13,7 +13,7 @@ extension StatusTable.Row {
         case .starting: (level, state) = (.starting, "starting")
         case .stopping: (level, state) = (.away, "stopping")
         case .stopped: (level, state) = (.away, "stopped")
-        case .dead(let ending, let lastLine): (level, state, note) = (.dead, "dead", "\(ending): \(lastLine)")
+        case .dead(let termination, let lastLine): (level, state, note) = (.dead, "dead", "\(termination): \(lastLine)")
         case .running:
             guard let status else {
                 (level, state) = (.silent, "no answer")

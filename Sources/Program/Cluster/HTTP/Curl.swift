@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// Requests over TLS, by the system's program `curl`.
@@ -23,24 +24,30 @@ enum Curl {
     }
 
     private static func run(_ options: String) throws -> [UInt8] {
-        let (process, input, output) = (Process(), Pipe(), Pipe())
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = ["curl", "--disable", "--silent", "--globoff", "--config", "-"]
-        (process.standardInput, process.standardOutput, process.standardError) = (input, output, FileHandle.nullDevice)
-        // If curl isn't there, nobody reads.
+        let (input, output): (Pipe, Pipe) = (Pipe(), Pipe())
+        let process: ChildProcess
+        do {
+            process = try ChildProcess(
+                ["curl", "--disable", "--silent", "--globoff", "--config", "-"],
+                input: input.fileHandleForReading.fileDescriptor, output: output.fileHandleForWriting.fileDescriptor)
+        } catch {
+            throw RPCClient.Failure(
+                description: error.code == ENOENT
+                    ? "https needs curl; install it, or use http" : "curl can't be started: \(error)")
+        }
+        try? input.fileHandleForReading.close()
+        try? output.fileHandleForWriting.close()
+        // curl may exit before it has read all options.
         signal(SIGPIPE, SIG_IGN)
-        try process.run()
         try? input.fileHandleForWriting.write(contentsOf: Data(options.utf8))
         try? input.fileHandleForWriting.close()
         let body = try? output.fileHandleForReading.read(upToCount: HTTPClient.maxResponseBytes)
         try? output.fileHandleForReading.close()
-        process.waitUntilExit()
-        switch process.terminationStatus {
-        case 0: return Array(body ?? Data())
-        case 60:
+        switch process.wait() {
+        case .exit(0): return Array(body ?? Data())
+        case .exit(60):
             throw RPCClient.Failure(
                 description: "the server's certificate isn't trusted; set CURL_CA_BUNDLE to its CA certificate")
-        case 127: throw RPCClient.Failure(description: "https needs curl; install it, or use http")
         default: throw HTTPClient.Failure.closed
         }
     }

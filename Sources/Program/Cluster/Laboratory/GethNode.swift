@@ -87,7 +87,7 @@ final class GethNode: Sendable {
     func follow(_ head: String?) { state.withLock { $0.head = head } }
 
     private func watch(_ client: RPCClient) async {
-        while process.ending == nil {
+        while process.termination == nil {
             let reading = await client.reading(withFinal: false)
             state.withLock { ($0.reading, $0.hasAnswered) = (reading, $0.hasAnswered || reading != nil) }
             try? await Task.sleep(for: .milliseconds(500))
@@ -98,7 +98,7 @@ final class GethNode: Sendable {
     /// off, and heads that come in a burst after that can leave its download stuck.
     private func keepInStep(_ client: RPCClient, engine: RPCClient) async {
         let none = JSON.string("0x" + String(repeating: "0", count: 64))
-        while process.ending == nil {
+        while process.termination == nil {
             try? await Task.sleep(for: .milliseconds(200))
             guard let head = state.withLock({ $0.reading?.peers ?? 0 > 0 ? $0.head : nil }) else { continue }
             let choice: JSON = ["headBlockHash": .string(head), "safeBlockHash": none, "finalizedBlockHash": none]
@@ -115,13 +115,13 @@ final class GethNode: Sendable {
         }
     }
 
-    var pid: Int32? { process.ending == nil ? process.pid : nil }
+    var pid: Int32? { process.termination == nil ? process.pid : nil }
 
     var row: StatusTable.Row {
         let (reading, hasAnswered) = state.withLock { ($0.reading, $0.hasAnswered) }
         var row = StatusTable.Row(name: Self.name, level: .up, state: "up", port: httpPort)
-        if let ending = process.ending {
-            (row.level, row.state, row.note) = (.dead, "dead", "\(ending): \(process.lastLine)")
+        if let termination = process.termination {
+            (row.level, row.state, row.note) = (.dead, "dead", "\(termination): \(process.lastLine)")
         } else if let reading {
             (row.height, row.peers, row.pending) = (reading.height, reading.peers, reading.pool)
         } else {
@@ -134,7 +134,7 @@ final class GethNode: Sendable {
     func stop(within seconds: Double) async {
         process.terminate()
         let limit = Date().addingTimeInterval(seconds)
-        while process.ending == nil {
+        while process.termination == nil {
             if Date() > limit { process.kill() }
             try? await Task.sleep(for: .milliseconds(50))
         }

@@ -1,4 +1,4 @@
-import CSpawn
+import Files
 import Foundation
 
 /// Gives the nodes of a cluster public addresses without reaching the internet: the whole program moves into a network
@@ -21,12 +21,7 @@ package enum PublicAddresses {
     package static func enter() {
         guard !areAvailable, let program = Bundle.main.executablePath else { return }
         let unshare: [String] = ["unshare", "--net"] + (geteuid() == 0 ? [] : ["--map-current-user", "--keep-caps"])
-        let trial: Process = Process()
-        (trial.executableURL, trial.arguments) = (URL(filePath: "/usr/bin/env"), unshare + ["sh", "-c", setUp])
-        (trial.standardOutput, trial.standardError) = (FileHandle.nullDevice, FileHandle.nullDevice)
-        guard (try? trial.run()) != nil else { return }
-        trial.waitUntilExit()
-        guard trial.terminationStatus == 0 else { return }
+        guard (try? ChildProcess(unshare + ["sh", "-c", setUp]))?.wait() == .exit(0) else { return }
         // The calling thread may block signals, and the new program would inherit that.
         var none: sigset_t = sigset_t()
         pthread_sigmask(SIG_SETMASK, &none, nil)

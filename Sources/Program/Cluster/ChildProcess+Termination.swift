@@ -1,11 +1,8 @@
+package import Files
 import Foundation
 
-/// The way in which a process ended.
-enum Ending: Hashable, Sendable, CustomStringConvertible {
-    case exit(Int32)
-    case signal(Int32)
-
-    /// Whether a node ends in this way after a request to stop. One that has only just begun catches no signal yet.
+extension ChildProcess.Termination: CustomStringConvertible {
+    /// Whether this is how a node terminates after a request to stop. A node that has only just started has no signal handler yet.
     var isOrderly: Bool { self == .exit(0) || self == .signal(SIGTERM) }
 
     /// Whether the node failed by itself: with an error status, or by a signal that users don't send to stop a
@@ -17,7 +14,7 @@ enum Ending: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    var description: String {
+    package var description: String {
         switch self {
         case .exit(let status): "exit status \(status)"
         case .signal(let number): "signal \(number)" + (Self.names[number].map { " (\($0))" } ?? "")
