@@ -49,7 +49,7 @@ final class Trial: @unchecked Sendable {
 
     private let terms: Terms
     private let signatures = TrialSignatures()
-    private let saboteur: Saboteur
+    private let injector: FaultInjector
     private var referee: Referee
     private var chart: SequenceChart?
     private var outcome = Outcome()
@@ -60,9 +60,9 @@ final class Trial: @unchecked Sendable {
         self.terms = terms
         let faulty = schedule.faulty.validators
         network = TrialNetwork(committee, faulty: faulty, doubled: schedule.hasTwins ? faulty : [], seed: schedule.seed)
-        saboteur = Saboteur(schedule, network, signatures)
+        injector = FaultInjector(schedule, network, signatures)
         referee = Referee(signatures)
-        saboteur.tug = terms.tug
+        injector.tug = terms.tug
         outcome.coverage.readsDrivers = terms.readsDrivers
         chart = terms.chartRows > 0 ? SequenceChart(maxRows: terms.chartRows) : nil
     }
@@ -71,7 +71,7 @@ final class Trial: @unchecked Sendable {
     /// It is the same for every schedule, so a consensus fails if its recovery time grows with the number of past faults.
     private static let patience: Int = 180
 
-    private var healing: Int { saboteur.schedule.healing }
+    private var healing: Int { injector.schedule.healing }
 
     /// The most signatures that a node may check for one message or header.
     static func maxSignatureChecks(validators: Int) -> Int { 8 * validators + 32 }
@@ -98,7 +98,7 @@ final class Trial: @unchecked Sendable {
                 "signal \(ending) crashes a consensus engine, its rules or a job at \(Words.time(network.elapsed))")
         }
         (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
-        (outcome.schedule, outcome.forgeries) = (saboteur.schedule, saboteur.forger.made.count)
+        (outcome.schedule, outcome.forgeries) = (injector.schedule, injector.forger.made.count)
         outcome.chart = chart?.text(of: network, isStandstill: referee.finding?.kind == .standstill) ?? ""
         if ending == guard_returned { network.end() }
         return outcome
@@ -106,7 +106,7 @@ final class Trial: @unchecked Sendable {
 
     private func play() {
         Signature.standIn.withValue(signatures) {
-            network.fate = { [saboteur] in saboteur.fate(of: $0, $1) }
+            network.fate = { [injector] in injector.fate(of: $0, $1) }
             network.observer = { [unowned self] in note($1, at: $0) }
             network.begin()
             // A tug of war sets the healing a second ahead.
@@ -132,7 +132,7 @@ final class Trial: @unchecked Sendable {
         referee.note(observation, at: replica)
         if terms.hasCoverage, network.elapsed < healing + 1000 { outcome.coverage.note(observation, at: replica) }
         observer?(replica, observation)
-        saboteur.note(observation)
+        injector.note(observation)
     }
 
     /// Called after each event.
@@ -140,7 +140,7 @@ final class Trial: @unchecked Sendable {
         if let (number, count) = signatures.takeChecks() {
             outcome.signatureChecks = max(outcome.signatureChecks, count)
             if count > Self.maxSignatureChecks(validators: network.committee.keys.count) {
-                let forged = saboteur.forger.made[Int(number) - 1]
+                let forged = injector.forger.made[Int(number) - 1]
                 referee.find(
                     .cost, "a node checks \(count) signatures of one \(forged.kind): \(forged.forgery?.text ?? "")")
             }

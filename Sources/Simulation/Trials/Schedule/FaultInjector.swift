@@ -3,8 +3,8 @@ import SansIO
 import Simulator
 import Storage
 
-/// Makes the faults of a schedule happen in a network.
-final class Saboteur {
+/// Injects the faults of a schedule into a trial's network.
+final class FaultInjector {
     private(set) var forger: Forger
     private(set) var schedule: Schedule
     /// Adds faults to the schedule while it runs.
@@ -13,12 +13,12 @@ final class Saboteur {
     private unowned let network: TrialNetwork
     /// The number of messages that each fault has forged, by its index.
     private var forged: [Int]
-    /// The number of faults that keep each instance down.
+    /// For each instance, the number of active faults that keep it down.
     private var outages: [Int]
-    /// The newest blocks.
+    /// The most recent blocks, which the forger can substitute into messages.
     private var blocks: [ChainHead] = []
 
-    /// The number of messages that one fault forges.
+    /// The maximum number of messages that one fault forges.
     private static let maxForgeries = 16
 
     init(_ schedule: Schedule, _ network: TrialNetwork, _ signatures: TrialSignatures) {
@@ -36,7 +36,7 @@ final class Saboteur {
     private func prepare(_ fault: Fault) {
         for replica in network.replicas
         where fault.to.contains(replica.member) && fault.time.lowerBound < schedule.healing {
-            // Between a message and the end of a job that began with it.
+            // The offset puts the fault after a message arrives, but before a job that the message started completes.
             network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
         }
     }
