@@ -81,7 +81,7 @@ struct ClusterHealthTests {
         #expect(
             assess(after: 1, heights: [8, 6, 5, 8], peers: [2, 2, 2, 0]).rows.map(\.label)
                 == ["up", "up", "behind", "no peers"])
-        let isolated = Reachability(faults: [Disruption("alone", .isolation, [[0]], isOneWay: true)])
+        let isolated = Reachability(faults: [Disruption("alone", .isolate, [[0]], isOneWay: true)])
         #expect(assess(after: 1, links: isolated).rows.map(\.label) == ["cut off", "up", "up", "up"])
     }
 

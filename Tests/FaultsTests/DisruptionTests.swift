@@ -30,6 +30,14 @@ struct DisruptionTests {
         #expect(Self.broken(try Self.fault(.kill, "all")).isEmpty)
     }
 
+    @Test(arguments: FaultOrder.Kind.allCases)
+    func eachKindNamesItsEffect(kind: FaultOrder.Kind) throws {
+        let fault = try Self.fault(kind, "1") {
+            ($0.loss, $0.by) = (kind == .link ? "1%" : nil, kind == .skew ? "1s" : nil)
+        }
+        #expect("\(fault.effect)".prefix { $0 != "(" } == ([.kill, .restart].contains(kind) ? "crash" : kind.rawValue))
+    }
+
     @Test func faultsOverlap() throws {
         let faults = [
             try Self.fault(.link, "1") { ($0.delay, $0.loss, $0.bandwidth) = ("250ms", "10%", "1mbit") },

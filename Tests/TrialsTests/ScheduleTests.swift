@@ -24,6 +24,12 @@ struct ScheduleTests {
         }
     }
 
+    @Test func nodeFaultsHaveTheNamesOfScenarioFiles() throws {
+        let schedule = try #require(Schedule("4 heal=9; crash A 1-2; power B 3-4; skew:-500 C 5-6"))
+        #expect("\(schedule)" == "4 heal=9; stop A 1-2; cut B 3-4; clock:-500 C 5-6")
+        #expect(Schedule("\(schedule)") == schedule)
+    }
+
     @Test func stepsAreSentences() throws {
         let schedule = try #require(
             Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))

@@ -8,14 +8,14 @@ extension Disruption {
             let sides = names.count == 1 ? [nodes, "the others"] : names
             return isOneWay
                 ? "no packets from " + sides.joined(separator: " to ") : "partition: " + sides.joined(separator: " | ")
-        case .isolation: return isOneWay ? "no packets from \(nodes)" : "isolated: \(nodes)"
+        case .isolate: return isOneWay ? "no packets from \(nodes)" : "isolated: \(nodes)"
         case .link(let fault):
             let (first, second) = isOneWay ? ("from", " to ") : (names.count == 1 ? "of" : "between", " and ")
             return "links \(first) \(names.joined(separator: second)): \(fault.text)"
-        case .life(let life): return "\(life): \(nodes)"
+        case .crash, .power, .wipe, .pause: return "\(effect.life): \(nodes)"
         case .skew(let seconds): return "clock \(short(abs(seconds))) s \(seconds < 0 ? "behind" : "ahead"): \(nodes)"
         case .drift(let partsPerMillion): return "clock drifts by \(partsPerMillion) ppm: \(nodes)"
-        case .fullDisk: return "disk full: \(nodes)"
+        case .disk: return "disk full: \(nodes)"
         }
     }
 }

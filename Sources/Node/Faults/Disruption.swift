@@ -1,19 +1,43 @@
-/// A fault that is in force. Nodes are named by their indices.
+/// An active fault, in the simulator or in a cluster. Nodes are identified by their indices.
+///
+/// Scenario files, `starling cluster disrupt`, the dashboard and disruptoor files are all read into this model.
 package struct Disruption: Codable, Hashable, Sendable {
+    /// What a fault does. The case names are the names that users write.
     package enum Effect: Codable, Hashable, Sendable {
-        /// The groups don't reach each other. A single group is cut off from all other nodes.
+        /// The groups can't reach each other. A single group is cut off from all other nodes.
         case partition
-        /// Each node of the group reaches nobody.
-        case isolation
-        /// The links between two groups, or all links of a single group, are bad.
+        /// Each node of the group is cut off from all other nodes.
+        case isolate
+        /// The links between two groups, or all links of a single group, are degraded.
         case link(LinkFault)
-        case life(NodeFault.Life)
+        /// The processes are killed.
+        case crash
+        /// The processes are killed, and unsynced writes may be lost.
+        case power
+        /// The processes are killed, and all data except the keys is lost.
+        case wipe
+        /// The processes are suspended, and keep their connections open.
+        case pause
+        /// The wall clocks are ahead by this many seconds.
         case skew(Double)
+        /// The clocks run fast by this many parts per million.
         case drift(Int)
-        case fullDisk(room: Int)
+        /// The disks are full after `room` more bytes.
+        case disk(room: Int)
+
+        /// The state in which the fault keeps a node's process.
+        package var life: NodeFault.Life {
+            switch self {
+            case .crash: .killed
+            case .power: .powerless
+            case .wipe: .wiped
+            case .pause: .paused
+            case .partition, .isolate, .link, .skew, .drift, .disk: .running
+            }
+        }
     }
 
-    /// By which it is ended.
+    /// The name with which a user clears the fault.
     package var name: String
     package let effect: Effect
     package let groups: [Set<Int>]
@@ -33,9 +57,9 @@ package struct Disruption: Codable, Hashable, Sendable {
         case .partition:
             guard let near = side(from), let far = side(to), isOneWay ? near < far : near != far else { return nil }
             return LinkFault(isCut: true)
-        case .isolation: return covers(from, to) ? LinkFault(isCut: true) : nil
+        case .isolate: return covers(from, to) ? LinkFault(isCut: true) : nil
         case .link(let fault): return covers(from, to) ? fault : nil
-        case .life, .skew, .drift, .fullDisk: return nil
+        case .crash, .power, .wipe, .pause, .skew, .drift, .disk: return nil
         }
     }
 
@@ -60,11 +84,11 @@ extension [Disruption] {
         var fault = NodeFault()
         for disruption in self where disruption.hits(node) {
             switch disruption.effect {
-            case .life(let life): fault.life = Swift.max(fault.life, life)
+            case .crash, .power, .wipe, .pause: fault.life = Swift.max(fault.life, disruption.effect.life)
             case .skew(let seconds): fault.skew += seconds
             case .drift(let partsPerMillion): fault.drift = partsPerMillion
-            case .fullDisk(let room): fault.room = Swift.min(room, fault.room ?? room)
-            case .partition, .isolation, .link: break
+            case .disk(let room): fault.room = Swift.min(room, fault.room ?? room)
+            case .partition, .isolate, .link: break
             }
         }
         return fault

@@ -1,9 +1,11 @@
 import SansIO
 
-/// A fault as a person asks for it, on a command line or a page: all values are texts with units.
+/// A request for a fault, from the command line, the dashboard or a disruptoor file. All values are strings with units.
 package struct FaultOrder: Codable, Hashable, Sendable {
+    /// The names of the effects that a user can request, and two shorthands: `kill` is a synonym for `crash`, and `restart` is a
+    /// `crash` that ends immediately.
     package enum Kind: String, Codable, CaseIterable, Sendable {
-        case partition, isolate, link, kill, restart, wipe, pause, skew, disk
+        case partition, isolate, link, crash, kill, restart, wipe, pause, skew, disk
     }
 
     package var kind: Kind
@@ -45,22 +47,22 @@ package struct FaultOrder: Codable, Hashable, Sendable {
     private func effect() throws(Misstatement) -> Disruption.Effect {
         switch kind {
         case .partition: return .partition
-        case .isolate: return .isolation
+        case .isolate: return .isolate
         case .link:
             return .link(
                 LinkFault(
                     delay: try Self.seconds(delay, "delay", LinkFault.delays) ?? 0,
                     jitter: try Self.seconds(jitter, "jitter", LinkFault.delays) ?? 0,
                     loss: try loss.map(Self.share) ?? 0, bandwidth: try bandwidth.map(Self.bytesPerSecond)))
-        case .kill, .restart: return .life(.killed)
-        case .wipe: return .life(.wiped)
-        case .pause: return .life(.paused)
+        case .crash, .kill, .restart: return .crash
+        case .wipe: return .wipe
+        case .pause: return .pause
         case .skew:
             guard let seconds = try Self.seconds(by, "by", NodeFault.skews) else {
                 throw Misstatement("skew needs 'by', such as 30s or -2m")
             }
             return .skew(seconds)
-        case .disk: return .fullDisk(room: 0)
+        case .disk: return .disk(room: 0)
         }
     }
 

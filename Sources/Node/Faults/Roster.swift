@@ -61,8 +61,8 @@ package struct Roster: Codable, Hashable, Sendable {
                 throw Misstatement("a link has two ends; separate the nodes of one end with commas")
             }
             return groups
-        case .isolation: return [Set(groups.joined())]
-        case .life, .skew, .drift, .fullDisk:
+        case .isolate: return [Set(groups.joined())]
+        case .crash, .power, .wipe, .pause, .skew, .drift, .disk:
             let own = Set(groups.joined().filter { $0 < ownCount })
             guard own.count == Set(groups.joined()).count || texts == ["all"] else {
                 throw Misstatement("only network faults can be applied to an external client")

@@ -16,7 +16,8 @@ extension ClusterCommand {
                 isolate 3,4                 cut each node off from all others
                 link 3 --loss 5%            degrade all links of a node
                 link 1 2 --delay 80ms       degrade the links between two groups
-                kill 3, pause 3             SIGKILL or SIGSTOP, until the fault ends
+                crash 3 (or kill 3)         SIGKILL, and restart when the fault ends
+                pause 3                     SIGSTOP, until the fault ends
                 restart 3                   SIGKILL, then restart immediately
                 wipe 3                      kill a node and delete its database
                 skew 3 --by -30s            shift a node's clock

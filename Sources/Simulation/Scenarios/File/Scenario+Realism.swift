@@ -61,7 +61,7 @@ extension Scenario {
         if load.isMixed, let size = members["data_bytes"] { throw size.error("applies only to the mix 'uniform'") }
         if let named = members["nodes"] {
             let (text, roster): (String, Roster) = (try named.nodes(), roster)
-            load.nodes = try named.checking { () throws(Misstatement) in try roster.groups([text], for: .isolation) }
+            load.nodes = try named.checking { () throws(Misstatement) in try roster.groups([text], for: .isolate) }
                 .first
         }
         return load

@@ -110,7 +110,7 @@ package struct Director {
         let next = (now + Double.random(in: 0.2..<1.8, using: &random) / perSecond, Cue.begin(index))
         fault.share = 1 / Double(max(1, running.count))
         guard let node = victims(fault, running).min() else { return [next] }
-        add(index, .life(.killed), [[node]])
+        add(index, .crash, [[node]])
         return [next, (now + Double.random(in: 0.5..<1.5, using: &random) * fault.away, .comeBack(index, node: node))]
     }
 }
@@ -119,17 +119,17 @@ extension Scenario.Fault {
     /// Nil for the kinds that aren't one state of nodes or links.
     var effect: Disruption.Effect? {
         switch kind {
-        case .crash: .life(.killed)
-        case .power: .life(.powerless)
-        case .wipe: .life(.wiped)
-        case .pause: .life(.paused)
+        case .crash: .crash
+        case .power: .power
+        case .wipe: .wipe
+        case .pause: .pause
         case .partition: .partition
-        case .isolate: .isolation
+        case .isolate: .isolate
         case .loss: .link(LinkFault(loss: share))
         case .link: .link(link)
         case .skew: .skew(skew)
         case .drift: .drift(partsPerMillion)
-        case .disk: .fullDisk(room: room)
+        case .disk: .disk(room: room)
         case .restart, .heal, .writes, .churn: nil
         }
     }

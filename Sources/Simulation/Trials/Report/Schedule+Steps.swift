@@ -38,10 +38,10 @@ extension Schedule {
             case .hold: "\(way) are held back"
             case .replay: "\(way) are delivered, and replayed at the end"
             case .forge: "the faulty validators send forged copies of \(way)"
-            case .stop: "\(whom) \(nodes.count == 1 ? "is" : "are") stopped"
-            case .cut: "\(whom) \(nodes.count == 1 ? "has" : "have") no power"
+            case .crash: "\(whom) \(nodes.count == 1 ? "is" : "are") stopped"
+            case .power: "\(whom) \(nodes.count == 1 ? "has" : "have") no power"
             case .wipe: "the disk of \(whom) is wiped"
-            case .clock(let offset):
+            case .skew(let offset):
                 "the clock of \(whom) is \(Words.time(abs(offset))) \(offset < 0 ? "behind" : "ahead")"
             case .slowJobs: "background jobs of \(whom) are suspended"
             case .slowChain: "chain requests of \(whom) are delayed"

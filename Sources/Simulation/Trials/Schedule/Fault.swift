@@ -1,5 +1,6 @@
-/// One step of a schedule: what goes wrong, for whom, and when.
+/// One entry of a schedule: an action, the nodes or messages that it affects, and its time range.
 struct Fault: Hashable, Sendable {
+    /// What a fault does. Node faults have the same names as in scenario files and clusters.
     enum Action: Hashable, Sendable {
         /// Messages never arrive.
         case lose
@@ -10,13 +11,13 @@ struct Fault: Hashable, Sendable {
         /// A faulty validator sends altered copies of messages.
         case forge(Manner)
         /// Nodes are down, and keep all that they have written.
-        case stop
+        case crash
         /// Nodes are down, and lose what they haven't written durably.
-        case cut
+        case power
         /// Faulty validators are down, and lose their disks.
         case wipe
         /// Clocks are ahead by so many milliseconds.
-        case clock(Int)
+        case skew(Int)
         /// The jobs of drivers end when the fault does, the last one first.
         case slowJobs
         /// The chains of nodes do nothing.
@@ -25,7 +26,7 @@ struct Fault: Hashable, Sendable {
         var isOfMessages: Bool {
             switch self {
             case .lose, .hold, .replay, .forge: true
-            case .stop, .cut, .wipe, .clock, .slowJobs, .slowChain: false
+            case .crash, .power, .wipe, .skew, .slowJobs, .slowChain: false
             }
         }
     }
@@ -104,16 +105,20 @@ struct Fault: Hashable, Sendable {
     }
 }
 
-// The form in commands: `lose prepare all>B,C 1010-1020`, `hold all A,C| 1000-`, `cut B 1030-1100`.
+// The syntax of `--repeat`: `lose prepare all>B,C 1010-1020`, `hold all A,C| 1000-`, `cut B 1030-1100`.
 extension Fault: LosslessStringConvertible {
-    private static let plain: [Action] = [.lose, .hold, .replay, .stop, .cut, .wipe, .slowJobs, .slowChain]
+    private static let plain: [Action] = [.lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain]
+    /// The names that schedules print for these actions, so that earlier releases can read them. Both names are accepted.
+    private static let printedNames: [String: String] = ["crash": "stop", "power": "cut", "skew": "clock"]
+
+    private static func printed(_ name: String) -> String { printedNames[name] ?? name }
 
     var description: String {
         let verb =
             switch action {
             case .forge(let manner): "forge:\(manner.signer.rawValue):\(manner.alterations):\(manner.seed)"
-            case .clock(let offset): "clock:\(offset)"
-            case .lose, .hold, .replay, .stop, .cut, .wipe, .slowJobs, .slowChain: "\(action)"
+            case .skew(let offset): Self.printed("skew") + ":\(offset)"
+            case .lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain: Self.printed("\(action)")
             }
         let what = if case .kind(let kind) = subject { kind } else { "\(subject)" }
         let whom = action.isOfMessages ? what + " " + (from.map { "\($0)>\(to)" } ?? "\(to)|") : "\(to)"
@@ -138,12 +143,14 @@ extension Fault: LosslessStringConvertible {
 
     private static func action(_ word: String) -> Action? {
         let parts = word.split(separator: ":").map(String.init)
-        if parts.count == 2, parts[0] == "clock", let offset = Int32(parts[1]) { return .clock(Int(offset)) }
+        if parts.count == 2, printed(parts[0]) == printed("skew"), let offset = Int32(parts[1]) {
+            return .skew(Int(offset))
+        }
         if parts.count == 4, parts[0] == "forge", let signer = Signer(rawValue: parts[1]), let count = UInt8(parts[2]),
             let seed = UInt32(parts[3])
         {
             return .forge(Manner(signer: signer, alterations: Int(count), seed: seed))
         }
-        return plain.first { "\($0)" == word }
+        return plain.first { printed("\($0)") == printed(word) }
     }
 }

@@ -44,20 +44,20 @@ final class FaultInjector {
     private func begin(_ fault: Fault, _ replica: Replica) {
         let end = end(of: fault)
         switch fault.action {
-        case .stop, .cut, .wipe:
+        case .crash, .power, .wipe:
             outages[replica.index] += 1
             replica.stop()
-            if fault.action == .cut { replica.disk.loseUnsynced() }
+            if fault.action == .power { replica.disk.loseUnsynced() }
             if fault.action == .wipe { replica.disk = SimulatedDisk() }
             replica.observe(
-                .suffered(fault.action == .stop ? "stops" : fault.action == .cut ? "loses power" : "loses its disk"))
+                .suffered(fault.action == .crash ? "stops" : fault.action == .power ? "loses power" : "loses its disk"))
             network.at(end + .microseconds(-250)) {
                 self.outages[replica.index] -= 1
                 guard self.outages[replica.index] == 0 else { return }
                 replica.observe(.suffered("restarts"))
                 replica.start()
             }
-        case .clock(let offset):
+        case .skew(let offset):
             replica.observe(.suffered("its clock is set \(offset < 0 ? "back" : "ahead")"))
             replica.moveClock(by: .milliseconds(offset))
             network.at(end) {

@@ -125,8 +125,8 @@ struct RandomSchedules {
         case 8..<11: fault.action = .hold
         case 11: fault.action = .replay
         case 12, 13: fault.action = .forge(manner())
-        case 14..<17: fault.action = random.pick([.cut, .cut, .stop])
-        case 17: fault.action = .clock(random.pick([-2900, -1100, -400, 400, 1100, 2900]))
+        case 14..<17: fault.action = random.pick([.power, .power, .crash])
+        case 17: fault.action = .skew(random.pick([-2900, -1100, -400, 400, 1100, 2900]))
         case 18: fault.action = random.pick([.slowJobs, .slowChain])
         default: (fault.action, fault.to) = (.wipe, schedule.instances.subtracting(schedule.honest))
         }

@@ -66,7 +66,7 @@ extension Fault {
             change(&all[all.count - 1])
         }
         if action == .hold { add { $0.action = .lose } }
-        if action == .cut || action == .wipe { add { $0.action = .stop } }
+        if action == .power || action == .wipe { add { $0.action = .crash } }
         if case .forge(var manner) = action, manner.alterations > 0 {
             manner.alterations -= 1
             add { $0.action = .forge(manner) }

@@ -49,7 +49,7 @@ struct SystematicSchedules {
     private var clocks: [Schedule] {
         Instances(first: 4).members.flatMap { node in
             [-2500, 2500].flatMap { offset in
-                [1500..<1600, 500..<4500].map { Schedule().adding(Fault(action: .clock(offset), to: node, time: $0)) }
+                [1500..<1600, 500..<4500].map { Schedule().adding(Fault(action: .skew(offset), to: node, time: $0)) }
             }
         }
     }
@@ -58,7 +58,7 @@ struct SystematicSchedules {
     private var restarts: [Schedule] {
         waves.flatMap { wave in
             (Instances(first: 4).members + [.all]).map { nodes in
-                Schedule().adding(Fault(action: .cut, to: nodes, time: wave.start..<wave.start + 100))
+                Schedule().adding(Fault(action: .power, to: nodes, time: wave.start..<wave.start + 100))
             }
         }
     }
@@ -73,9 +73,9 @@ struct SystematicSchedules {
             )
             let outage: Schedule = Schedule(faulty: faulty)
                 .adding(Self.split(faulty, .lose, 1500..<Fault.never))
-                .adding(Fault(action: .stop, to: absent, time: 1500..<Fault.never))
+                .adding(Fault(action: .crash, to: absent, time: 1500..<Fault.never))
             return stride(from: 2500, to: 8500, by: 500).reduce(outage) { schedule, start in
-                schedule.adding(Fault(action: .cut, to: restarted, time: start..<start + 100))
+                schedule.adding(Fault(action: .power, to: restarted, time: start..<start + 100))
             }
         }
     }
@@ -90,7 +90,7 @@ struct SystematicSchedules {
                         .adding(Self.split(hearer, .lose, next..<Fault.never))
                     schedule.healing = next + 8000
                     return [
-                        schedule, schedule.adding(Fault(action: .cut, to: others, time: next + 100..<next + 200)),
+                        schedule, schedule.adding(Fault(action: .power, to: others, time: next + 100..<next + 200)),
                         lying(in: schedule, since: next),
                     ]
                 }

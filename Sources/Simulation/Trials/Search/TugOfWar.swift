@@ -105,7 +105,7 @@ struct TugOfWar: Sendable {
         guard now >= wakes, random.below(100) < chances.cut, now + 100 < schedule.healing else { return nil }
         // When it has answered.
         wakes = now + 80
-        schedule.faults.append(Fault(action: .cut, to: swing, time: now + 20..<wakes))
+        schedule.faults.append(Fault(action: .power, to: swing, time: now + 20..<wakes))
         return schedule.faults.last
     }
 }

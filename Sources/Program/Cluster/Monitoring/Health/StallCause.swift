@@ -51,7 +51,7 @@ struct StallCause {
                 absent["without peers", default: []].insert(index)
             }
         }
-        let others: [Disruption] = faults.filter { if case .life = $0.effect { false } else { true } }
+        let others: [Disruption] = faults.filter { $0.effect.life == .running }
         let all: [String] = absent.map { "\(roster.text($1)) \($0)" }.sorted() + others.map { $0.text(roster) }
         return all.prefix(Self.maxDetails)
             + (all.count > Self.maxDetails ? ["\(all.count - Self.maxDetails) more"] : [])
