@@ -3,8 +3,8 @@ import SansIO
 import Simulator
 import Storage
 
-/// Makes the faults of a schedule happen in a network.
-final class Saboteur {
+/// Injects the faults of a schedule into a trial's network.
+final class FaultInjector {
     private(set) var forger: Forger
     private(set) var schedule: Schedule
     /// Adds faults to the schedule while it runs.
@@ -13,12 +13,12 @@ final class Saboteur {
     private unowned let network: TrialNetwork
     /// The number of messages that each fault has forged, by its index.
     private var forged: [Int]
-    /// The number of faults that keep each instance down.
+    /// For each instance, the number of active faults that keep it down.
     private var outages: [Int]
-    /// The newest blocks.
+    /// The most recent blocks, which the forger can substitute into messages.
     private var blocks: [ChainHead] = []
 
-    /// The number of messages that one fault forges.
+    /// The maximum number of messages that one fault forges.
     private static let maxForgeries = 16
 
     init(_ schedule: Schedule, _ network: TrialNetwork, _ signatures: TrialSignatures) {
@@ -36,7 +36,7 @@ final class Saboteur {
     private func prepare(_ fault: Fault) {
         for replica in network.replicas
         where fault.to.contains(replica.member) && fault.time.lowerBound < schedule.healing {
-            // Between a message and the end of a job that began with it.
+            // The offset puts the fault after a message arrives, but before a job that the message started completes.
             network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
         }
     }
@@ -44,20 +44,20 @@ final class Saboteur {
     private func begin(_ fault: Fault, _ replica: Replica) {
         let end = end(of: fault)
         switch fault.action {
-        case .stop, .cut, .wipe:
+        case .crash, .power, .wipe:
             outages[replica.index] += 1
             replica.stop()
-            if fault.action == .cut { replica.disk.loseUnsynced() }
+            if fault.action == .power { replica.disk.loseUnsynced() }
             if fault.action == .wipe { replica.disk = SimulatedDisk() }
             replica.observe(
-                .suffered(fault.action == .stop ? "stops" : fault.action == .cut ? "loses power" : "loses its disk"))
+                .suffered(fault.action == .crash ? "stops" : fault.action == .power ? "loses power" : "loses its disk"))
             network.at(end + .microseconds(-250)) {
                 self.outages[replica.index] -= 1
                 guard self.outages[replica.index] == 0 else { return }
                 replica.observe(.suffered("restarts"))
                 replica.start()
             }
-        case .clock(let offset):
+        case .skew(let offset):
             replica.observe(.suffered("its clock is set \(offset < 0 ? "back" : "ahead")"))
             replica.moveClock(by: .milliseconds(offset))
             network.at(end) {
