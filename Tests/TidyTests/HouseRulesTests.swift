@@ -45,10 +45,10 @@ struct HouseRulesTests {
         ]
         let places: Set = ["Output.swift", "ProgressBar.swift", "ProgressLine.swift", "Console.swift"]
         for file in Checkout.sources where !places.contains(String(file.path.split(separator: "/").last ?? "")) {
-            for word in raw { report(word, in: file, "prints by itself; see Commands/Output.swift") }
+            for word in raw { report(word, in: file, "prints by itself; see Commands/Terminal/Output.swift") }
             guard file.room != "Commands" else { continue }
             for line in file.lines(with: "print(") where file[line].firstMatch(of: /(^|[^\w.])print\(/) != nil {
-                Issue.record("\(file.path):\(line + 1): prints by itself; see Commands/Output.swift")
+                Issue.record("\(file.path):\(line + 1): prints by itself; see Commands/Terminal/Output.swift")
             }
         }
     }
