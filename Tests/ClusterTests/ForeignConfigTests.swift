@@ -4,10 +4,9 @@ import Testing
 
 @Suite("Config files of other clients")
 struct ForeignConfigTests {
-    private static let table = OptionTable(NodeCommand.self)
-
-    private func errors(_ text: String) -> [String] {
-        SettingsFile(Array(text.utf8), named: "a.toml", Self.table).mistakes.map(\.description)
+    private func errors(_ text: String) throws -> [String] {
+        let table = try #require(try OptionTable.named("node"))
+        return SettingsFile(Array(text.utf8), named: "a.toml", table).errors.map(\.description)
     }
 
     @Test(
@@ -19,18 +18,18 @@ struct ForeignConfigTests {
             ("{\n  \"$schema\": \"x\",\n  \"Init\": {\n    \"BaseDbPath\": \"db\"\n  }\n}\n", "Nethermind"),
             ("// RPC\n{\"JsonRpc\" : {\"Enabled\": true}}", "Nethermind"),
         ] as [(String, String)])
-    func eachGetsOneMessage(text: String, client: String) {
-        let errors = errors(text)
+    func eachGetsOneMessage(text: String, client: String) throws {
+        let errors = try errors(text)
         #expect(errors.count == 1, "\(errors)")
         #expect(errors.allSatisfy { $0.hasPrefix("a.toml is a \(client) config file") && $0.contains("migrating.md") })
     }
 
-    @Test func aStrayKeyKeepsItsLineNumber() {
-        #expect(errors("port = 1\nmaxpeers = 2\nsync-mode = 'snap'\n").map { $0.prefix(9) } == ["a.toml:3:"])
+    @Test func aStrayKeyKeepsItsLineNumber() throws {
+        #expect(try errors("port = 1\nmaxpeers = 2\nsync-mode = 'snap'\n").map { $0.prefix(9) } == ["a.toml:3:"])
     }
 
-    @Test func noOptionOfStarlingLooksForeign() {
-        for option in OptionTable.commands.flatMap({ OptionTable($0).options }) {
+    @Test func noOptionOfStarlingLooksForeign() throws {
+        for option in try OptionTable.all.get().flatMap(\.options) {
             for (key, _) in option.keys { #expect(ForeignConfig(Array("\(key) = 1".utf8)) == nil, "\(key)") }
         }
     }

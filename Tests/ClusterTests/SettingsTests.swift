@@ -8,15 +8,15 @@ import Testing
 
 @Suite("Options in files and variables")
 struct SettingsTests {
-    private static let node = OptionTable(NodeCommand.self)
+    private static var node: OptionTable { get throws { try #require(try OptionTable.named("node")) } }
 
     private static func settings(
-        _ typed: [String] = [], file: String? = nil, _ variables: [String: String] = [:], of table: OptionTable = node
+        _ typed: [String] = [], file: String? = nil, _ variables: [String: String] = [:]
     ) throws -> Settings {
         let path = NSTemporaryDirectory() + "starling-settings-\(UUID()).toml"
         try file?.write(toFile: path, atomically: true, encoding: .utf8)
         defer { try? FileManager.default.removeItem(atPath: path) }
-        return Settings(table, typed: typed + (file == nil ? [] : ["--config", path]), environment: variables)
+        return Settings(try node, arguments: typed + (file == nil ? [] : ["--config", path]), environment: variables)
     }
 
     /// Command line, variables, file, and the number of peers with its source.
@@ -54,8 +54,8 @@ struct SettingsTests {
     @Test(arguments: forms)
     func aFileIsACommandLine(_ file: String, _ words: [String]) throws {
         let settings = try Self.settings(file: file)
-        #expect(settings.mistakes.isEmpty)
-        #expect(settings.settings.flatMap(\.words) == words)
+        #expect(settings.errors.isEmpty)
+        #expect(settings.settings.flatMap(\.arguments) == words)
     }
 
     /// A file, and what is said of it after the path.
@@ -81,8 +81,8 @@ struct SettingsTests {
     func mistakesHaveTheirPlace(_ file: String, _ expected: String) throws {
         var settings = try Self.settings(file: file)
         // What is refused before ArgumentParser sees it needs no time of that.
-        if settings.mistakes.isEmpty { settings.findMistakes { _ in } }
-        let text = settings.mistakes.map(\.description).joined(separator: "\n")
+        if settings.errors.isEmpty { settings.collectErrors { _ in } }
+        let text = settings.errors.map(\.description).joined(separator: "\n")
         #expect(text.contains(".toml" + expected) || !expected.hasPrefix(":") && text.contains(expected), "\(text)")
     }
 
@@ -106,9 +106,9 @@ struct SettingsTests {
     ]
 
     @Test(arguments: variables)
-    func variablesAreOptions(_ variables: [String: String], _ words: [String], _ warning: String?) {
-        let found = SettingVariables(variables, Self.node)
-        #expect(found.mistakes.isEmpty && found.settings.flatMap(\.words) == words)
+    func variablesAreOptions(_ variables: [String: String], _ words: [String], _ warning: String?) throws {
+        let found = SettingVariables(variables, try Self.node)
+        #expect(found.errors.isEmpty && found.settings.flatMap(\.arguments) == words)
         #expect(
             found.warnings.count == (warning == nil ? 0 : 1) && found.warnings.allSatisfy { $0.contains(warning ?? "") }
         )
@@ -127,17 +127,18 @@ struct SettingsTests {
         _ = try settings.command()
     }
 
-    @Test(arguments: OptionTable.commands.map { OptionTable($0) })
-    func everyOptionHasAKeyAndAVariable(_ table: OptionTable) throws {
+    @Test(arguments: OptionTable.names)
+    func everyOptionHasAKeyAndAVariable(_ name: String) throws {
+        let table = try #require(try OptionTable.named(name))
         let keys = table.options.flatMap(\.keys).map(\.key)
         #expect(keys.count > 5 && Set(keys).count == keys.count)
-        let names = table.options.flatMap { $0.names + [$0.opposite].compactMap(\.self) }
-        #expect(Set(names.map(ProgramOption.variable)).count == names.count)
+        let names = table.options.flatMap { $0.names + [$0.inverseName].compactMap(\.self) }
+        #expect(Set(names.map(OptionDefinition.variable)).count == names.count)
         // The template without the signs before its keys.
         let lines = SettingsText.template(table).split(separator: "\n", omittingEmptySubsequences: false)
         let text = lines.map { $0.contains(/^#[a-z]/) ? $0.dropFirst() : $0 }.joined(separator: "\n")
         let file = SettingsFile(Array(text.utf8), named: "template", table)
-        #expect(file.mistakes.isEmpty, "\(file.mistakes)")
+        #expect(file.errors.isEmpty, "\(file.errors)")
         #expect(file.settings.count == table.options.count - 1, "all but --config")
     }
 
@@ -148,10 +149,10 @@ struct SettingsTests {
         ]
         let text = SettingsText.current(try Self.settings(typed))
         #expect(!text.contains(key) && text.contains("nodekeyhex is set") && text.contains("#maxpeers = 50\n"))
-        let again = SettingsFile(Array(text.utf8), named: "printed", Self.node)
-        #expect(again.mistakes.isEmpty)
+        let again = SettingsFile(Array(text.utf8), named: "printed", try Self.node)
+        #expect(again.errors.isEmpty)
         #expect(
-            Set(again.settings.flatMap(\.words))
+            Set(again.settings.flatMap(\.arguments))
                 == ["--http.port=1", "--dns=a", "--dns=b", "--no-http", #"--identity=a"\b"#])
     }
 
@@ -186,8 +187,8 @@ struct SettingsTests {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         var known = SettingVariables.others
-        for table in OptionTable.commands.map({ OptionTable($0) }) {
-            for option in table.options { known.formUnion(option.keys.map { ProgramOption.variable($0.key) }) }
+        for table in try OptionTable.all.get() {
+            for option in table.options { known.formUnion(option.keys.map { OptionDefinition.variable($0.key) }) }
         }
         for folder in ["Tools", "Tests", "Sources"] {
             let files = try #require(

@@ -26,7 +26,7 @@ enum ReleasedNames {
 struct ReleasedNamesTests {
     @Test("each option is still there")
     func options() throws {
-        let tree = try JSONDecoder().decode(CommandTree.self, from: Data(RootCommand._dumpHelp().utf8))
+        let tree = try JSONDecoder().decode(CommandTree.self, from: Data(HelpDump.json(of: RootCommand.self).utf8))
         #expect(try ReleasedNames.missing(in: Set(tree.command.options([])), "options").isEmpty)
     }
 

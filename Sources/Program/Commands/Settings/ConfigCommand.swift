@@ -79,7 +79,7 @@ struct ConfigCommand: ParsableCommand {
     private static let names = OptionTable.names.joined(separator: ", ")
 
     private static func table(_ name: String) throws -> OptionTable {
-        guard let table = OptionTable(named: name) else {
+        guard let table = try OptionTable.named(name) else {
             throw ValidationError("'\(name)' doesn't read config files; use one of \(names)")
         }
         return table
@@ -88,14 +88,14 @@ struct ConfigCommand: ParsableCommand {
     /// The settings of a start, if nothing is wrong with them. Otherwise prints what is.
     private static func settings(_ name: String, typed: [String]) throws -> Settings {
         var settings = Settings(
-            try table(name), typed: typed, environment: ProcessInfo.processInfo.environment)
+            try table(name), arguments: typed, environment: ProcessInfo.processInfo.environment)
         for warning in settings.warnings { warn(warning) }
-        settings.findMistakes { command in
+        settings.collectErrors { command in
             if let node = command as? NodeCommand { try NodeSetup.review(node) }
         }
-        guard settings.mistakes.isEmpty else {
+        guard settings.errors.isEmpty else {
             throw CleanExit.failure(
-                settings.mistakes.sorted { $0.line < $1.line }.map(\.description).joined(separator: "\n"))
+                settings.errors.sorted { $0.line < $1.line }.map(\.description).joined(separator: "\n"))
         }
         return settings
     }

@@ -1,12 +1,12 @@
 import Foundation
 
-/// Where a value is from.
+/// The source of an option's value.
 enum SettingSource: Hashable, CustomStringConvertible {
     case commandLine
     case variable(String)
     case file(String, line: Int)
 
-    /// The file or variable.
+    /// The file's path or the environment variable's name.
     var name: String {
         switch self {
         case .commandLine: "command line"
@@ -19,12 +19,12 @@ enum SettingSource: Hashable, CustomStringConvertible {
     }
 }
 
-/// What is wrong with a setting, in one sentence for the user, after the place.
-struct SettingMistake: Error, Hashable, CustomStringConvertible {
+/// An invalid setting, with its source if that is known.
+struct SettingError: Error, Hashable, CustomStringConvertible {
     let source: SettingSource?
     let problem: String
 
-    /// The line, for the order in which a reader meets the mistakes of a file.
+    /// The line in the config file, for sorting; 0 for other sources.
     var line: Int { if case .file(_, let line)? = source { line } else { 0 } }
 
     var description: String { (source.map { "\($0): " } ?? "") + problem }
@@ -32,55 +32,77 @@ struct SettingMistake: Error, Hashable, CustomStringConvertible {
 
 /// The value that one source gives an option.
 struct Setting: Hashable {
-    /// Options that answer the same question: the answer of a stronger source takes the place of all of them.
+    /// Groups of alternative options. Setting one overrides the whole group in sources of lower precedence.
     private static let alternatives: [Set<String>] = [
         ["network", "genesis"], ["nodekey", "nodekeyhex"], ["dns", "no-dns"], ["engine-port", "no-engine"],
         ["checkpoint", "unsafe-follow"],
     ]
 
-    let option: ProgramOption
+    let option: OptionDefinition
     let value: TOMLValue
     let source: SettingSource
-    /// The setting as it would be typed. A flag that is off and has no name for that has no words.
-    let words: [String]
+    /// The equivalent command-line arguments. A flag that is off and has no inverse has none.
+    let arguments: [String]
 
-    /// - Parameter key: what the user calls the option.
-    init(
-        _ entry: OptionTable.Entry, _ value: TOMLValue, as key: String, from source: SettingSource
-    ) throws(SettingMistake) {
-        func wrong(_ problem: String) -> SettingMistake { SettingMistake(source: source, problem: "\(key) \(problem)") }
-        let option = entry.option
-        (self.option, self.source) = (option, source)
-        guard !option.isFlag else {
-            guard case .boolean(let isSet) = value else { throw wrong("must be true or false, without quotes") }
-            let isOn = isSet != entry.isOpposite
-            self.value = .boolean(isOn)
-            words = isOn ? ["--\(option.name)"] : option.opposite.map { ["--\($0)"] } ?? []
-            return
-        }
-        let values: [TOMLValue]
-        if case .list(let list) = value { values = list } else { values = [value] }
-        guard option.isList || value == values.first else { throw wrong("takes one value, not a list") }
-        guard !option.isRepeating || !values.isEmpty else {
-            throw wrong("is an empty list, which has no effect; remove it")
-        }
-        let texts = values.compactMap { $0.text(isPath: option.isPath) }
-        guard texts.count == values.count else { throw wrong("takes a value (\(option.valueName)), not true or false") }
-        self.value = value
-        words = option.words(option.isRepeating ? texts : [texts.joined(separator: ",")])
+    init(flag entry: OptionTable.Entry, isSet: Bool, from source: SettingSource) {
+        let isOn: Bool = isSet != entry.isInverse
+        (option, value, self.source) = (entry.option, .boolean(isOn), source)
+        arguments = (isOn ? option.name : option.inverseName).map { ["--\($0)"] } ?? []
     }
 
-    /// The names of the options that weaker sources don't decide any more.
-    var decided: Set<String> {
-        // A flag that is off answers nothing but its own question.
-        words.isEmpty ? [option.name] : Self.alternatives.first { $0.contains(option.name) } ?? [option.name]
+    /// Creates a setting from a value on the command line.
+    init(_ option: OptionDefinition, argument: String) {
+        (self.option, value, source, arguments) = (option, .text(argument), .commandLine, option.arguments([argument]))
+    }
+
+    /// Creates a setting from a value in a config file or an environment variable, which must match the option's kind.
+    ///
+    /// - Parameter key: how error messages refer to the option.
+    init(
+        _ entry: OptionTable.Entry, _ value: TOMLValue, as key: String, from source: SettingSource
+    ) throws(SettingError) {
+        func invalid(_ problem: String) -> SettingError { SettingError(source: source, problem: "\(key) \(problem)") }
+        let option: OptionDefinition = entry.option
+        let values: [TOMLValue]
+        switch (option.kind, value) {
+        case (.flag, .boolean(let isSet)):
+            self = Setting(flag: entry, isSet: isSet, from: source)
+            return
+        case (.flag, _): throw invalid("must be true or false, without quotes")
+        case (.single, .list): throw invalid("takes one value, not a list")
+        case (.repeated, .list([])): throw invalid("is an empty list, which has no effect; remove it")
+        case (_, .list(let list)): values = list
+        case (_, .text), (_, .number), (_, .boolean): values = [value]
+        }
+        let texts: [String] = values.compactMap { $0.text(isPath: option.isPath) }
+        guard texts.count == values.count else {
+            throw invalid("takes a value (\(option.valueName)), not true or false")
+        }
+        (self.option, self.value, self.source) = (option, value, source)
+        arguments = option.arguments(option.isRepeated ? texts : [texts.joined(separator: ",")])
+    }
+
+    /// The names of the options that this setting overrides in sources of lower precedence.
+    var overriddenNames: Set<String> {
+        // A flag that is off doesn't override its alternatives.
+        arguments.isEmpty ? [option.name] : Self.alternatives.first { $0.contains(option.name) } ?? [option.name]
+    }
+
+    /// The values as text.
+    var texts: [String] {
+        switch value {
+        case .text(let text), .number(let text): [text]
+        case .boolean: []
+        case .list(let values):
+            values.compactMap { if case .text(let text) = $0 { text } else { nil } }
+        }
     }
 }
 
 extension TOMLValue {
-    /// What would be typed; nil for what can't be.
+    /// Returns the value as a command-line argument, or nil for a Boolean or a list.
     ///
-    /// - Parameter isPath: whether `~` is the user's folder, as a shell would have it.
+    /// - Parameter isPath: whether to expand a leading `~`, as a shell does.
     fileprivate func text(isPath: Bool) -> String? {
         switch self {
         case .text(let text): isPath && text.hasPrefix("~") ? NSString(string: text).expandingTildeInPath : text

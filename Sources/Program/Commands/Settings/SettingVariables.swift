@@ -15,7 +15,7 @@ struct SettingVariables {
     ]
 
     private(set) var settings: [Setting] = []
-    private(set) var mistakes: [SettingMistake] = []
+    private(set) var errors: [SettingError] = []
     /// What has no effect. It isn't refused, because the environment is everybody's: an image may have STARLING_VERSION.
     private(set) var warnings: [String] = []
 
@@ -35,16 +35,16 @@ struct SettingVariables {
                 case false?: break
                 }
             }
-            do throws(SettingMistake) {
+            do throws(SettingError) {
                 if let earlier = settings.first(where: { $0.option == entry.option }) {
-                    throw SettingMistake(
+                    throw SettingError(
                         source: .variable(name),
                         problem: "it is the same option as \(earlier.source); set only one of them")
                 }
                 let typed = Self.value(value, of: entry.option)
                 settings.append(try Setting(entry, typed, as: "it", from: .variable(name)))
             } catch {
-                mistakes.append(error)
+                errors.append(error)
             }
         }
     }
@@ -60,9 +60,8 @@ struct SettingVariables {
 
     /// Removes the variables of options from this process, so that programs it starts don't have them: a cluster's nodes would all
     /// take the same port and key.
-    static func remove(from environment: [String: String]) {
-        let tables = OptionTable.commands.map { OptionTable($0) }
-        for (name, value) in candidates(environment) where tables.contains(where: { $0.entry(variable: name) != nil }) {
+    static func remove(from environment: [String: String], _ table: OptionTable) {
+        for (name, value) in candidates(environment) where table.owners[name] != nil {
             if name != genesis || isFolder(value) == false { unsetenv(name) }
         }
     }
@@ -75,14 +74,14 @@ struct SettingVariables {
     }
 
     /// The value as a file would have it.
-    private static func value(_ text: String, of option: ProgramOption) -> TOMLValue {
+    private static func value(_ text: String, of option: OptionDefinition) -> TOMLValue {
         if option.isFlag {
             let booleans = [
                 "true": true, "1": true, "yes": true, "on": true, "false": false, "0": false, "no": false, "off": false,
             ]
             return booleans[text.lowercased()].map { .boolean($0) } ?? .text(text)
         }
-        return option.isRepeating ? .list(HTTPOptions.list(text).map { .text($0) }) : .text(text)
+        return option.isRepeated ? .list(HTTPOptions.list(text).map { .text($0) }) : .text(text)
     }
 
     /// nil if there is nothing of this name.

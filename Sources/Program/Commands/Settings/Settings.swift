@@ -1,78 +1,78 @@
 import ArgumentParser
 import Logging
 
-/// All that a start is told: by the command line, by variables and by files. Each option has the value of the strongest source.
+/// A subcommand's merged settings. Precedence: command-line flags, environment variables, config files.
 struct Settings {
     let table: OptionTable
-    /// The settings that count, those of the command line first.
+    /// The effective settings, in order of precedence.
     private(set) var settings: [Setting] = []
-    private(set) var mistakes: [SettingMistake] = []
+    private(set) var errors: [SettingError] = []
     let warnings: [String]
-    private let typed: [String]
+    private let commandLine: CommandLineSettings
 
-    /// - Parameter words: what was typed after the name of the subcommand.
-    init(_ table: OptionTable, typed words: [String], environment: [String: String]) {
-        let typed = TypedOptions(words, table)
-        let variables = SettingVariables(environment, table)
-        (self.table, self.typed, warnings) = (table, typed.words, variables.warnings)
-        mistakes = variables.mistakes
-        var groups = [typed.settings, variables.settings]
-        let named = groups.map { $0.filter { $0.option.name == ConfigOptions.name }.flatMap(\.texts) }
-        for path in (named.first { !$0.isEmpty } ?? []).reversed() {
-            let file = SettingsFile(path, table)
-            groups.append(file.settings)
-            mistakes += file.mistakes
+    /// - Parameter arguments: the arguments after the subcommand's name.
+    init(_ table: OptionTable, arguments: [String], environment: [String: String]) {
+        let variables: SettingVariables = SettingVariables(environment, table)
+        (self.table, commandLine, warnings) = (table, CommandLineSettings(arguments, table), variables.warnings)
+        errors = variables.errors
+        var layers: [[Setting]] = [commandLine.settings, variables.settings]
+        let paths: [[String]] = layers.map { $0.filter { $0.option.name == ConfigOptions.name }.flatMap(\.texts) }
+        for path in (paths.first { !$0.isEmpty } ?? []).reversed() {
+            let file: SettingsFile = SettingsFile(path, table)
+            layers.append(file.settings)
+            errors += file.errors
         }
-        var decided: Set = [ConfigOptions.name]
-        for group in groups {
-            let new = group.filter { !decided.contains($0.option.name) }
-            settings += new
-            decided.formUnion(new.flatMap(\.decided))
+        var overridden: Set<String> = [ConfigOptions.name]
+        for layer in layers {
+            let effective: [Setting] = layer.filter { !overridden.contains($0.option.name) }
+            settings += effective
+            overridden.formUnion(effective.flatMap(\.overriddenNames))
         }
     }
 
-    /// The whole command line.
-    private var words: [String] {
-        [table.name] + settings.filter { $0.source != .commandLine }.flatMap(\.words) + typed
+    /// The command line that is equivalent to the merged settings.
+    private var arguments: [String] {
+        [table.name] + settings.filter { $0.source != .commandLine }.flatMap(\.arguments) + commandLine.arguments
     }
 
-    /// The subcommand with all settings.
+    /// Parses and validates the merged settings.
     ///
-    /// - Throws: `SettingMistakes` if a file or variable is wrong, and ArgumentParser's error if the command line is.
+    /// - Throws: `SettingErrors` if a config file or environment variable is invalid, and ArgumentParser's error if the command line is.
     func command() throws -> any ParsableCommand {
-        guard mistakes.isEmpty else { throw SettingMistakes(mistakes: mistakes) }
+        guard errors.isEmpty else { throw SettingErrors(errors: errors) }
         do {
-            return try RootCommand.parseAsRoot(words)
+            return try RootCommand.parseAsRoot(arguments)
         } catch {
             let message = RootCommand.message(for: error)
             guard let culprit = culprit(message), culprit.source != .commandLine else { throw error }
-            throw SettingMistakes(mistakes: [SettingMistake(source: culprit.source, problem: message)])
+            throw SettingErrors(errors: [SettingError(source: culprit.source, problem: message)])
         }
     }
 
-    /// Looks for all mistakes, and not only for the first one.
+    /// Adds all errors to `errors`, by removing each invalid setting and parsing again.
     ///
-    /// - Parameter review: what else is looked at in a command that ArgumentParser accepts.
-    mutating func findMistakes(_ review: (any ParsableCommand) throws -> Void) {
+    /// - Parameter review: further checks for a command that ArgumentParser accepts.
+    mutating func collectErrors(_ review: (any ParsableCommand) throws -> Void) {
         while true {
             do {
-                try review(try RootCommand.parseAsRoot(words))
+                try review(try RootCommand.parseAsRoot(arguments))
                 return
             } catch {
-                // ArgumentParser takes its time for it, because it makes the whole help too.
+                // This is slow, because ArgumentParser also renders the whole help.
                 let message = RootCommand.message(for: error)
                 let culprit = culprit(message)
-                mistakes.append(SettingMistake(source: culprit?.source, problem: message))
+                errors.append(SettingError(source: culprit?.source, problem: message))
                 guard let culprit, culprit.source != .commandLine else { return }
                 settings.removeAll { $0 == culprit }
             }
         }
     }
 
-    /// The setting that a message is about: the one whose option it names first, or whose value.
+    /// Returns the setting that an error message is about: the first option that it names, or else one whose value it quotes.
     private func culprit(_ message: String) -> Setting? {
         for name in message.matches(of: /--([a-z0-9-]+(?:\.[a-z0-9-]+)*)/).map({ String($0.1) }) {
-            if let setting = settings.first(where: { $0.option.names.contains(name) || $0.option.opposite == name }) {
+            if let setting = settings.first(where: { $0.option.names.contains(name) || $0.option.inverseName == name })
+            {
                 return setting
             }
         }
@@ -80,58 +80,48 @@ struct Settings {
     }
 }
 
-extension Setting {
-    /// Its values as text.
-    var texts: [String] {
-        switch value {
-        case .text(let text), .number(let text): [text]
-        case .boolean: []
-        case .list(let values):
-            values.compactMap { if case .text(let text) = $0 { text } else { nil } }
-        }
-    }
-}
+/// The errors in config files and environment variables.
+struct SettingErrors: Error, CustomStringConvertible {
+    let errors: [SettingError]
 
-/// What is wrong in files and variables.
-struct SettingMistakes: Error, CustomStringConvertible {
-    let mistakes: [SettingMistake]
-
-    var description: String { mistakes.map(\.description).joined(separator: "\n") }
+    var description: String { errors.map(\.description).joined(separator: "\n") }
 }
 
 extension RootCommand {
-    /// Parses the command line, and the settings in files and variables for the subcommands that take them.
+    /// Parses the command line, merged with config files and environment variables if the subcommand reads them.
     ///
-    /// - Throws: as `Settings.command`.
-    static func parse(_ words: [String], environment: [String: String]) throws -> any ParsableCommand {
-        let words: [String] =
-            words.first == NodeCommand.configuration.commandName ? try GethFlags.translate(words) : words
+    /// - Throws: `OptionTableError`, or the errors of `Settings.command`.
+    static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
+        let arguments: [String] =
+            arguments.first == NodeCommand.configuration.commandName ? try GethFlags.translate(arguments) : arguments
         let needsSettings =
             SettingVariables.areSet(in: environment)
-            || words.contains {
+            || arguments.contains {
                 $0.hasPrefix("--\(ConfigOptions.name)") || $0.hasSuffix("=true") || $0.hasSuffix("=false")
             }
-        guard needsSettings, let table = words.first.flatMap({ OptionTable(named: $0) }),
-            !TypedOptions(Array(words.dropFirst()), table).asksForHelp
-        else { return try node(words) ?? parseAsRoot(words) }
-        let settings = Settings(table, typed: Array(words.dropFirst()), environment: environment)
-        let command = Result { try settings.command() }
-        // A node's log has nothing but lines of its format.
-        let node = (try? command.get()) as? NodeCommand
-        let log = node.map { NodeLog(verbosity: $0.verbosity, format: $0.logFormat).logger }
-        for warning in settings.warnings {
-            if let log { log.warning("\(warning)") } else { warn(warning) }
+        guard needsSettings, let name = arguments.first, let table = try OptionTable.named(name),
+            !CommandLineSettings(Array(arguments.dropFirst()), table).requestsHelp
+        else { return try node(arguments) ?? parseAsRoot(arguments) }
+        let settings: Settings = Settings(table, arguments: Array(arguments.dropFirst()), environment: environment)
+        // A node logs the warnings, so that all of its output has the log's format.
+        var log: Logger?
+        defer {
+            for warning in settings.warnings {
+                if let log { log.warning("\(warning)") } else { warn(warning) }
+            }
         }
-        SettingVariables.remove(from: environment)
-        return try command.get()
+        let command: any ParsableCommand = try settings.command()
+        log = (command as? NodeCommand).map { NodeLog(verbosity: $0.verbosity, format: $0.logFormat).logger }
+        SettingVariables.remove(from: environment, table)
+        return command
     }
 
-    /// A valid command line of `node`; nil for all others, whose help and messages need the root.
+    /// A fast path for a valid `node` command line. If it returns nil, the root command parses again and reports any error.
     ///
-    /// ArgumentParser finds a command's options by reflection: four times by way of the root, and twice without it. That is a
-    /// large part of a node's start.
-    private static func node(_ words: [String]) -> NodeCommand? {
-        guard words.first == NodeCommand.configuration.commandName else { return nil }
-        return (try? NodeCommand.parseAsRoot(Array(words.dropFirst()))) as? NodeCommand
+    /// ArgumentParser reflects on a command's options four times through the root command, but only twice directly. Reflection is
+    /// a large part of a node's startup time.
+    private static func node(_ arguments: [String]) -> NodeCommand? {
+        guard arguments.first == NodeCommand.configuration.commandName else { return nil }
+        return (try? NodeCommand.parseAsRoot(Array(arguments.dropFirst()))) as? NodeCommand
     }
 }

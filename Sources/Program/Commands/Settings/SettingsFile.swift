@@ -13,13 +13,13 @@ struct SettingsFile {
     }
 
     private(set) var settings: [Setting] = []
-    private(set) var mistakes: [SettingMistake] = []
+    private(set) var errors: [SettingError] = []
 
     init(_ path: String, _ table: OptionTable) {
         do throws(InputError) {
             read(try InputFile.textBytes(path, .settings), path, table)
         } catch {
-            mistakes = [SettingMistake(source: nil, problem: "\(error)")]
+            errors = [SettingError(source: nil, problem: "\(error)")]
         }
     }
 
@@ -28,37 +28,37 @@ struct SettingsFile {
 
     private mutating func read(_ text: [UInt8], _ path: String, _ table: OptionTable) {
         if let foreign = ForeignConfig(text) {
-            return mistakes.append(SettingMistake(source: nil, problem: foreign.message(path: path)))
+            return errors.append(SettingError(source: nil, problem: foreign.message(path: path)))
         }
         do throws(TOMLError) {
             for entry in try TOMLReader.read(text) {
-                do throws(SettingMistake) {
+                do throws(SettingError) {
                     try add(entry, from: .file(path, line: entry.line), table)
                 } catch {
-                    mistakes.append(error)
+                    errors.append(error)
                 }
             }
         } catch {
             // `http = false` beside `[http]`.
             let option = error.tableWithValue.flatMap { table.entry($0.joined(separator: "."))?.option }
             let advice = option.map { "; write \($0.key) = … instead" } ?? ""
-            mistakes.append(SettingMistake(source: .file(path, line: error.line), problem: error.problem + advice))
+            errors.append(SettingError(source: .file(path, line: error.line), problem: error.problem + advice))
         }
     }
 
     private mutating func add(
         _ entry: TOMLEntry, from source: SettingSource, _ table: OptionTable
-    ) throws(SettingMistake) {
+    ) throws(SettingError) {
         let key = entry.key.joined(separator: ".")
         guard let found = table.entry(key) else {
-            throw SettingMistake(source: source, problem: table.unknown(key, nearest: table.nearestKey(to: key)))
+            throw SettingError(source: source, problem: table.unknown(key, nearest: table.nearestKey(to: key)))
         }
         guard found.option.name != ConfigOptions.name else {
-            throw SettingMistake(
+            throw SettingError(
                 source: source, problem: "a config file can't include another one; pass --config once per file")
         }
         if let earlier = settings.first(where: { $0.option == found.option }) {
-            throw SettingMistake(source: source, problem: "\(key) is the same option as the one at \(earlier.source)")
+            throw SettingError(source: source, problem: "\(key) is the same option as the one at \(earlier.source)")
         }
         settings.append(try Setting(found, entry.value, as: key, from: source))
     }

@@ -35,18 +35,18 @@ enum SettingsText {
         return text
     }
 
-    private static func line(_ option: ProgramOption, _ settings: Settings) -> String? {
+    private static func line(_ option: OptionDefinition, _ settings: Settings) -> String? {
         let given = settings.settings.filter { $0.option == option }
         guard let setting = given.first else { return option.defaultText.map { "#\(option.key) = \($0)" } }
         // What was typed several times is one list here, or else the last one counts.
         let value =
-            option.isRepeating && given.count > 1 ? .list(given.map(\.value)) : given.last?.value ?? setting.value
+            option.isRepeated && given.count > 1 ? .list(given.map(\.value)) : given.last?.value ?? setting.value
         let assignment = option.isSecret ? "#\(option.key) is set, and hidden here" : "\(option.key) = \(value.literal)"
         return assignment.padding(to: 40) + " # \(setting.source)"
     }
 
-    private static func sections(_ options: [ProgramOption]) -> [(title: String, options: [ProgramOption])] {
-        var sections: [(title: String, options: [ProgramOption])] = []
+    private static func sections(_ options: [OptionDefinition]) -> [(title: String, options: [OptionDefinition])] {
+        var sections: [(title: String, options: [OptionDefinition])] = []
         for option in options where option.name != ConfigOptions.name {
             let title = option.section ?? "Other options"
             if let index = sections.firstIndex(where: { $0.title == title }) {
@@ -59,16 +59,21 @@ enum SettingsText {
     }
 }
 
-extension ProgramOption {
-    /// The default as it would be in a file; nil if it depends on something.
+extension OptionDefinition {
+    /// The default in TOML, or nil if there is no fixed default.
     fileprivate var defaultText: String? {
-        if isFlag { return "\(defaultValue == "--\(name)")" }
-        return defaultValue.map { isList ? TOMLValue.list([.text($0)]).literal : TOMLValue.text($0).literal }
+        switch kind {
+        case .flag(let isOn, _): "\(isOn)"
+        case .single(let text): text.map { TOMLValue.text($0).literal }
+        case .commaSeparated(let text), .repeated(let text): text.map { TOMLValue.list([.text($0)]).literal }
+        }
     }
 
-    /// The default, or what the value is.
+    /// The default in TOML, or else a placeholder.
     fileprivate var example: String {
-        defaultText ?? (isList ? "[\"<\(valueName.prefix { $0 != "," })>\"]" : "\"<\(valueName)>\"")
+        if let defaultText { return defaultText }
+        if case .single = kind { return "\"<\(valueName)>\"" }
+        return "[\"<\(valueName.prefix { $0 != "," })>\"]"
     }
 }
 

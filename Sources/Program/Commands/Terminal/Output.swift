@@ -40,7 +40,7 @@ extension RootCommand {
             } else {
                 try command.run()
             }
-        } catch let error as SettingMistakes {
+        } catch let error as SettingErrors {
             OutputDescriptor.standardError.writeLine("\(error)")
             // As for a wrong option on the command line.
             Foundation.exit(ExitCode.validationFailure.rawValue)
