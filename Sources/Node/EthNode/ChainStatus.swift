@@ -1,4 +1,5 @@
 package import Chain
+import Consensus
 public import DevP2P
 public import Gossip
 public import NodeCore
@@ -99,7 +100,7 @@ extension EthNode {
     /// - Complexity: O(peers + arrivals). There are at most 1,024 arrivals.
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
-        snapshot.finalized = chain.finality.finalized
+        snapshot.finalized = chain.tip.finality.finalized
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }

@@ -45,15 +45,15 @@ extension EthNode {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
         let isExecuted: Bool = work.isExecuted(postponesDownloads: postponed.downloads)
+        let executor: (any BlockExecutor)? = chain.state.isFetched || !isExecuted ? nil : configuration.executor
+        var importer: ChainImporter = node.importer(executor: executor)
+        importer.mayLeaveState = configuration.trust != nil
+        var updater: ChainUpdater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)
+        updater.transactions = transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool)
+        (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
         let job = ChainJob(
-            store: node.store, genesis: configuration.genesis, networkID: configuration.networkID, rules: node.rules,
-            forkChoice: node.forkChoice, executor: chain.state.isFetched || !isExecuted ? nil : configuration.executor,
-            isTrusting: configuration.trust != nil, targetGasLimit: configuration.chosenGasLimit,
-            takesBlobs: configuration.buildsWithBlobs, head: chain.head,
-            transactions: transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool),
-            executions: chain.executions,
-            keptState: chain.keptState, sideState: chain.side?.state, senders: transactions.senders,
-            unreadSenders: transactions.local.parked.unreadAddresses, now: node.unixTime)
+            updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
+            senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses)
         node.run(work.name) { .chain(job.run(work)) }
     }
 
@@ -71,15 +71,14 @@ extension EthNode {
         chain.activity.note(work, result, node)
         chain.badBlocks.note(work, result)
         if let gaps = result.gaps { following.gaps = gaps }
-        if let finality = result.finality { chain.finality = finality }
-        if let execution = result.execution { chain.keep(execution) }
-        chain.keep(result.outcome.state, after: work)
+        let former: UInt64 = chain.head.number
+        chain.tip.apply(result.update, invalidatesState: work.invalidatesState)
         let newHead = result.outcome.newHead
         if let end = result.stateEnd, let why = chain.state.ended(end) { node.emit(.stateStopped(why)) }
         chain.state.chainChanged(
-            result.state, head: newHead ?? chain.head, isNew: newHead != nil,
+            result.state, head: chain.head, isNew: newHead != nil,
             isReorganized: result.outcome.droppedBlocks > 0)
-        if let newHead { headMoved(to: newHead, by: work, result) }
+        if let newHead { headMoved(from: former, to: newHead, by: work, result) }
         switch work {
         case .download(let id, let blocks):
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
@@ -96,7 +95,7 @@ extension EthNode {
             }
         case .request(let request, let requester):
             if case .insert = request { chain.state.recordsStored() }
-            if let response = result.response { completed(response, for: requester, result) }
+            if let response = result.update.response { completed(response, for: requester, result) }
         case .change(_, let receiver): changed(result, for: receiver)
         case .state: stateMoved(result)
         case .openState:
@@ -118,10 +117,10 @@ extension EthNode {
         }
     }
 
-    private mutating func headMoved(to head: ChainHead, by work: ChainQueue.Work, _ result: ChainJobResult) {
+    private mutating func headMoved(
+        from former: UInt64, to head: ChainHead, by work: ChainQueue.Work, _ result: ChainJobResult
+    ) {
         let before = node.hosts.eth.capability.chain.recordEntry
-        let former = chain.head.number
-        chain.setHead(head)
         node.hosts.eth.capability.chain.head = head
         node.ask(.candidateFilter(node.candidateFilter))
         // The fork id in the node's record changes a few times in a chain's life.
@@ -179,6 +178,14 @@ extension ChainQueue.Work {
         case .download, .trusted: !postponesDownloads
         case .headers: false
         case .pushed, .request, .state, .openState, .change, .closeGap: true
+        }
+    }
+
+    /// Whether the work makes the cached state after the last imported block unusable.
+    fileprivate var invalidatesState: Bool {
+        switch self {
+        case .state, .openState, .change, .headers: true
+        case .download, .trusted, .pushed, .request, .closeGap: false
         }
     }
 

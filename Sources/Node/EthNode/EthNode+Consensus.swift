@@ -14,27 +14,13 @@ extension EthNode {
     ///
     /// - Returns: whether there were changes or requests.
     mutating func settleConsensus() -> Bool {
-        let hasChanged = showChain()
+        node.showTransactions(transactions.pool)
+        let isSyncing: Bool = isSyncing
+        let hasChanged: Bool = node.hosts.consensus.updateView(to: chain.tip, isSyncing: isSyncing)
         if hasChanged { node.tellConsensus(.chainChanged, transactions.pool) }
         let requests = node.hosts.consensus.takeRequests()
         for request in requests { handle(request, from: .driver) }
         return hasChanged || !requests.isEmpty
-    }
-
-    /// - Returns: whether `chainChanged` must be called.
-    private mutating func showChain() -> Bool {
-        node.showTransactions(transactions.pool)
-        let isSyncing = isSyncing
-        let port = node.hosts.consensus.chain
-        let hasChanged =
-            port.head.hash != chain.head.hash || port.isSyncing != isSyncing
-            || port.finalized?.hash != chain.finality.finalized?.hash || port.safe?.hash != chain.finality.safe?.hash
-        guard hasChanged else { return false }
-        node.hosts.consensus.chain.head = chain.head
-        node.hosts.consensus.chain.isSyncing = isSyncing
-        node.hosts.consensus.chain.safe = chain.finality.safe
-        node.hosts.consensus.chain.finalized = chain.finality.finalized
-        return true
     }
 
     /// Carries out a command of the program that runs the node.

@@ -36,14 +36,13 @@ struct ChainContext: Sendable {
 
     var rules: any ConsensusRules { configuration.rules }
 
-    /// For jobs that ask the rules, with what the driver has told them. It executes nothing.
-    var importer: ChainImporter {
-        var importer = ChainImporter(chain: store, config: configuration.genesis.config, rules: rules, executor: nil)
-        importer.forkChoice = forkChoice
+    /// Returns an importer with the consensus engine's current fork choice. Without an executor it executes nothing.
+    func importer(executor: (any BlockExecutor)? = nil) -> ChainImporter {
+        var importer = ChainImporter(
+            chain: store, config: configuration.genesis.config, rules: rules, executor: executor)
+        importer.forkChoice = hosts.consensus.chain.forkChoice
         return importer
     }
-
-    var forkChoice: ForkChoice { hosts.consensus.chain.forkChoice }
 
     /// The head of the chain, as peers are told.
     var head: ChainHead { hosts.eth.capability.chain.head }

@@ -22,6 +22,23 @@ package protocol ConsensusHosting: CapabilityHosting {
     mutating func take(_ news: ConsensusNews, _ node: inout HostContext<any Sendable>)
 }
 
+extension ConsensusHosting {
+    /// Updates the engine's view of the chain.
+    ///
+    /// - Returns: whether the view has changed. The caller must then send `chainChanged`.
+    package mutating func updateView(to tip: ChainTip, isSyncing: Bool) -> Bool {
+        var port: ChainPort = chain
+        guard
+            port.head.hash != tip.head.hash || port.isSyncing != isSyncing
+                || port.finalized?.hash != tip.finality.finalized?.hash || port.safe?.hash != tip.finality.safe?.hash
+        else { return false }
+        (port.head, port.isSyncing) = (tip.head, isSyncing)
+        (port.safe, port.finalized) = (tip.finality.safe, tip.finality.finalized)
+        chain = port
+        return true
+    }
+}
+
 extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
     package var chain: ChainPort {
         get { capability.chain }

@@ -16,7 +16,7 @@ struct BadBlocks: Sendable {
     /// Keeps the block that has made some work fail, if it did.
     mutating func note(_ work: ChainQueue.Work, _ result: ChainJobResult) {
         if let chain = result.invalidChain { chains = chains.suffix(Self.maxCount - 1) + [chain] }
-        let error = result.outcome.failure?.error ?? result.response?.insertion
+        let error = result.outcome.failure?.error ?? result.update.response?.insertion
         guard let error, case .sender = error.cause, let block = work.block(error.hash) ?? result.badBlock,
             !blocks.contains(where: { $0.hash == error.hash })
         else { return }

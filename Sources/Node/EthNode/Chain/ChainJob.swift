@@ -10,43 +10,22 @@ import SansIO
 import Storage
 import Sync
 
-/// One change of the chain, for a worker thread: it imports blocks or carries out a request of the consensus, then
+/// One operation on the chain, for a worker thread. It imports blocks or performs a request of the consensus engine, then
 /// reads the data that the node needs next.
 struct ChainJob: Sendable {
-    let store: ChainStore
+    let updater: ChainUpdater
     let genesis: Genesis
     let networkID: UInt64
-    let rules: any ConsensusRules
-    let forkChoice: ForkChoice
-    let executor: (any BlockExecutor)?
-    /// Whether a trusted source decides on the chain.
-    let isTrusting: Bool
-    /// Nil for the default.
-    let targetGasLimit: UInt64?
-    /// Whether new blocks may have blob transactions.
-    let takesBlobs: Bool
-    let head: ChainHead
-    /// The transactions of the pool that are needed: for a new block the best ones, for other blocks those that they
-    /// include, because their senders are known.
-    let transactions: [RecoveredTransaction]
-    /// The results of executing blocks that were built or judged on this head.
-    let executions: [BlockExecution]
-    /// The state after the last imported block.
-    let keptState: KeptState?
-    let sideState: KeptState?
     /// The senders whose accounts the pool needs after a new head, in no defined order.
     let senders: [Address]
     /// Those of them whose accounts must be read even if the new block hasn't changed them.
     let unreadSenders: [Address]
-    let now: Instant
 
-    private var config: ChainConfig { genesis.config }
-
-    var importer: ChainImporter {
-        var importer = ChainImporter(chain: store, config: config, rules: rules, executor: executor)
-        (importer.forkChoice, importer.mayLeaveState) = (forkChoice, isTrusting)
-        return importer
-    }
+    var importer: ChainImporter { updater.importer }
+    var store: ChainStore { importer.chain }
+    var head: ChainHead { updater.tip.head }
+    var now: Instant { updater.now }
+    private var executor: (any BlockExecutor)? { importer.executor }
 
     func run(_ work: ChainQueue.Work) -> ChainJobResult {
         var result = ChainJobResult()
@@ -54,38 +33,34 @@ struct ChainJob: Sendable {
         // The downloader has checked the bodies against the headers.
         case .download(_, let blocks):
             var known = ImportKnowledge.checkedBodies
-            known.state = keptState
-            result.outcome = importer.importBlocks(blocks, known: known, now: now)
+            known.state = updater.tip.keptState
+            result.update = updater.importBlocks(blocks, known: known)
         case .headers(_, let headers):
-            result.outcome = importer.importHeaders(headers, now: now)
+            result.update = ChainUpdate(importer.importHeaders(headers, now: now), in: store)
         case .trusted(let stretch, let top):
-            result.outcome = importer.follow(stretch, now: now)
+            result.update = ChainUpdate(importer.follow(stretch, now: now), in: store)
             noteInvalidBlock(below: top, &result)
         case .closeGap(let numbers): closeGap(numbers, &result)
         case .pushed(let checked):
-            var known = known
+            var known = updater.known
             known.hasCheckedBodies = true
             if let verified = checked.verified { known.headers[checked.block.hash] = verified }
-            result.outcome = importer.importBlocks([checked.block], known: known, now: now)
-        case .request(let request, _): carryOut(request, &result)
+            result.update = updater.importBlocks([checked.block], known: known)
+        case .request(let request, _): result.update = updater.perform(request)
         case .openState(let task): result.opened = task.run(on: store)
         case .change(let change, _): make(change, &result)
         case .state:
             let advance = importer.advanceState(now: now)
-            (result.outcome, result.stateEnd) = (advance.outcome, advance.end)
+            (result.update, result.stateEnd) = (ChainUpdate(advance.outcome, in: store), advance.end)
             noteInvalidBlock(below: BlockID(number: head.number, hash: head.hash), &result)
             if advance.end == .waiting, executor != nil, let block = advance.block {
                 result.lacking = (try? blocksWithoutBodies(after: block.number)) ?? []
             }
         }
         result.state = (try? store.stateHead())?.block
-        if isTrusting || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
+        if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)
-        }
-        if result.outcome.newHead != nil || result.hasDeclared {
-            // After an error, the node keeps what it knows.
-            result.finality = try? Finalities(safe: store.newest(.safe), finalized: store.newest(.finalized))
         }
         return result
     }
@@ -96,7 +71,7 @@ struct ChainJob: Sendable {
             result.gaps = try ChainHistory(store).gaps()
         } catch {
             let failure: ImportError = ImportError(number: numbers.upperBound - 1, hash: .zero, reason: .storage(error))
-            result.outcome.failure = ImportFailure(index: 0, error: failure)
+            result.update.outcome.failure = ImportFailure(index: 0, error: failure)
         }
     }
 
@@ -120,78 +95,6 @@ struct ChainJob: Sendable {
             }
         }
         return blocks
-    }
-
-    private var known: ImportKnowledge {
-        var known = ImportKnowledge()
-        known.executions = executions
-        (known.state, known.sideState) = (keptState, sideState)
-        known.senders = Dictionary(transactions.map { ($0.transaction.hash, $0.sender) }) { first, _ in first }
-        return known
-    }
-
-    private func carryOut(_ request: ChainRequest, _ result: inout ChainJobResult) {
-        switch request {
-        case .build(let draft): build(draft, &result)
-        case .judge(let block):
-            do throws(ImportError.Reason) {
-                result.execution = try importer.judge(block, known: known)
-                result.response = .judged(block, nil)
-            } catch {
-                result.response = .judged(block, ImportError(number: block.number, hash: block.hash, reason: error))
-            }
-        case .commit(let block):
-            result.outcome = importer.importBlocks([block], known: known, durable: true, now: now)
-            result.response = .committed(block, result.outcome.failure?.error)
-        case .insert(let handed): insert(handed, &result)
-        case .setHead(let hash):
-            result.outcome = importer.setHead(hash, now: now)
-            result.response = .headSet(hash, result.outcome.failure?.error)
-        case .declare(let finality, let hash):
-            do throws(ImportError.Reason) {
-                try importer.declare(finality, hash)
-                result.hasDeclared = true
-                result.response = .declared(finality, hash, nil)
-            } catch {
-                result.response = .declared(finality, hash, ImportError(number: 0, hash: hash, reason: error))
-            }
-        case .reportFailure: break
-        }
-    }
-
-    private func insert(_ handed: HandedBlock, _ result: inout ChainJobResult) {
-        let block = handed.block
-        result.outcome = importer.insert(block, known: known, now: now)
-        let error = result.outcome.failure?.error
-        if error == nil, let accessList = handed.accessList {
-            var batch = WriteBatch()
-            batch.put(accessList: accessList, number: block.number, hash: block.hash)
-            // If this fails, the list is downloaded.
-            try? store.store.write(batch, durable: false)
-        }
-        let isVerified = executor != nil && error == nil && (try? store.hasReachedState(after: block.hash)) ?? false
-        result.response = .inserted(block, isVerified: isVerified, error)
-    }
-
-    private func build(_ draft: BlockDraft, _ result: inout ChainJobResult) {
-        do throws(BuildError) {
-            guard let executor else { throw .execution(.notExecuting) }
-            var builder = BlockBuilder(chain: store, config: config, executor: executor, chosenGasLimit: targetGasLimit)
-            builder.takesBlobs = takesBlobs
-            builder.transactionTime = max(.seconds(1), .seconds(Int64(clamping: rules.period ?? 0)) / 2)
-            let parent: ChainHead?
-            do throws(StorageError) {
-                parent = draft.parent == head.hash ? head : try store.head(draft.parent)
-            } catch {
-                throw .execution(.storage(error))
-            }
-            guard let parent else { throw .unknownParent }
-            let built = try builder.build(on: parent, transactions: transactions, draft: draft)
-            result.execution = built.execution
-            result.response = .built(built, draft)
-        } catch {
-            result.response = .notBuilt(error, draft)
-        }
     }
 
     /// The accounts of up to this many senders are read after each block, whatever it has changed.
@@ -218,14 +121,7 @@ struct ChainJob: Sendable {
 
 /// The result of a `ChainJob`.
 struct ChainJobResult: Sendable {
-    var outcome = ImportOutcome()
-    /// The response to a request of the consensus.
-    var response: ChainResponse?
-    /// The result of executing a block that was built or judged.
-    var execution: BlockExecution?
-    /// Nil if it can't have changed.
-    var finality: Finalities?
-    var hasDeclared = false
+    var update: ChainUpdate = ChainUpdate()
     var accounts: [Address: PoolAccount] = [:]
     /// The block after which the state is now; nil if there is none.
     var state: BlockID?
@@ -244,10 +140,6 @@ struct ChainJobResult: Sendable {
     /// A stored block that has turned out to be invalid, and the chain that builds on it.
     var badBlock: Block?
     var invalidChain: InvalidChain?
-}
 
-/// The newest blocks that were declared safe and finalized.
-struct Finalities: Sendable {
-    var safe: ChainHead?
-    var finalized: ChainHead?
+    var outcome: ImportOutcome { update.outcome }
 }

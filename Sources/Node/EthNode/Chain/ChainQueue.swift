@@ -43,19 +43,12 @@ struct ChainQueue: Sendable {
     }
 
     private static let maxRequests = 64
-    /// The maximum number of results kept for blocks that were built or judged but not committed: the proposals of a
-    /// few rounds.
-    private static let maxExecutions = 4
-    /// After this many jobs, about 64 slots, an unused side state is released, with its snapshot of the database.
-    private static let maxSideAge: Int = 256
 
     private static let limits = TurnQueue<ConnectionID, CheckedBlock>.Limits(
         maxCount: 64, maxBytes: 64 << 20, shareCount: 16, shareBytes: 16 << 20)
 
     let store: ChainStore
-    private(set) var head: ChainHead
-    /// The newest blocks that the consensus has declared safe and finalized.
-    var finality: Finalities
+    var tip: ChainTip
     var state: StateCatchUp
     /// Whether the last work was on the state.
     private var wasState = false
@@ -66,12 +59,6 @@ struct ChainQueue: Sendable {
     private(set) var running: Work?
     /// The node's own work: at most one download, and requests of the consensus.
     private var own = Deque<Work>()
-    /// The results of executing blocks on the head that weren't stored.
-    private(set) var executions: [BlockExecution] = []
-    /// The state after the last imported block.
-    private(set) var keptState: KeptState?
-    /// The state after the last block on a side branch, and the number of jobs since that block.
-    private(set) var side: (state: KeptState, age: Int)?
     private var pushed = TurnQueue<ConnectionID, CheckedBlock>(limits: Self.limits)
     private var delayed = DelayedBlocks()
     /// The hashes of peers' blocks that are queued, delayed or being imported.
@@ -79,11 +66,12 @@ struct ChainQueue: Sendable {
 
     init(_ store: ChainStore, head: ChainHead, finality: Finalities) {
         self.store = store
-        self.head = head
-        self.finality = finality
+        tip = ChainTip(head: head, finality: finality)
         // If this can't be read, the first work on the state fails with the reason.
         state = StateCatchUp((try? store.stateHead())?.block, head: head)
     }
+
+    var head: ChainHead { tip.head }
 
     /// Whether a block with a checked body waits for its import, or is being imported.
     func isPending(_ hash: Hash32) -> Bool { pending.contains(hash) }
@@ -128,27 +116,6 @@ struct ChainQueue: Sendable {
             return true
         }
         return users
-    }
-
-    /// Keeps the result of executing a block on the head until the head changes.
-    mutating func keep(_ execution: BlockExecution) {
-        executions.append(execution)
-        if executions.count > Self.maxExecutions { executions.removeFirst() }
-    }
-
-    /// Keeps the state for the next import. Work that has imported nothing leaves it as it is, unless it changes the state itself.
-    mutating func keep(_ state: KeptState?, after work: Work) {
-        if let state, state.isPinned { return side = (state, 0) }
-        side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
-        switch work {
-        case .state, .openState, .change, .headers: keptState = nil
-        case .download, .trusted, .pushed, .request, .closeGap: if let state { keptState = state }
-        }
-    }
-
-    mutating func setHead(_ head: ChainHead) {
-        self.head = head
-        executions = []
     }
 
     /// - Returns: the blocks that were dropped because the queue is full. The downloader fetches them if they are

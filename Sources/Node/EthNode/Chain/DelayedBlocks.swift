@@ -8,7 +8,7 @@ import SansIO
 /// peer. So an attacker can't fill the memory, or displace the blocks of others. The blocks of a peer stay when it
 /// disconnects: copies from other peers were ignored in the meantime, so otherwise a peer could make a valid block
 /// disappear.
-struct DelayedBlocks: Sendable {
+package struct DelayedBlocks: Sendable {
     private struct Entry: Sendable {
         let until: Instant
         let checked: CheckedBlock
@@ -17,7 +17,7 @@ struct DelayedBlocks: Sendable {
 
     /// The maximum delay (go-ethereum's `allowedFutureBlockTime` before the merge). If a timestamp is further ahead,
     /// a clock is wrong, and the downloader fetches the block later.
-    static let longest = Duration.seconds(15)
+    package static let longest: Duration = .seconds(15)
     private static let maxCount = 32
     private static let maxBytes = 8 << 20
     private static let shareCount = 16

@@ -20,8 +20,10 @@ extension ChainJob {
             guard let head else { throw .stateNotKept(.zero) }
             result.change = .success(head)
             if head.hash != self.head.hash {
-                result.outcome.newHead = head
-                result.outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
+                var outcome: ImportOutcome = ImportOutcome()
+                outcome.newHead = head
+                outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
+                result.update = ChainUpdate(outcome, in: store)
             }
             // Whatever has changed, the state is that of the head.
             result.stateEnd = .atHead

@@ -24,8 +24,8 @@ extension EthNode {
 
     /// A change is made. `headMoved` was called if the head is another one.
     mutating func changed(_ result: ChainJobResult, for receiver: ChainQueue.ChangeReceiver) {
-        // What was executed on the former state isn't right any more, though the head may be the same.
-        chain.setHead(chain.head)
+        // Cached results belong to the previous state, even if the head is the same.
+        chain.tip.discardExecutions()
         if result.outcome.newHead == nil { transactions.headMoved(result, &node) }
         node.reply(result.change, to: receiver)
     }

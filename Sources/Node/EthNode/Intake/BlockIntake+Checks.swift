@@ -22,7 +22,7 @@ extension BlockIntake {
     mutating func beginChecks(_ chain: ChainQueue, _ node: inout ChainContext) {
         while let block = begin() {
             let check = BlockCheck(
-                importer: node.importer, head: node.head, block: block,
+                importer: node.importer(), head: node.head, block: block,
                 isPending: chain.isPending(block.hash), now: node.unixTime)
             node.run("check a block") { .blockCheck(check.run()) }
         }
@@ -31,7 +31,7 @@ extension BlockIntake {
     /// Checks the headers of large compact blocks before these are assembled, which takes longer.
     func checkHeaders(of hash: Hash32, _ node: inout ChainContext) {
         for (header, sender) in node.hosts.blocks.capability.headersToCheck(of: hash) {
-            let check = HeaderCheck(header, hash: hash, head: node.head, importer: node.importer, now: node.unixTime)
+            let check = HeaderCheck(header, hash: hash, head: node.head, importer: node.importer(), now: node.unixTime)
             let source = BlockSource(peer: sender, path: .gossip)
             node.run("check a header") {
                 let verdict = Result { () throws(ImportError) in try check.run() }

@@ -143,12 +143,9 @@ package final class Replica {
 
     func tell(_ news: ConsensusNews) { with(Fingerprint("chain")) { $0.take(news, &$1) } }
 
-    /// Changes the driver's view of the chain, and tells it.
-    func show(_ change: (inout ChainPort) -> Void) {
-        guard var port = host?.chain else { return }
-        change(&port)
-        host?.chain = port
-        tell(.chainChanged)
+    /// Updates the engine's view of the chain, and notifies the engine if the view has changed.
+    func updateView(to tip: ChainTip, isSyncing: Bool) {
+        if host?.updateView(to: tip, isSyncing: isSyncing) == true { tell(.chainChanged) }
     }
 
     private func with(

@@ -9,7 +9,10 @@ import SansIO
 import Simulator
 package import Storage
 
-/// The chain of an instance. Like that of a node, it does one thing at a time: a request of the driver, or blocks of others.
+/// The chain of a replica. It runs one operation at a time with the node's `ChainUpdater`, and reports the results to the observer.
+///
+/// Only the scheduling and the block download are models. Work runs in arrival order, and missing ancestors are read from the
+/// sender's store.
 package final class ReplicaChain {
     private enum Work {
         case request(ChainRequest)
@@ -19,28 +22,26 @@ package final class ReplicaChain {
     }
 
     package private(set) var store = ChainStore(MemoryStore())
-    package private(set) var head = ChainPort().head
-    private(set) var safe: ChainHead?
-    private(set) var finalized: ChainHead?
     /// No work ends before this moment.
     var stalled = Instant(nanoseconds: 0)
 
     private unowned let replica: Replica
     private var importer: ChainImporter?
     private var queue = Deque<Work>()
-    /// The results of executing the last blocks that were built or judged.
-    private var known = ImportKnowledge()
+    private var tip: ChainTip = ChainTip(head: ChainPort().head, finality: Finalities())
     /// The blocks that it has, and those that are on their way to it.
     private var expected: Set<Hash32> = []
 
     /// A node that lacks more blocks than this says that it syncs.
     private static let maxUnnoticedLag = 2
-    /// How long a node keeps a block that is ahead of its clock.
-    private static let maxDelay = Duration.seconds(15)
 
     init(of replica: Replica) { self.replica = replica }
 
-    /// Reads what the disk has kept.
+    package var head: ChainHead { tip.head }
+    var safe: ChainHead? { tip.finality.safe }
+    var finalized: ChainHead? { tip.finality.finalized }
+
+    /// Opens the chain on the replica's disk, and returns a host for the engine; nil if the disk can't be read.
     func open(for driver: any ConsensusDriver) -> (any ConsensusHosting)? {
         let genesis = replica.network.committee.genesis
         store = ChainStore(replica.disk)
@@ -49,8 +50,8 @@ package final class ReplicaChain {
         else { return nil }
         importer = ChainImporter(
             chain: store, config: genesis.config, rules: driver.rules, executor: TransferExecutor())
-        (self.head, expected, known) = (head, [head.hash], ImportKnowledge())
-        readFinalities()
+        tip = ChainTip(head: head, finality: Finalities(safe: host.chain.safe, finalized: host.chain.finalized))
+        expected = [head.hash]
         queue.removeAll()
         return host
     }
@@ -85,10 +86,11 @@ package final class ReplicaChain {
                 return
             }
             importer.forkChoice = port.forkChoice
+            let updater: ChainUpdater = ChainUpdater(importer: importer, tip: self.tip, now: self.replica.unixTime)
             switch work {
-            case .request(let request): self.carryOut(request, importer)
-            case .pushed(let block, let source): self.check(block, source, importer)
-            case .fetched(let blocks, let source): self.add(blocks, source, importer)
+            case .request(let request): self.perform(request, updater)
+            case .pushed(let block, let source): self.check(block, source, updater)
+            case .fetched(let blocks, let source): self.add(blocks, source, updater)
             }
             self.queue.removeFirst()
             if !self.queue.isEmpty { self.scheduleFirst() }
@@ -97,75 +99,37 @@ package final class ReplicaChain {
 
     // MARK: Requests
 
-    private func carryOut(_ request: ChainRequest, _ importer: ChainImporter) {
-        let now = replica.unixTime
-        let response: ChainResponse
-        switch request {
-        case .build(let draft): response = build(draft, importer)
-        case .judge(let block):
-            do throws(ImportError.Reason) {
-                keep(try importer.judge(block, known: known))
-                response = .judged(block, nil)
-            } catch {
-                response = .judged(block, ImportError(number: block.number, hash: block.hash, reason: error))
-            }
-        case .commit(let block):
-            let outcome = importer.importBlocks([block], known: known, durable: true, now: now)
-            imported([block], outcome, from: nil)
-            response = .committed(block, outcome.failure?.error)
-        case .insert(let handed):
-            let outcome = importer.insert(handed.block, known: known, now: now)
-            response = .inserted(handed.block, isVerified: outcome.failure == nil, outcome.failure?.error)
-        case .setHead(let hash):
-            let outcome = importer.setHead(hash, now: now)
-            if let head = outcome.newHead { moved(to: head, outcome) }
-            response = .headSet(hash, outcome.failure?.error)
-        case .declare(let finality, let hash):
-            // The driver holds it to be final, whatever the chain answers.
-            if finality == .finalized, let block = try? store.head(hash) { replica.observe(.finalized(block)) }
-            do throws(ImportError.Reason) {
-                try importer.declare(finality, hash)
-                readFinalities()
-                response = .declared(finality, hash, nil)
-            } catch {
-                response = .declared(finality, hash, ImportError(number: 0, hash: hash, reason: error))
-            }
-        case .reportFailure: return
+    private func perform(_ request: ChainRequest, _ updater: ChainUpdater) {
+        var updater: ChainUpdater = updater
+        if case .build = request { updater.targetGasLimit = replica.network.nextGasLimit() }
+        // The engine regards the block as final, even if the chain rejects the declaration.
+        if case .declare(.finalized, let hash) = request, let block = try? store.head(hash) {
+            replica.observe(.finalized(block))
         }
-        if case .committed(_, let error?) = response { replica.observe(.complained("it can't commit \(error)")) }
-        // In the order of a node: the driver hears the response first.
+        let update: ChainUpdate = updater.perform(request)
+        guard let response = update.response else { return }
+        if case .commit(let block) = request { imported([block], update, from: nil) } else { apply(update) }
+        switch response {
+        case .built(let built, _): replica.observe(.built(built.block))
+        case .notBuilt(let error, _): replica.observe(.complained("no block is built: \(error)"))
+        case .committed(_, let error?): replica.observe(.complained("it can't commit \(error)"))
+        case .committed, .judged, .inserted, .headSet, .declared: break
+        }
+        // As in a node, the response precedes `chainChanged`.
         replica.tell(.responded(response))
-        show(isSyncing: replica.host?.chain.isSyncing ?? false)
+        replica.updateView(to: tip, isSyncing: replica.host?.chain.isSyncing ?? false)
     }
-
-    private func build(_ draft: BlockDraft, _ importer: ChainImporter) -> ChainResponse {
-        let builder = BlockBuilder(
-            chain: store, config: importer.config, executor: TransferExecutor(),
-            targetGasLimit: replica.network.nextGasLimit())
-        do throws(BuildError) {
-            guard let parent = try? store.head(draft.parent) else { throw .unknownParent }
-            let built = try builder.build(on: parent, transactions: [], draft: draft)
-            keep(built.execution)
-            replica.observe(.built(built.block))
-            return .built(built, draft)
-        } catch {
-            replica.observe(.complained("no block is built: \(error)"))
-            return .notBuilt(error, draft)
-        }
-    }
-
-    private func keep(_ execution: BlockExecution) { known.executions = known.executions.suffix(1) + [execution] }
 
     // MARK: Blocks of others
 
-    private func check(_ block: Block, _ source: Transmission, _ importer: ChainImporter) {
+    private func check(_ block: Block, _ source: Transmission, _ updater: ChainUpdater) {
         guard (try? store.contains(block.hash)) == false else { return expect(block.hash) }
         var blocks = [block]
         while let parent = blocks.last?.header.parentHash, (try? store.contains(parent)) == false {
             // A node asks the rules about an orphan. Whatever they say, it learns of the sender's head.
             if blocks.count == 1 {
                 _ = try? HeaderCheck(
-                    block.header, hash: block.hash, head: head, importer: importer, now: replica.unixTime
+                    block.header, hash: block.hash, head: head, importer: updater.importer, now: updater.now
                 ).run()
             }
             guard let ancestor = try? source.sender.chain.store.block(parent) else {
@@ -174,17 +138,17 @@ package final class ReplicaChain {
             }
             blocks.append(ancestor)
         }
-        guard blocks.count > Self.maxUnnoticedLag else { return add(blocks.reversed(), source, importer) }
+        guard blocks.count > Self.maxUnnoticedLag else { return add(blocks.reversed(), source, updater) }
         enqueue(.fetched(blocks.reversed(), source))
-        show(isSyncing: true)
+        replica.updateView(to: tip, isSyncing: true)
     }
 
-    private func add(_ blocks: [Block], _ source: Transmission, _ importer: ChainImporter) {
-        let outcome = importer.importBlocks(blocks, known: known, now: replica.unixTime)
-        imported(blocks, outcome, from: source)
-        if let error = outcome.failure?.error, let last = blocks.last {
+    private func add(_ blocks: [Block], _ source: Transmission, _ updater: ChainUpdater) {
+        let update: ChainUpdate = updater.importBlocks(blocks, known: updater.known)
+        imported(blocks, update, from: source)
+        if let error = update.outcome.failure?.error, let last = blocks.last {
             switch error.cause {
-            case .clock(let due) where due - replica.unixTime <= Self.maxDelay:
+            case .clock(let due) where due - replica.unixTime <= DelayedBlocks.longest:
                 replica.at(replica.wall.moment(of: due)) { self.received(last, source) }
             case .sender where source.forgery == nil:
                 replica.observe(.blamed(source.sender, "for \(error)"))
@@ -192,36 +156,26 @@ package final class ReplicaChain {
             default: expected.remove(last.hash)
             }
         }
-        show(isSyncing: false)
+        replica.updateView(to: tip, isSyncing: false)
     }
 
-    private func imported(_ blocks: [Block], _ outcome: ImportOutcome, from source: Transmission?) {
+    private func imported(_ blocks: [Block], _ update: ChainUpdate, from source: Transmission?) {
+        let outcome: ImportOutcome = update.outcome
         let isFinalAtOnce = importer?.rules.isFinalAtOnce ?? false
+        // The observer compares new blocks with the previous tip, so they are reported before the update is applied.
         for block in outcome.imported.dropFirst(outcome.knownCount) {
             expect(block.hash)
             replica.observe(.stored(block, source: source))
             if isFinalAtOnce { replica.observe(.finalized(block)) }
         }
-        if let head = outcome.newHead { moved(to: head, outcome) }
+        apply(update)
         guard outcome.imported.count > outcome.knownCount else { return }
         replica.network.relay(blocks[outcome.imported.count - 1], from: replica, isRelayed: source != nil)
     }
 
-    private func moved(to head: ChainHead, _ outcome: ImportOutcome) {
-        self.head = head
-        readFinalities()
-        replica.observe(.headMoved(head, dropped: outcome.droppedBlocks))
-    }
-
-    private func readFinalities() { (safe, finalized) = (try? store.newest(.safe), try? store.newest(.finalized)) }
-
-    /// Tells the driver if the chain isn't as it has seen it.
-    private func show(isSyncing: Bool) {
-        guard let port = replica.host?.chain else { return }
-        guard
-            port.head.hash != head.hash || port.isSyncing != isSyncing || port.safe?.hash != safe?.hash
-                || port.finalized?.hash != finalized?.hash
-        else { return }
-        replica.show { ($0.head, $0.isSyncing, $0.safe, $0.finalized) = (head, isSyncing, safe, finalized) }
+    private func apply(_ update: ChainUpdate) {
+        tip.apply(update)
+        guard let head = update.outcome.newHead else { return }
+        replica.observe(.headMoved(head, dropped: update.outcome.droppedBlocks))
     }
 }

@@ -1,0 +1,58 @@
+import ConsensusPort
+import Execution
+import KeyValue
+package import Storage
+
+/// The in-memory view of a chain between two updates: its head, its checkpoints, and cached execution results.
+package struct ChainTip: Sendable {
+    /// The maximum number of cached results for blocks that were built or judged but not committed: the proposals of a
+    /// few rounds.
+    private static let maxExecutions: Int = 4
+    /// After this many updates, about 64 slots, an unused side state is released, with its snapshot of the database.
+    private static let maxSideAge: Int = 256
+
+    package private(set) var head: ChainHead
+    package private(set) var finality: Finalities
+    /// The results of executing blocks that were built or judged since the head last changed.
+    private(set) var executions: [BlockExecution] = []
+    /// The state after the last imported block.
+    package private(set) var keptState: KeptState?
+    /// The state after the last block on a side branch, and the number of updates since that block.
+    private(set) var side: (state: KeptState, age: Int)?
+
+    package init(head: ChainHead, finality: Finalities) { (self.head, self.finality) = (head, finality) }
+
+    /// Applies the result of an operation on the chain.
+    ///
+    /// - Parameter invalidatesState: whether the operation may have changed the stored state without importing a block.
+    package mutating func apply(_ update: ChainUpdate, invalidatesState: Bool = false) {
+        if let finality = update.finality { self.finality = finality }
+        if let execution = update.execution { executions = executions.suffix(Self.maxExecutions - 1) + [execution] }
+        if let state = update.outcome.state, state.isPinned {
+            side = (state, 0)
+        } else {
+            side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
+            keptState = invalidatesState ? nil : update.outcome.state ?? keptState
+        }
+        guard let newHead = update.outcome.newHead else { return }
+        head = newHead
+        discardExecutions()
+    }
+
+    /// Discards the cached results of blocks that were built or judged.
+    package mutating func discardExecutions() { executions = [] }
+}
+
+/// The newest blocks that were declared safe and finalized.
+package struct Finalities: Sendable {
+    package var safe: ChainHead?
+    package var finalized: ChainHead?
+
+    package init(safe: ChainHead? = nil, finalized: ChainHead? = nil) {
+        (self.safe, self.finalized) = (safe, finalized)
+    }
+
+    init(reading store: ChainStore) throws(StorageError) {
+        self.init(safe: try store.newest(.safe), finalized: try store.newest(.finalized))
+    }
+}

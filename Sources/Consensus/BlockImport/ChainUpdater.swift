@@ -1,0 +1,134 @@
+package import Chain
+package import ConsensusPort
+package import Execution
+import KeyValue
+import Primitives
+package import SansIO
+package import Storage
+
+/// Performs one operation on a chain: a request of the consensus engine, or an import of blocks from peers.
+///
+/// The node runs it in a job, and the consensus fuzzer runs it inline. Both pass the result to `ChainTip.apply`.
+package struct ChainUpdater: Sendable {
+    package let importer: ChainImporter
+    package let tip: ChainTip
+    /// The Unix time.
+    package let now: Instant
+    /// Transactions from the pool: the candidates for a new block, or those of the imported block, whose senders then
+    /// need no recovery.
+    package var transactions: [RecoveredTransaction] = []
+    /// The gas limit that new blocks approach; nil for the default.
+    package var targetGasLimit: UInt64?
+    /// Whether new blocks may include blob transactions.
+    package var includesBlobs: Bool = false
+
+    package init(importer: ChainImporter, tip: ChainTip, now: Instant) {
+        (self.importer, self.tip, self.now) = (importer, tip, now)
+    }
+
+    /// The cached results that an import can reuse.
+    package var known: ImportKnowledge {
+        var known: ImportKnowledge = ImportKnowledge()
+        known.executions = tip.executions
+        (known.state, known.sideState) = (tip.keptState, tip.side?.state)
+        known.senders = Dictionary(transactions.map { ($0.transaction.hash, $0.sender) }) { first, _ in first }
+        return known
+    }
+
+    private var store: ChainStore { importer.chain }
+
+    /// Imports blocks until one fails.
+    package func importBlocks(_ blocks: [Block], known: ImportKnowledge, durable: Bool = false) -> ChainUpdate {
+        ChainUpdate(importer.importBlocks(blocks, known: known, durable: durable, now: now), in: store)
+    }
+
+    /// Performs a request. The result has a response unless the request is `reportFailure`.
+    package func perform(_ request: ChainRequest) -> ChainUpdate {
+        var update: ChainUpdate = ChainUpdate()
+        switch request {
+        case .build(let draft):
+            do throws(BuildError) {
+                let built: BuiltBlock = try build(draft)
+                (update.response, update.execution) = (.built(built, draft), built.execution)
+            } catch {
+                update.response = .notBuilt(error, draft)
+            }
+        case .judge(let block):
+            do throws(ImportError.Reason) {
+                update.execution = try importer.judge(block, known: known)
+                update.response = .judged(block, nil)
+            } catch {
+                update.response = .judged(block, ImportError(number: block.number, hash: block.hash, reason: error))
+            }
+        case .commit(let block):
+            update = importBlocks([block], known: known, durable: true)
+            update.response = .committed(block, update.outcome.failure?.error)
+        case .insert(let handed): update = insert(handed)
+        case .setHead(let hash):
+            update = ChainUpdate(importer.setHead(hash, now: now), in: store)
+            update.response = .headSet(hash, update.outcome.failure?.error)
+        case .declare(let finality, let hash):
+            do throws(ImportError.Reason) {
+                try importer.declare(finality, hash)
+                update.finality = try? Finalities(reading: store)
+                update.response = .declared(finality, hash, nil)
+            } catch {
+                update.response = .declared(finality, hash, ImportError(number: 0, hash: hash, reason: error))
+            }
+        case .reportFailure: break
+        }
+        return update
+    }
+
+    private func insert(_ handed: HandedBlock) -> ChainUpdate {
+        let block: Block = handed.block
+        var update: ChainUpdate = ChainUpdate(importer.insert(block, known: known, now: now), in: store)
+        let error: ImportError? = update.outcome.failure?.error
+        if error == nil, let accessList = handed.accessList {
+            var batch: WriteBatch = WriteBatch()
+            batch.put(accessList: accessList, number: block.number, hash: block.hash)
+            // If this fails, the list is downloaded.
+            try? store.store.write(batch, durable: false)
+        }
+        let isVerified: Bool =
+            importer.executor != nil && error == nil && (try? store.hasReachedState(after: block.hash)) ?? false
+        update.response = .inserted(block, isVerified: isVerified, error)
+        return update
+    }
+
+    private func build(_ draft: BlockDraft) throws(BuildError) -> BuiltBlock {
+        guard let executor = importer.executor else { throw .execution(.notExecuting) }
+        var builder: BlockBuilder = BlockBuilder(
+            chain: store, config: importer.config, executor: executor, chosenGasLimit: targetGasLimit)
+        builder.takesBlobs = includesBlobs
+        builder.transactionTime = max(.seconds(1), .seconds(Int64(clamping: importer.rules.period ?? 0)) / 2)
+        let parent: ChainHead?
+        do throws(StorageError) {
+            parent = draft.parent == tip.head.hash ? tip.head : try store.head(draft.parent)
+        } catch {
+            throw .execution(.storage(error))
+        }
+        guard let parent else { throw .unknownParent }
+        return try builder.build(on: parent, transactions: transactions, draft: draft)
+    }
+}
+
+/// The result of one operation on a chain.
+package struct ChainUpdate: Sendable {
+    package var outcome: ImportOutcome = ImportOutcome()
+    /// The response, if the operation was a request of the consensus engine.
+    package fileprivate(set) var response: ChainResponse?
+    /// The result of executing a block that was built or judged.
+    fileprivate(set) var execution: BlockExecution?
+    /// The checkpoints after the operation; nil if they can't have changed, or couldn't be read.
+    fileprivate(set) var finality: Finalities?
+
+    /// Creates the result of an operation that changed nothing.
+    package init() {}
+
+    /// Creates the result of an import. Reads the checkpoints if the head has changed, because they can move with it.
+    package init(_ outcome: ImportOutcome, in store: ChainStore) {
+        self.outcome = outcome
+        if outcome.newHead != nil { finality = try? Finalities(reading: store) }
+    }
+}
