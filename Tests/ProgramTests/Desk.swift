@@ -97,7 +97,7 @@ final class Desk {
     /// The program answers an event with this line.
     func answer(_ line: String, isWorking: Bool = true) {
         link.state.withLock { $0.answer = line }
-        with { $0.take(.transactionsReady, &$1) }
+        with { $0.handle(.transactionsReady, &$1) }
         if isWorking { work() }
     }
 
@@ -170,8 +170,8 @@ final class Desk {
         }
         for request in host.takeRequests() {
             guard let response = response(to: request) else { continue }
-            with { $0.take(.chainChanged, &$1) }
-            with { $0.take(.responded(response), &$1) }
+            with { $0.handle(.chainChanged, &$1) }
+            with { $0.handle(.responded(response), &$1) }
         }
     }
 

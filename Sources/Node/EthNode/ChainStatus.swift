@@ -108,7 +108,7 @@ extension EthNode {
         snapshot.sync = following.plan.status
         snapshot.behind = seemingProgress
         snapshot.phases = following.report.phases(now: node.now)
-        snapshot.unknownFork = node.hosts.eth.capability.forkWatch.unknownFork
+        snapshot.unknownFork = node.unknownFork
         snapshot.transactions = TransactionActivity(transactions)
         snapshot.standstill = standstillFacts(unixTime: node.unixTime.unixSeconds)
         return snapshot
@@ -141,7 +141,7 @@ extension EthNode {
     }
 
     /// The arrivals of the latest blocks, the newest last. A block without a source was made by this node.
-    public var blockArrivals: [BlockArrival] { node.hosts.blocks.capability.arrivals }
+    public var blockArrivals: [BlockArrival] { node.blockArrivals }
 
     /// Imports and reorganizations since the node started.
     public var chainActivity: ChainActivity { chain.activity }

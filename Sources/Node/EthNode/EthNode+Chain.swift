@@ -120,12 +120,7 @@ extension EthNode {
     private mutating func headMoved(
         from former: UInt64, to head: ChainHead, by work: ChainQueue.Work, _ result: ChainJobResult
     ) {
-        let before = node.hosts.eth.capability.chain.recordEntry
-        node.hosts.eth.capability.chain.head = head
-        node.ask(.candidateFilter(node.candidateFilter))
-        // The fork id in the node's record changes a few times in a chain's life.
-        let entry = node.hosts.eth.capability.chain.recordEntry
-        if entry != before { node.ask(.recordEntry("eth", rlp: entry)) }
+        node.advertise(head)
         transactions.headMoved(result, &node)
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))

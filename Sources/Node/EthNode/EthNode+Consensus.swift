@@ -10,26 +10,23 @@ import Sync
 
 // Exchanges notifications and requests with the consensus driver.
 extension EthNode {
-    /// Shows the driver the changes of the chain, and takes its requests.
+    /// Updates the engine's view of the chain, and queues its requests.
     ///
     /// - Returns: whether there were changes or requests.
-    mutating func settleConsensus() -> Bool {
-        node.showTransactions(transactions.pool)
-        let isSyncing: Bool = isSyncing
-        let hasChanged: Bool = node.hosts.consensus.updateView(to: chain.tip, isSyncing: isSyncing)
-        if hasChanged { node.tellConsensus(.chainChanged, transactions.pool) }
-        let requests = node.hosts.consensus.takeRequests()
+    mutating func drainConsensus() -> Bool {
+        let hasChanged: Bool = node.updateConsensusView(to: chain.tip, isSyncing: isSyncing, transactions.pool)
+        let requests: [ChainRequest] = node.takeConsensusRequests()
         for request in requests { handle(request, from: .driver) }
         return hasChanged || !requests.isEmpty
     }
 
-    /// Carries out a command of the program that runs the node.
+    /// Handles a command from the application that runs the node.
     mutating func handle(_ command: EthCommand) {
         switch command {
         case .submit(let transaction, let receiver): transactions.submit(transaction, receiver, &node)
         case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
         case .request(let request, let receiver): handle(request, from: .user(receiver))
-        case .call(let call): node.tellConsensus(.called(call), transactions.pool)
+        case .call(let call): node.notifyConsensus(.called(call), transactions.pool)
         case .follow(let hash, let blocks, let receiver):
             follow(hash, blocks)
             node.reply((), to: receiver)
@@ -86,7 +83,7 @@ extension EthNode {
 
     private mutating func respond(_ response: ChainResponse, to requester: ChainQueue.Requester) {
         switch requester {
-        case .driver: node.tellConsensus(.responded(response), transactions.pool)
+        case .driver: node.notifyConsensus(.responded(response), transactions.pool)
         case .user(let receiver): node.reply(response, to: receiver)
         }
     }

@@ -26,10 +26,10 @@ extension EthNode {
         following.recordsChanged(from: changed, &downloads, chain, &node)
     }
 
-    /// Carries out what the downloaders want done.
+    /// Performs the downloaders' pending actions.
     ///
-    /// - Returns: whether there was anything.
-    mutating func settleDownloads() -> Bool {
+    /// - Returns: whether there were any.
+    mutating func drainDownloads() -> Bool {
         var hadWork = false
         for source in Downloads.Source.allCases {
             let actions = downloads.takeActions(of: source, now: node.now)

@@ -13,14 +13,13 @@ import Topics
 extension EthNode {
     mutating func handle(_ event: ChainHosts.Event) {
         if case .eth(.message(let peer, let message)) = event { return handle(message, from: peer) }
-        node.concernsBlocks = true
         switch event {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
         case .snap(let event): handle(event)
         case .earlier(let event): handle(event)
         // These are for the program that runs the node.
-        case .consensus(let event): node.ask(.event(event))
+        case .consensus(let event): node.emit(.event(event))
         }
     }
 
@@ -34,7 +33,7 @@ extension EthNode {
             let head: ChainPosition? = downloads.blocks.head(of: peer).map(ChainPosition.init)
             transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
             // The peer assumes that the head is still the block in our Status, and hasn't been sent any newer one.
-            if said != chain.head.hash { relay.tellHead(to: [peer], &node) }
+            if said != chain.head.hash { relay.announceHead(to: [peer], &node) }
         case .left(let peer):
             downloads.peerLeft(peer, now: node.now)
             transactions.peerLeft(peer, &node)
@@ -44,7 +43,6 @@ extension EthNode {
     }
 
     private mutating func handle(_ message: EthMessage, from peer: Peer) {
-        if !message.isTransactionGossip { node.concernsBlocks = true }
         switch message {
         case .transactions, .newPooledTransactionHashes, .getPooledTransactions, .pooledTransactions, .getCells, .cells:
             _ = transactions.gossip.received(message, from: peer, pool: transactions.pool, now: node.now)
@@ -71,12 +69,12 @@ extension EthNode {
         switch event {
         // If it shares `eth` as well, the head is announced later, when that session opens.
         case .blocksWanted(let peer):
-            if node.hosts.eth.peer(peer.connection) == nil { relay.tellHead(to: [peer], &node) }
+            if node.hosts.eth.peer(peer.connection) == nil { relay.announceHead(to: [peer], &node) }
         case .contacts(let contacts, let peer):
             let named = contacts.map {
                 NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
             }
-            node.ask(.heard(named, from: peer.connection))
+            node.emit(.heard(named, from: peer.connection))
         case .assemble(let hash):
             intake.checkHeaders(of: hash, &node)
             let pool = transactions.pool
@@ -106,7 +104,7 @@ extension EthNode {
     /// propagation time.
     private mutating func noteTimestamp(of header: Header, from peer: Peer) {
         guard header.number > chain.head.number, header.number <= chain.head.number &+ 64 else { return }
-        node.ask(.clockDifference(peer.connection, Instant(unixSeconds: header.timestamp) - node.unixTime))
+        node.emit(.clockDifference(peer.connection, Instant(unixSeconds: header.timestamp) - node.unixTime))
     }
 
     private mutating func handle(_ event: SnapSessions.Event) {
@@ -125,7 +123,7 @@ extension EthNode {
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
             headChanged(of: peer, to: head, isOnlyHash: true)
             guard BlockIntake.isNear(block.number, head: chain.head.number), block.hash != chain.head.hash,
-                node.hosts.blocks.capability.arrival(of: block.hash)?.received == nil
+                !node.hasReceived(block.hash)
             else { return }
             node.withEarlier { $0.request(block.hash, from: peer, &$1) }
         case .block(let whole, let peer):

@@ -12,14 +12,15 @@ public import SansIO
 import Storage
 import Sync
 
-/// The chain of a node. It is the host of the capabilities `eth`, `blocks`, `snap` and `gossip`, and of the consensus driver.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap` and `gossip`, and the consensus engine.
 ///
-///     peers -> ChainHosts -> transactions   who checks transactions, keeps them, and tells peers
-///                         -> intake         who checks blocks that peers push
-///                         -> downloads      who fetches what is missing
-///              all blocks -> chain          who imports, one job at a time -> new head -> relay, who tells peers
+///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
+///                         -> intake         checks blocks that peers push
+///                         -> downloads      fetches missing blocks and state
+///              all blocks -> chain          imports, one job at a time -> new head -> relay, which announces it
 ///
-/// Each part has its own type and rules. This one says who gets what: the kernel calls it like any other host, and it returns effects.
+/// Each part has its own type and rules, and this type routes inputs between them. The kernel calls it like any other host, and it
+/// returns effects.
 public struct EthNode: CapabilityHosting {
     /// What all parts share.
     var node: ChainContext
@@ -34,8 +35,6 @@ public struct EthNode: CapabilityHosting {
 
     /// When `take` must be called with `deadlineReached`; nil for never.
     public private(set) var deadline: Instant?
-    /// The earliest deadline of the parts that are about blocks. It changes only in calls with `concernsBlocks`.
-    private var blocksDeadline: Instant?
 
     /// Opens the chain in the store. Writes the genesis block into an empty store.
     ///
@@ -83,7 +82,7 @@ public struct EthNode: CapabilityHosting {
 
     public var index: Int {
         get { node.hosts.roster.first }
-        set { node.hosts.place(from: newValue) }
+        set { node.placeHosts(from: newValue) }
     }
 
     public func hasHandshake(at index: Int) -> Bool { node.hosts.hasHandshake(at: index) }
@@ -96,7 +95,7 @@ public struct EthNode: CapabilityHosting {
 
     public func answersTalk(of protocolName: String) -> Bool { node.hosts.consensus.answersTalk(of: protocolName) }
 
-    public mutating func sent(_ message: OutboundMessage) { node.hosts.sent(message) }
+    public mutating func sent(_ message: OutboundMessage) { node.sent(message) }
 
     public mutating func take(_ call: HostCall, _ kernel: inout HostContext<any Sendable>) {
         swap(&node.kernel, &kernel)
@@ -106,33 +105,27 @@ public struct EthNode: CapabilityHosting {
             (node.kernel.now, node.kernel.wall) = (kernel.now, kernel.wall)
         }
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
-        if downloads.blocks.wall != node.wall {
-            downloads.blocks.clockSet(node.wall, now: node.now)
-            node.concernsBlocks = true
-        }
+        let isClockSet: Bool = downloads.blocks.wall != node.wall
+        if isClockSet { downloads.blocks.clockSet(node.wall, now: node.now) }
+        node.polling.record(call, now: node.now, isClockSet: isClockSet)
         // Gossip announces what doesn't fit.
-        node.hosts.blocks.capability.uploadRoom = node.kernel.uploadRoom
+        node.updateUploadCapacity()
         transactions.gossip.uploadRoom = node.kernel.uploadRoom
         transactions.gossip.congested = node.kernel.congested
-        take(call)
-        let isSettled = settle()
-        if node.concernsBlocks {
+        handle(call)
+        let isDrained: Bool = drainEffects()
+        if node.polling.isNeeded {
             reportProgress()
             transactions.setSyncing(isSyncing, node)
             following.measure(downloads, chain, &node)
-            blocksDeadline = nextBlocksDeadline
-            node.concernsBlocks = !isSettled
+            node.polling.finish(deadline: nextBlocksDeadline, isDrained: isDrained)
         }
         deadline =
-            isSettled ? .earliest(node.hosts.roster.deadline, transactions.gossip.deadline, blocksDeadline) : node.now
+            isDrained
+            ? .earliest(node.hosts.roster.deadline, transactions.gossip.deadline, node.polling.deadline) : node.now
     }
 
-    private mutating func take(_ call: HostCall) {
-        switch call {
-        // What follows from these says whether blocks are concerned.
-        case .received, .deadlineReached, .jobCompleted: break
-        default: node.concernsBlocks = true
-        }
+    private mutating func handle(_ call: HostCall) {
         switch call {
         case .started: started()
         case .joined(let peer, let index):
@@ -158,23 +151,21 @@ public struct EthNode: CapabilityHosting {
             node.callConsensus(call)
         case .stopping:
             node.callConsensus(call)
-            for reply in chain.close() { node.ask(.reply(reply)) }
+            for reply in chain.close() { node.emit(.reply(reply)) }
             transactions.close(&node)
         }
     }
 
     /// Discovery finds nodes often, and no other capability than the consensus can have something to do for that.
     private mutating func nodeFound(_ contact: NodeContact) {
-        let unixTime = node.unixTime.unixSeconds
-        let chain = node.hosts.eth.capability.chain
-        node.hosts.eth.capability.forkWatch.note(contact, chain, unixTime: unixTime)
+        node.checkForkID(of: contact)
         node.callConsensus(.nodeFound(contact))
         if !node.hosts.roster.isSettled { deadline = node.now }
     }
 
     private mutating func started() {
-        node.ask(.candidateFilter(node.candidateFilter))
-        node.ask(.recordEntry("eth", rlp: node.hosts.eth.capability.chain.recordEntry))
+        node.emit(.candidateFilter(node.candidateFilter))
+        node.emit(.recordEntry("eth", rlp: node.advertised.recordEntry))
         node.callAll(.started)
         announceState()
         startFollowing()
@@ -182,16 +173,15 @@ public struct EthNode: CapabilityHosting {
     }
 
     private mutating func deadlineReached() {
-        let areBlocksDue = blocksDeadline ?? .distantFuture <= node.now
+        let areBlocksDue = node.polling.isDue(now: node.now)
         if areBlocksDue { downloads.deadlineReached(now: node.now) }
         transactions.gossip.deadlineReached(pool: transactions.pool, now: node.now)
         for host in node.hosts.members.indices where node.hosts.roster.isDue(host, now: node.now) {
             node.call(host, .deadlineReached)
         }
         guard areBlocksDue else { return }
-        node.concernsBlocks = true
         retryDelayedBlocks()
-        relay.remindOfHead(isSilent: isSyncing || chain.isClosed, downloads.blocks, &node)
+        relay.reannounceHead(isSilent: isSyncing || chain.isClosed, downloads.blocks, &node)
         beginChainWork()
     }
 
@@ -203,7 +193,6 @@ public struct EthNode: CapabilityHosting {
     }
 
     private mutating func jobCompleted(_ result: EthJobResult) {
-        if case .admission = result {} else { node.concernsBlocks = true }
         switch result {
         case .chain(let result): chainJobCompleted(result)
         case .admission(let result, let part): transactions.checked(result, index: part, &node)
@@ -224,33 +213,21 @@ public struct EthNode: CapabilityHosting {
     private static let maxRounds = 64
     private static let maxHostEffects = 65_536
 
-    /// Carries out what the capabilities and the other parts want done, until there is nothing more.
+    /// Performs the effects of the capabilities and the other parts until none remain.
     ///
-    /// - Returns: false if the limit was reached before.
-    private mutating func settle() -> Bool {
+    /// - Returns: false if a limit was reached first.
+    private mutating func drainEffects() -> Bool {
         var budget = Self.maxHostEffects
         for _ in 0..<Self.maxRounds {
-            var hadWork = settleHosts(&budget)
-            if node.concernsBlocks, settleDownloads() { hadWork = true }
-            if transactions.settle(&node) { hadWork = true }
-            if node.concernsBlocks, settleConsensus() { hadWork = true }
+            let previousBudget: Int = budget
+            while let event = node.nextEvent(budget: &budget) { handle(event) }
+            var hadWork: Bool = budget < previousBudget
+            if node.polling.isNeeded, drainDownloads() { hadWork = true }
+            if transactions.drainEffects(&node) { hadWork = true }
+            if node.polling.isNeeded, drainConsensus() { hadWork = true }
             guard hadWork else { return node.hosts.roster.isSettled }
         }
         return false
-    }
-
-    private mutating func settleHosts(_ budget: inout Int) -> Bool {
-        var hadWork = false
-        while budget > 0, let (host, effect) = node.hosts.roster.popEffect() {
-            budget -= 1
-            hadWork = true
-            if case .event(let event) = effect {
-                handle(event)
-            } else {
-                node.ask(node.hosts.passing(effect.erased, of: host))
-            }
-        }
-        return hadWork
     }
 
     /// Reports the values to the kernel that have changed since the last report.
@@ -258,7 +235,7 @@ public struct EthNode: CapabilityHosting {
         var progress = HostProgress(
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
-        if progress != following.report.reported { node.ask(.progress(progress)) }
+        if progress != following.report.reported { node.emit(.progress(progress)) }
         following.report.reported = progress
     }
 }

@@ -4,23 +4,25 @@ import DevP2P
 import EthWire
 import Execution
 import Gossip
+import NodeRecord
 import Primitives
 import SansIO
 import Storage
 import Sync
 
-/// What the parts of a chain's node share during a call: its capabilities and jobs, the time, and what is asked of the kernel.
+/// The state that the parts of `EthNode` share during a call: the capabilities, the jobs, the time, and the effects for the kernel.
+///
+/// It owns the capabilities. The other parts use them through its methods.
 struct ChainContext: Sendable {
     let configuration: EthConfiguration
     /// For jobs.
     let store: ChainStore
-    var hosts: ChainHosts
+    private(set) var hosts: ChainHosts
     /// What the kernel has lent for the current call.
     var kernel: HostContext<any Sendable>
-    /// Whether the current call may have changed what the downloads, the chain or the consensus want. Most calls are about
-    /// transactions, or serve a request; these parts aren't asked then.
-    var concernsBlocks = true
-    private var hasShownTransactions = false
+    var polling: BlockPolling = BlockPolling()
+    /// A copy of `ChainPort.hasTransactions`, which is expensive to read through the engine's existential host.
+    private var hasTransactions: Bool = false
     private var jobs = JobTable<EthJobResult>()
 
     init(
@@ -44,9 +46,6 @@ struct ChainContext: Sendable {
         return importer
     }
 
-    /// The head of the chain, as peers are told.
-    var head: ChainHead { hosts.eth.capability.chain.head }
-
     /// The peers with an open session of `eth` or, if they don't share `eth`, of `blocks`, in the order of their
     /// connections.
     var members: [Peer] {
@@ -57,44 +56,85 @@ struct ChainContext: Sendable {
 
     // MARK: The kernel
 
-    mutating func ask(_ effect: HostEffect<any Sendable>) { kernel.effects.append(effect) }
+    mutating func emit(_ effect: HostEffect<any Sendable>) { kernel.effects.append(effect) }
 
-    mutating func emit(_ event: EthNodeEvent) { ask(.event(event)) }
+    mutating func emit(_ event: EthNodeEvent) { emit(.event(event)) }
 
-    mutating func reply<Answer>(_ answer: Answer, to receiver: ReplyTo<Answer>) { ask(.reply(receiver.reply(answer))) }
+    mutating func reply<Answer>(_ answer: Answer, to receiver: ReplyTo<Answer>) { emit(.reply(receiver.reply(answer))) }
 
-    mutating func report(_ offence: Offence, by peer: Peer) { ask(.offence(peer.connection, offence)) }
+    mutating func report(_ offence: Offence, by peer: Peer) { emit(.offence(peer.connection, offence)) }
 
     mutating func credit(_ merit: Merit, to peer: Peer, bytes: Int = 0, latency: Duration? = nil) {
-        ask(.credit(peer.connection, merit, bytes: bytes, latency: latency))
+        emit(.credit(peer.connection, merit, bytes: bytes, latency: latency))
     }
 
     // MARK: Capabilities
 
-    /// Makes one call to a capability, by its place among the hosts.
+    /// Assigns the capabilities their indices in the node's list.
+    mutating func placeHosts(from first: Int) { hosts.place(from: first) }
+
+    /// Counts a message that is sent to one peer.
+    mutating func sent(_ message: OutboundMessage) { hosts.sent(message) }
+
+    /// Calls the capability at an index of `ChainHosts.all`.
     mutating func call(_ host: Int, _ call: HostCall) {
-        if host == ChainHosts.driverPlace { concernsBlocks = true }
+        if host == ChainHosts.driverPlace { polling.recordEngineCall() }
         hosts.call(host, call, &kernel)
     }
 
-    /// Makes one call to all capabilities.
+    /// Calls all capabilities.
     mutating func callAll(_ call: HostCall) {
         for host in hosts.members.indices { self.call(host, call) }
     }
 
-    /// Calls methods that only `blocks` has.
-    mutating func withBlocks(_ body: (inout BlockGossip, inout CapabilityContext<BlockGossip>) -> Void) {
-        hosts.with(ChainHosts.Event.blocks, { $1(&$0.blocks) }, &kernel, body)
+    /// Forwards the capabilities' effects to the kernel, up to the next event.
+    ///
+    /// - Parameter budget: the number of effects that may still be handled in this call.
+    /// - Returns: that event; nil if no effect or no budget is left.
+    mutating func nextEvent(budget: inout Int) -> ChainHosts.Event? {
+        while budget > 0, let (host, effect) = hosts.roster.popEffect() {
+            budget -= 1
+            if case .event(let event) = effect {
+                polling.record(event)
+                return event
+            }
+            emit(hosts.passing(effect.erased, of: host))
+        }
+        return nil
     }
 
-    /// Calls methods that only `snap` has.
-    mutating func withSnap(_ body: (inout SnapSessions, inout CapabilityContext<SnapSessions>) -> Void) {
-        hosts.with(ChainHosts.Event.snap, { $1(&$0.snap) }, &kernel, body)
+    // MARK: eth and snap
+
+    /// The chain as the node advertises it in Status and in its ENR.
+    var advertised: EthView { hosts.eth.capability.chain }
+
+    /// The advertised head.
+    var head: ChainHead { hosts.eth.capability.chain.head }
+
+    /// A fork that other nodes advertise and this node's configuration lacks.
+    var unknownFork: UnknownFork? { hosts.eth.capability.forkWatch.unknownFork }
+
+    /// The `eth` peers that have completed the Status exchange.
+    var openEthPeers: [Peer] { hosts.eth.peers.filter(hosts.eth.capability.isOpen) }
+
+    /// Passes a new head to the capabilities, the dial filter and the ENR.
+    mutating func advertise(_ head: ChainHead) {
+        let previous: [UInt8] = advertised.recordEntry
+        hosts.eth.capability.chain.head = head
+        hosts.blocks.capability.headNumber = head.number
+        emit(.candidateFilter(candidateFilter))
+        // The fork ID changes only a few times in a chain's life.
+        let entry: [UInt8] = advertised.recordEntry
+        if entry != previous { emit(.recordEntry("eth", rlp: entry)) }
     }
 
-    /// Calls methods that only `gossip/1` has.
-    mutating func withEarlier(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
-        hosts.with(ChainHosts.Event.earlier, { $1(&$0.earlier) }, &kernel, body)
+    /// Sets the first block whose body and receipts the node offers to its peers.
+    mutating func advertise(earliest: UInt64) { hosts.eth.capability.chain.earliest = earliest }
+
+    /// Compares a discovered node's fork ID with the local fork schedule.
+    mutating func checkForkID(of contact: NodeContact) {
+        let (chain, seconds): (EthView, UInt64) = (advertised, unixTime.unixSeconds)
+        hosts.eth.capability.forkWatch.note(contact, chain, unixTime: seconds)
     }
 
     /// Sends an `eth` message to peers of any version. It is encoded once for each version.
@@ -103,48 +143,106 @@ struct ChainContext: Sendable {
         hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.send(message, to: receivers, &$1) }
     }
 
-    /// Makes one call to the driver of the consensus.
+    /// Pauses or resumes reading from a peer whose transactions wait for validation.
+    mutating func setBackpressure(_ isOn: Bool, on peer: Peer) {
+        hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.setBackpressure(isOn, on: peer, &$1) }
+    }
+
+    /// Calls methods that only `snap` has.
+    mutating func withSnap(_ body: (inout SnapSessions, inout CapabilityContext<SnapSessions>) -> Void) {
+        hosts.with(ChainHosts.Event.snap, { $1(&$0.snap) }, &kernel, body)
+    }
+
+    // MARK: Block gossip
+
+    /// The arrivals of the latest blocks, the newest last.
+    var blockArrivals: [BlockArrival] { hosts.blocks.capability.arrivals }
+
+    /// Whether a copy of the block has arrived over `blocks/1`.
+    func hasReceived(_ hash: Hash32) -> Bool { hosts.blocks.capability.arrival(of: hash)?.received != nil }
+
+    /// Passes the kernel's upload capacity to `blocks/1`, which only announces blocks that exceed it.
+    mutating func updateUploadCapacity() { hosts.blocks.capability.uploadRoom = kernel.uploadRoom }
+
+    /// Records transactions that have just entered the pool, and that peers may therefore lack.
+    mutating func recordFresh(_ transactions: [Hash32]) { hosts.blocks.capability.noteFresh(transactions, now: now) }
+
+    /// Returns the headers of a large compact block that must be checked before it is assembled, and marks them as in progress.
+    mutating func headersToCheck(of hash: Hash32) -> [(header: Header, sender: Peer)] {
+        hosts.blocks.capability.headersToCheck(of: hash)
+    }
+
+    /// Calls methods that only `blocks` has.
+    mutating func withBlocks(_ body: (inout BlockGossip, inout CapabilityContext<BlockGossip>) -> Void) {
+        hosts.with(ChainHosts.Event.blocks, { $1(&$0.blocks) }, &kernel, body)
+    }
+
+    /// Calls methods that only `gossip/1` has.
+    mutating func withEarlier(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
+        hosts.with(ChainHosts.Event.earlier, { $1(&$0.earlier) }, &kernel, body)
+    }
+
+    // MARK: The consensus engine
+
+    /// Forwards a call from the kernel to the engine.
     mutating func callConsensus(_ call: HostCall) {
         self.call(ChainHosts.driverPlace, call)
     }
 
-    /// Tells the driver of the consensus what has happened in the chain. It sees first whether there are transactions, because that
-    /// may be why.
-    mutating func tellConsensus(_ news: ConsensusNews, _ pool: TransactionPool) {
-        showTransactions(pool)
-        concernsBlocks = true
+    /// Notifies the engine. Updates its view of the pool first, because the pool may be the cause.
+    mutating func notifyConsensus(_ notification: ConsensusNotification, _ pool: TransactionPool) {
+        updateConsensusView(of: pool)
+        polling.recordEngineCall()
         hosts.collect(ChainHosts.driverPlace, &kernel) { hosts, node in
-            let effects = node.lend { hosts.consensus.take(news, &$0) }
+            let effects = node.lend { hosts.consensus.handle(notification, &$0) }
             return HostAnswer(effects.map { $0.map(ChainHosts.Event.consensus) }, deadline: hosts.consensus.deadline)
         }
     }
 
-    mutating func showTransactions(_ pool: TransactionPool) {
-        guard hasShownTransactions != (pool.readyCount > 0) else { return }
-        hasShownTransactions.toggle()
-        hosts.consensus.chain.hasTransactions = hasShownTransactions
+    /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
+    ///
+    /// - Returns: whether the chain has changed.
+    mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, _ pool: TransactionPool) -> Bool {
+        updateConsensusView(of: pool)
+        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing) else { return false }
+        notifyConsensus(.chainChanged, pool)
+        return true
     }
+
+    /// Updates `ChainPort.hasTransactions`, without notifying the engine.
+    mutating func updateConsensusView(of pool: TransactionPool) {
+        guard hasTransactions != (pool.readyCount > 0) else { return }
+        hasTransactions.toggle()
+        hosts.consensus.chain.hasTransactions = hasTransactions
+    }
+
+    /// Removes and returns the engine's pending chain requests.
+    mutating func takeConsensusRequests() -> [ChainRequest] { hosts.consensus.takeRequests() }
 
     // MARK: Jobs
 
     /// Runs work on a worker thread.
     mutating func run(_ name: StaticString, _ work: @escaping @Sendable () -> EthJobResult) {
-        ask(hosts.passing(.run(jobs.add(name, work)), of: nil))
+        emit(hosts.passing(.run(jobs.add(name, work)), of: nil))
     }
 
     /// Runs work that builds a response for a peer, once the upload limits have room for it.
     mutating func serve(
         _ name: StaticString, to peer: Peer, bytes: Int, _ work: @escaping @Sendable (_ bytes: Int) -> EthJobResult
     ) {
-        ask(hosts.passing(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil))
+        emit(hosts.passing(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil))
     }
 
     /// The result of a job of the chain's own; nil for one of a capability, which gets it.
     mutating func takeResult(of ticket: UInt64) -> EthJobResult? {
         let (host, ticket) = hosts.owner(ofTicket: ticket)
-        guard let host else { return jobs.takeResult(of: ticket) }
-        call(host, .jobCompleted(ticket: ticket))
-        return nil
+        if let host {
+            call(host, .jobCompleted(ticket: ticket))
+            return nil
+        }
+        guard let result = jobs.takeResult(of: ticket) else { return nil }
+        polling.record(result)
+        return result
     }
 
     /// Forgets the responses that are being built for a peer that has left.

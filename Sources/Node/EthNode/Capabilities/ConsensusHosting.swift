@@ -3,8 +3,8 @@ package import DevP2P
 package import KeyValue
 package import Storage
 
-/// A notification of the chain to its driver.
-package enum ConsensusNews: Sendable {
+/// A notification from the chain to the consensus engine.
+package enum ConsensusNotification: Sendable {
     case chainChanged
     case transactionsReady
     case responded(ChainResponse)
@@ -19,7 +19,7 @@ package protocol ConsensusHosting: CapabilityHosting {
     /// The requests that the driver has made since the last call.
     mutating func takeRequests() -> [ChainRequest]
 
-    mutating func take(_ news: ConsensusNews, _ node: inout HostContext<any Sendable>)
+    mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>)
 }
 
 extension ConsensusHosting {
@@ -51,10 +51,10 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
         return requests
     }
 
-    package mutating func take(_ news: ConsensusNews, _ node: inout HostContext<any Sendable>) {
+    package mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>) {
         let effects = node.lend { (context: inout HostContext<C.Event>) in
             withContext(&context) { driver, node in
-                switch news {
+                switch notification {
                 case .chainChanged: driver.chainChanged(&node)
                 case .transactionsReady: driver.transactionsReady(&node)
                 case .responded(let response): driver.chainResponded(response, &node)

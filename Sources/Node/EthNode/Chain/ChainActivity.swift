@@ -33,7 +33,7 @@ public struct ChainActivity: Hashable, Sendable {
         noteReorganisation(undone: result.outcome.droppedBlocks)
         guard case .pushed = work, let head = new.last else { return }
         delaySinceTimestamp.note(node.unixTime - Instant(unixSeconds: head.timestamp))
-        guard let arrival = node.hosts.blocks.capability.arrivals.last(where: { $0.hash == head.hash }),
+        guard let arrival = node.blockArrivals.last(where: { $0.hash == head.hash }),
             let heard = arrival.announced ?? arrival.received
         else { return }
         delaySinceHeard.note(node.now - heard)

@@ -97,7 +97,7 @@ struct Following: Sendable {
         let trusted = configuration.trust == nil ? nil : downloads.headers.chain.joined
         let last = max(head, trusted?.top.number ?? 0)
         let isExecuting = configuration.executor != nil
-        node.hosts.eth.capability.chain.earliest = max(firstWanted(at: head, downloads, chain, node), gaps.end)
+        node.advertise(earliest: max(firstWanted(at: head, downloads, chain, node), gaps.end))
         dropHistory(downloads, chain, &node)
         guard configuration.sync != .headers else { return }
         bodiesFrom = min(bodiesFrom, changed ?? .max)

@@ -30,7 +30,7 @@ extension BlockIntake {
 
     /// Checks the headers of large compact blocks before these are assembled, which takes longer.
     func checkHeaders(of hash: Hash32, _ node: inout ChainContext) {
-        for (header, sender) in node.hosts.blocks.capability.headersToCheck(of: hash) {
+        for (header, sender) in node.headersToCheck(of: hash) {
             let check = HeaderCheck(header, hash: hash, head: node.head, importer: node.importer(), now: node.unixTime)
             let source = BlockSource(peer: sender, path: .gossip)
             node.run("check a header") {

@@ -43,29 +43,28 @@ struct BlockRelay: Sendable {
         // Nobody else has this node's own block.
         let wanted = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
         let affordable = min(wanted, node.kernel.uploadRoom / max(1, block.approximateBytes))
-        if affordable < wanted { node.ask(.heldBack) }
+        if affordable < wanted { node.emit(.heldBack) }
         node.send(.newBlock(block, totalDifficulty: totalDifficulty), to: Array(others.prefix(affordable)))
         node.send(.newBlockHashes([block.id]), to: Array(others.dropFirst(affordable)))
     }
 
     /// The chain has a new head. Peers are sent the range of blocks from time to time (EIP-7642).
     mutating func headMoved(_ node: inout ChainContext) {
-        let range = node.hosts.eth.capability.chain.range
+        let range = node.advertised.range
         if announcements.takeRangeUpdate(range.latest) {
             node.send(.blockRangeUpdate(range), to: node.hosts.eth.peers.filter { EthVersion(of: $0).hasBlockRange })
         }
         announcements.reset(now: node.now)
-        node.hosts.blocks.capability.headNumber = node.head.number
     }
 
     /// Announces the head to peers that may not know it, by the shortest message that each understands. It does no harm if they
     /// already have the block.
-    func tellHead(to receivers: [Peer], _ node: inout ChainContext) {
+    func announceHead(to receivers: [Peer], _ node: inout ChainContext) {
         let head = node.head
         let ranged = receivers.filter {
             node.hosts.eth.peer($0.connection).map { EthVersion(of: $0).hasBlockRange } ?? false
         }
-        node.send(.blockRangeUpdate(node.hosts.eth.capability.chain.range), to: ranged)
+        node.send(.blockRangeUpdate(node.advertised.range), to: ranged)
         let others = receivers.filter { !ranged.contains($0) }
         // `publish` sends these peers no announcements of `eth`.
         let gossiping = others.filter { node.hosts.blocks.peer($0.connection) != nil }
@@ -78,7 +77,7 @@ struct BlockRelay: Sendable {
     /// been lost.
     ///
     /// - Parameter isSilent: whether nobody is told this time.
-    mutating func remindOfHead(isSilent: Bool, _ heads: BlockDownloader, _ node: inout ChainContext) {
+    mutating func reannounceHead(isSilent: Bool, _ heads: BlockDownloader, _ node: inout ChainContext) {
         guard announcements.takeReminder(now: node.now), !isSilent else { return }
         let head = node.head
         guard head.number > 0 else { return }
@@ -87,6 +86,6 @@ struct BlockRelay: Sendable {
             if let number = theirs.number { return theirs.hash != head.hash && number <= head.number }
             return theirs.hash != head.hash && theirs.totalDifficulty.map { $0 <= head.totalDifficulty } ?? true
         }
-        tellHead(to: behind, &node)
+        announceHead(to: behind, &node)
     }
 }

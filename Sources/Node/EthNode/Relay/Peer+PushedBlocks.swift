@@ -11,9 +11,7 @@ extension ChainContext {
     /// On a chain whose blocks are decided elsewhere nobody is, because a consensus client hands them over.
     var pushReceivers: [Peer] {
         guard configuration.trust == nil else { return [] }
-        return hosts.eth.peers.filter {
-            hosts.blocks.peer($0.connection) == nil && hosts.eth.capability.isOpen($0) && $0.takesPushedBlocks
-        }
+        return openEthPeers.filter { hosts.blocks.peer($0.connection) == nil && $0.takesPushedBlocks }
     }
 
     /// Whether a peer follows the chain and has `gossip/1`, but nothing newer for blocks.

@@ -55,5 +55,5 @@ struct EthView: Sendable {
 
 extension EthNode {
     /// The blocks that this node offers to its peers.
-    package var servedRange: BlockRange { node.hosts.eth.capability.chain.range }
+    package var servedRange: BlockRange { node.advertised.range }
 }

@@ -7,7 +7,7 @@ import Storage
 extension ChainContext {
     /// The filter for nodes on the same chain, based on their records.
     var candidateFilter: ForkFilter {
-        ForkFilter(schedule: hosts.eth.capability.chain.forks, number: head.number, time: head.timestamp)
+        ForkFilter(schedule: advertised.forks, number: head.number, time: head.timestamp)
     }
 }
 

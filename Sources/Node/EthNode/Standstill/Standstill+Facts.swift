@@ -18,7 +18,7 @@ extension EthNode {
         facts.headTimestamp = chain.head.timestamp
         facts.unixTime = unixTime
         facts.isSyncing = isSyncing
-        facts.unknownFork = node.hosts.eth.capability.forkWatch.unknownFork
+        facts.unknownFork = node.unknownFork
         facts.unknownBlock = downloads.headers.unknownBlock(now: node.now)
         facts.period = node.rules.period
         facts.sealer = configuration.consensus.producer

@@ -33,7 +33,7 @@ struct Submissions: Sendable {
         guard var user = waiting.removeValue(forKey: ticket) else { return }
         user.results[index] = result
         user.missing -= 1
-        guard user.missing > 0 else { return node.ask(.reply(user.reply(user.results.compactMap { $0 }))) }
+        guard user.missing > 0 else { return node.emit(.reply(user.reply(user.results.compactMap { $0 }))) }
         waiting[ticket] = user
     }
 

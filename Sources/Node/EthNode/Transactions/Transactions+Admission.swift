@@ -53,9 +53,9 @@ extension Transactions {
                 refuse(entry, error, verdict: verdict, &node)
             }
         }
-        node.hosts.blocks.capability.noteFresh(ready, now: node.now)
+        node.recordFresh(ready)
         gossip.added(ready, pool: pool, now: node.now)
-        if !ready.isEmpty { node.tellConsensus(.transactionsReady, pool) }
+        if !ready.isEmpty { node.notifyConsensus(.transactionsReady, pool) }
         // Accounts are known now, which they may not have been before.
         if result.head != nil { checkUnchecked(&node) }
         if result.checked.contains(where: \.entry.origin.isJournal) { updatePool(&node) }

@@ -69,7 +69,7 @@ extension Transactions {
         deferFetch(of: evicted, now: node.now)
         gossip.added(changes.promoted + promoted, pool: pool, now: node.now)
         readyLog.append(changes.promoted + promoted)
-        if !promoted.isEmpty { node.tellConsensus(.transactionsReady, pool) }
+        if !promoted.isEmpty { node.notifyConsensus(.transactionsReady, pool) }
     }
 
     /// Whether the state of the head says anything about today's accounts.

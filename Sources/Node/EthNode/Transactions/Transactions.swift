@@ -93,19 +93,19 @@ struct Transactions: Sendable {
     mutating func clear(_ node: inout ChainContext) {
         pool = TransactionPool(head: poolHead(node), limits: pool.limits)
         local = LocalTransactions()
-        node.showTransactions(pool)
+        node.updateConsensusView(of: pool)
     }
 
     /// The node stops. Users who wait for a result get none.
     mutating func close(_ node: inout ChainContext) {
         isClosed = true
-        for reply in submissions.cancelAll() { node.ask(.reply(reply)) }
+        for reply in submissions.cancelAll() { node.emit(.reply(reply)) }
     }
 
-    /// Carries out what gossip wants done, and reports what has become of local transactions.
+    /// Performs gossip's pending actions, and reports local transactions that were replaced or dropped.
     ///
-    /// - Returns: whether there was anything.
-    mutating func settle(_ node: inout ChainContext) -> Bool {
+    /// - Returns: whether gossip had any work.
+    mutating func drainEffects(_ node: inout ChainContext) -> Bool {
         let actions = gossip.takeActions()
         for action in actions {
             if case .validate(let fresh, let peer) = action {
@@ -116,7 +116,7 @@ struct Transactions: Sendable {
         }
         let changes: [(peer: Peer, isPaused: Bool)] = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
-        if let report = local.takeReport() { node.ask(.event(report)) }
+        if let report = local.takeReport() { node.emit(.event(report)) }
         return !actions.isEmpty || !changes.isEmpty
     }
 
@@ -130,7 +130,7 @@ struct Transactions: Sendable {
 }
 
 extension ChainContext {
-    /// Carries out an action of transaction gossip, other than a validation.
+    /// Performs an action of transaction gossip, other than a validation.
     fileprivate mutating func perform(_ action: TransactionGossipAction) {
         switch action {
         case .send(let message, let receivers): send(message, to: receivers)
@@ -145,10 +145,6 @@ extension ChainContext {
                 .cells(task.answer(verifier: verifier, maxBytes: bytes), to: peer)
             }
         }
-    }
-
-    fileprivate mutating func setBackpressure(_ isOn: Bool, on peer: Peer) {
-        hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.setBackpressure(isOn, on: peer, &$1) }
     }
 }
 

@@ -141,11 +141,11 @@ package final class Replica {
         with(Fingerprint(cause?.kind ?? "")) { $0.take(call, &$1) }
     }
 
-    func tell(_ news: ConsensusNews) { with(Fingerprint("chain")) { $0.take(news, &$1) } }
+    func notify(_ notification: ConsensusNotification) { with(Fingerprint("chain")) { $0.handle(notification, &$1) } }
 
     /// Updates the engine's view of the chain, and notifies the engine if the view has changed.
     func updateView(to tip: ChainTip, isSyncing: Bool) {
-        if host?.updateView(to: tip, isSyncing: isSyncing) == true { tell(.chainChanged) }
+        if host?.updateView(to: tip, isSyncing: isSyncing) == true { notify(.chainChanged) }
     }
 
     private func with(
@@ -159,7 +159,7 @@ package final class Replica {
         let (requests, next) = (driver.takeRequests(), driver.deadline.map { max($0, network.now) })
         host = consume driver
         var reaction = cause
-        carryOut(context.effects, &reaction)
+        perform(context.effects, &reaction)
         for request in requests { chain.enqueue(request, &reaction) }
         if reaction != cause { observe(.reacted(reaction.value)) }
         guard next != deadline else { return }
@@ -172,7 +172,7 @@ package final class Replica {
         }
     }
 
-    private func carryOut(_ effects: [HostEffect<any Sendable>], _ reaction: inout Fingerprint) {
+    private func perform(_ effects: [HostEffect<any Sendable>], _ reaction: inout Fingerprint) {
         // A broadcast is an effect for each peer.
         var direct: [(message: OutboundMessage, receivers: [Replica])] = []
         var published: [(Topic, [UInt8])] = []
@@ -186,7 +186,7 @@ package final class Replica {
                     direct.append((message, [receiver]))
                 }
             case .topic(.publish(let topic, let bytes)): published.append((topic, bytes))
-            default: carryOut(effect)
+            default: perform(effect)
             }
         }
         var sent: [Transmission] = []
@@ -218,7 +218,7 @@ package final class Replica {
             })
     }
 
-    private func carryOut(_ effect: HostEffect<any Sendable>) {
+    private func perform(_ effect: HostEffect<any Sendable>) {
         switch effect {
         case .run(let job): run(job)
         case .serve(let job): run(job.job(bytes: job.bytes))

@@ -116,7 +116,7 @@ package final class ReplicaChain {
         case .committed, .judged, .inserted, .headSet, .declared: break
         }
         // As in a node, the response precedes `chainChanged`.
-        replica.tell(.responded(response))
+        replica.notify(.responded(response))
         replica.updateView(to: tip, isSyncing: replica.host?.chain.isSyncing ?? false)
     }
 
