@@ -213,10 +213,16 @@ let node = layer(
             """),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
+            "StarlingPlugins",
+            """
+            Primitives SansIO RLP EthCrypto Chain Storage Execution Applications DevP2P Sidecar Consensus NodeCore \
+            EthNode NodeNIO NIOCore NIOPosix
+            """),
+        module(
             "EthService",
             """
-            Primitives SansIO RLP EthCrypto Chain Storage Execution NodeRecord DevP2P Discovery Sidecar Consensus \
-            Gossip NodeCore EthNode NodeNIO NIOCore NIOPosix Applications
+            Primitives SansIO Chain Storage Execution NodeRecord DevP2P Discovery Gossip NodeCore EthNode NodeNIO \
+            StarlingPlugins
             """),
         module(
             "Recording",
@@ -255,9 +261,9 @@ let simulation = layer(
         module(
             "Scenarios",
             """
-            Primitives SansIO KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire Discovery \
-            Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links Simulator \
-            Trials DequeModule
+            Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire \
+            Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
+            Simulator Trials DequeModule
             """),
     ])
 
@@ -268,8 +274,8 @@ let program = layer(
         module(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook CSpawn Faults \
-            NodeCore Files StarlingAssets Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
+            Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
+            Files StarlingAssets Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "Commands",
@@ -329,7 +335,7 @@ let exampleProducts: [Product] = [
 ]
 
 let allTests = [
-    fixtures("TestVectors"),
+    fixtures("TestVectors", "JSONText"),
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
     fixtures("FuzzTargets", "Sidecar EthNode"),

@@ -8,7 +8,7 @@ struct HouseRulesTests {
         "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
         "Trials",
         "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
-        "StarlingP2P",
+        "StarlingP2P", "StarlingPlugins",
     ]
 
     static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.module) }

@@ -1,4 +1,5 @@
 package import Chain
+import Consensus
 public import DevP2P
 public import Gossip
 public import NodeCore
@@ -99,7 +100,7 @@ extension EthNode {
     /// - Complexity: O(peers + arrivals). There are at most 1,024 arrivals.
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
-        snapshot.finalized = chain.finality.finalized
+        snapshot.finalized = chain.tip.finality.finalized
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
@@ -107,7 +108,7 @@ extension EthNode {
         snapshot.sync = following.plan.status
         snapshot.behind = seemingProgress
         snapshot.phases = following.report.phases(now: node.now)
-        snapshot.unknownFork = node.hosts.eth.capability.forkWatch.unknownFork
+        snapshot.unknownFork = node.unknownFork
         snapshot.transactions = TransactionActivity(transactions)
         snapshot.standstill = standstillFacts(unixTime: node.unixTime.unixSeconds)
         return snapshot
@@ -140,7 +141,7 @@ extension EthNode {
     }
 
     /// The arrivals of the latest blocks, the newest last. A block without a source was made by this node.
-    public var blockArrivals: [BlockArrival] { node.hosts.blocks.capability.arrivals }
+    public var blockArrivals: [BlockArrival] { node.blockArrivals }
 
     /// Imports and reorganizations since the node started.
     public var chainActivity: ChainActivity { chain.activity }
