@@ -19,6 +19,8 @@ struct UnusedDeclarationTests {
         "CodingKeys", "InboundIn", "InboundOut", "OutboundIn", "OutboundOut", "channelActive", "channelInactive",
         "channelRead", "channelReadComplete", "channelWritabilityChanged", "errorCaught", "handleScheduledCallback",
         "handlerAdded", "handlerRemoved", "userInboundEventTriggered", "flush", "write", "close", "callAsFunction",
+        "allKeys", "codingPath", "decodeIfPresent", "encodeIfPresent", "nestedContainer", "nestedUnkeyedContainer",
+        "singleValueContainer", "userInfo",
     ]
 
     @Test func eachIsUsedBySources() {

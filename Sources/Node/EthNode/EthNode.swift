@@ -111,7 +111,7 @@ public struct EthNode: CapabilityHosting {
         // Gossip announces what doesn't fit.
         node.updateUploadCapacity()
         transactions.gossip.availableUploadBytes = node.kernel.availableUploadBytes
-        transactions.gossip.congested = node.kernel.congested
+        transactions.gossip.setCongested(node.kernel.congested)
         handle(call)
         let isDrained: Bool = drainEffects()
         if node.polling.isNeeded {

@@ -1,4 +1,3 @@
-import Files
 import StarlingAssets
 
 /// The version and client id of this program.

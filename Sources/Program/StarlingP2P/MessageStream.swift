@@ -17,6 +17,7 @@ public struct MessageStream<Value: P2PMessage>: AsyncSequence, AsyncIteratorProt
     let node: P2PNode
     let mailbox: Mailbox
 
+    /// Returns the stream itself, because the node holds all of its state.
     public func makeAsyncIterator() -> Self { self }
 
     /// Waits for the next message.

@@ -9,6 +9,7 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
     let node: P2PNode
     let topic: Topic
 
+    /// Returns an iterator over the topic's unread messages.
     public func makeAsyncIterator() -> MessageStream<Value> { MessageStream(node: node, mailbox: .topic(topic)) }
 
     /// Publishes a message to the nodes that currently subscribe to the topic. Delivery is best effort.

@@ -2,7 +2,6 @@ import Chain
 import Consensus
 import EthNode
 import Execution
-import Files
 import KeyValue
 import Primitives
 import StarlingAssets

@@ -1,4 +1,3 @@
-import Files
 import SansIO
 import StarlingAssets
 

@@ -37,11 +37,8 @@ public struct TransactionGossip: Sendable {
         set { egress.availableUploadBytes = newValue }
     }
 
-    /// The peers that read more slowly than this node sends.
-    package var congested: Set<ConnectionID> {
-        get { egress.congested }
-        set { egress.congested = newValue }
-    }
+    /// Sets the peers that read more slowly than this node sends.
+    package mutating func setCongested(_ connections: Set<ConnectionID>) { egress.congested = connections }
 
     var egress: TransactionEgress
     var fetcher: TransactionFetcher
