@@ -72,10 +72,12 @@ func module(_ name: String, _ imports: String = "", publicOnly: Bool = false) ->
 
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(
-    _ name: String, _ imports: String = "", _ settings: [SwiftSetting] = [], publicOnly: Bool = false
+    _ name: String, _ imports: String = "", _ settings: [SwiftSetting] = [], publicOnly: Bool = false,
+    exclude: [String] = []
 ) -> Target {
     .testTarget(
-        name: name, dependencies: dependencies(imports), packageAccess: !publicOnly, swiftSettings: strict + settings)
+        name: name, dependencies: dependencies(imports), exclude: exclude, packageAccess: !publicOnly,
+        swiftSettings: strict + settings)
 }
 
 func fixtures(_ name: String, _ imports: String = "") -> Target {
@@ -86,7 +88,7 @@ func fixtures(_ name: String, _ imports: String = "") -> Target {
 func example(_ directory: String, _ imports: String) -> Target {
     .executableTarget(
         name: "StarlingExample\(directory)", dependencies: dependencies(imports), path: "Examples/\(directory)",
-        packageAccess: false, swiftSettings: strict)
+        exclude: ["README.md"], packageAccess: false, swiftSettings: strict)
 }
 
 func system(_ name: String, pkgConfig: String, apt: String) -> Target {
@@ -384,7 +386,9 @@ let allTests = [
     tests("ReachTests", "Reach"),
     tests("RecordingTests", "StarlingMain TestChains"),
     // Programs for earlier releases, which may use what is deprecated.
-    tests("ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], publicOnly: true),
+    tests(
+        "ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], publicOnly: true,
+        exclude: ["Names"]),
     tests("ScenarioTests", "Scenarios TestChains"),
     tests("SidecarTests", "Sidecar"),
     tests("StorageTests", "SansIO Storage"),

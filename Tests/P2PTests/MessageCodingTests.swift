@@ -15,6 +15,9 @@ struct MessageCodingTests {
         var missing: Int?
         var text: String? = "héllo"
         var twice: UInt8?? = .some(nil)
+        var number: UInt64? = 5
+        var blob: [UInt8]? = [1, 2]
+        var sparse: [Bool?] = [true, nil]
         var flag = true
         var numbers: [Int] = [.min, -1, 0, .max]
         var wide: [Int128] = [.min, .max]
@@ -61,6 +64,12 @@ struct MessageCodingTests {
         }
     }
 
+    @Test func keysThatAreNotEqualToThemselvesAreRefused() throws {
+        let (list, pairs) = (try MessageCoding.encode([Double.nan]), try MessageCoding.encode([[Double.nan, 1]]))
+        #expect(throws: MessageError.self) { try MessageCoding.decode(Set<Double>.self, from: list) }
+        #expect(throws: MessageError.self) { try MessageCoding.decode([Double: Double].self, from: pairs) }
+    }
+
     @Test func depthAndCountAreLimited() throws {
         let deep = (0..<100).reduce(Shape.point) { shape, _ in .inside(shape) }
         let error = #expect(throws: MessageError.self) {
@@ -70,6 +79,7 @@ struct MessageCodingTests {
         var writer = RLPWriter()
         writer.list { $0.writeRaw([UInt8](repeating: 0x80, count: MessageCoding.maxValues)) }
         let many = #expect(throws: MessageError.self) { try MessageCoding.decode([String].self, from: writer.bytes) }
+        #expect(throws: MessageError.self) { try MessageCoding.decode([[UInt8]].self, from: writer.bytes) }
         #expect(many?.description.contains("\(MessageCoding.maxValues)") == true)
     }
 

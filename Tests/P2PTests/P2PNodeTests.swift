@@ -71,7 +71,7 @@ struct P2PNodeTests {
         try await P2PNode.run("tested", settings: Self.local) { node in
             let topic = try await node.subscribe(to: "bulk", of: Chunk.self)
             let time = try await ContinuousClock().measure {
-                for number in 0..<32 { try await topic.publish(Chunk(number: number)) }
+                for number in 0..<33 { try await topic.publish(Chunk(number: number)) }
             }
             #expect(time >= .milliseconds(500))
         }
@@ -103,6 +103,24 @@ struct P2PNodeTests {
         task.cancel()
         try await task.value
         await #expect(throws: MessageError.stopped) { try await node.peers }
+    }
+
+    @Test func aFailedConnectLeavesAConcurrentOneAlone() async throws {
+        let (key, port) = try await P2PNode.run(.tested, settings: Self.local) { node in
+            (node.service.configuration.node.key, try await node.enode.tcpPort)
+        }
+        let url = EnodeURL(publicKey: key.publicKey, host: .address(.loopback), tcpPort: port)
+        try await P2PNode.run("tested", settings: Self.local) { client in
+            let impatient = Task { try await client.connect(url, timeout: .milliseconds(500)) }
+            try await Task.sleep(for: .milliseconds(100))
+            let patient = Task { try await client.connect(url, timeout: .seconds(60)) }
+            await #expect(throws: MessageError.self) { try await impatient.value }
+            let settings = P2PSettings(host: "127.0.0.1", port: port, key: key) { $0.node.discoveryEnabled = false }
+            try await P2PNode.run(.tested, settings: settings) { _ in
+                let sum = try await patient.value.request(Add(left: 1, right: 1))
+                #expect(sum == 2)
+            }
+        }
     }
 
     @Test func disconnectEndsTheConnectionOfEitherSide() async throws {

@@ -34,14 +34,15 @@ struct SimulatedMessagingTests {
         #expect(throws: MessageError.disconnected) { try peer.request(Add(left: 1, right: 1)) }
     }
 
-    @Test func requestsThatTimeOutFreeTheirSlots() throws {
-        let (_, server, peer) = try pair()
+    @Test func abandonedRequestsKeepTheirSlotsUntilTheyAreAnswered() throws {
+        let (client, server, peer) = try pair()
         simulation.setSide(1, of: server)
         for _ in 0...PeerSession.maxRequests {
             #expect(throws: MessageError.timedOut(.milliseconds(100))) {
                 try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(100))
             }
         }
+        #expect(try state(of: client).sessions.values.map(\.sentRequests.count) == [PeerSession.maxRequests])
         simulation.heal()
         simulation.run(for: .seconds(10))
         #expect(try peer.request(Add(left: 3, right: 4)) == 7)
@@ -60,6 +61,29 @@ struct SimulatedMessagingTests {
         }
     }
 
+    @Test func creditBelowABatchIsReturnedWhenTheSenderRunsOut() throws {
+        let (_, server, peer) = try pair()
+        try peer.send(Line(text: String(repeating: "a", count: 250_000)))
+        _ = try simulation.receive(Line.self, at: server)
+        for number in 0..<9 { try peer.send(Chunk(number: number)) }
+        try peer.send(Line(text: "fits"))
+        #expect(try simulation.receive(Line.self, at: server).text == "fits")
+    }
+
+    @Test func anUploadLimitDelaysMessagesButLosesNone() throws {
+        let server = try simulation.add(MessageProtocol.tested)
+        var limited = server.configuration
+        (limited.key, limited.advertisedIP) = (try PrivateKey([UInt8](repeating: 9, count: 32)), .v4(0x0a00_0009))
+        limited.uploadLimits = [try #require(UploadLimit(bytesPerSecond: 100_000))]
+        let client = try simulation.add(limited, hosts: [CapabilityConfiguration(MessageProtocol.tested)])
+        let peer = try simulation.connect(client, to: server)
+        var random = NodeRandom(seed: 1)
+        let start = simulation.now
+        for number in 0..<10 { try peer.send(Chunk(number: number, bytes: random.bytes(100_000))) }
+        for number in 0..<10 { #expect(try simulation.receive(Chunk.self, at: server).number == number) }
+        #expect(simulation.now - start > .seconds(5))
+    }
+
     @Test func messagesOfDepartedPeersAreKeptUpToALimit() throws {
         let server = try simulation.add(MessageProtocol.tested)
         for number in 0..<18 {
@@ -70,12 +94,12 @@ struct SimulatedMessagingTests {
             simulation.crash(client)
             simulation.run(for: .seconds(1))
         }
-        #expect(try state(of: server).namedMetrics.map(\.value) == [2])
-        for number in 0..<16 { #expect(try simulation.receive(Chunk.self, at: server).number == number) }
+        #expect(try state(of: server).namedMetrics.map(\.value) == [5])
+        for number in 5..<18 { #expect(try simulation.receive(Chunk.self, at: server).number == number) }
         #expect(throws: MessageError.timedOut(.seconds(1))) {
             try simulation.receive(Chunk.self, at: server, timeout: .seconds(1))
         }
-        #expect(try state(of: server).orphanedBytes == 0)
+        #expect(try state(of: server).inbox.orphanedBytes == 0)
     }
 
     /// Sends frames without regard to flow control.

@@ -18,6 +18,8 @@ public final class P2PNode: Sendable {
     public let service: NodeService
 
     private let name: CapabilityName
+    /// The running `connect` calls for each node, and whether the node stays a static peer when the last one has failed.
+    private let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
     private let lastTicket: Atomic<UInt64> = Atomic(0)
 
     private init(_ service: NodeService, name: CapabilityName) { (self.service, self.name) = (service, name) }
@@ -115,18 +117,24 @@ public final class P2PNode: Sendable {
             throw .connectionFailed("\(reference) is this node; pass the other node's URL")
         }
         let wasStatic: Bool = (try? await service.read { $0.isStaticPeer(id) }) ?? false
+        attempts.withLock { $0[id, default: (0, wasStatic)].count += 1 }
         do {
-            try await service.addPeer(reference)
+            let peer: RemotePeer = try await dial(reference, timeout: timeout)
+            await endAttempt(id, isConnected: true)
+            return peer
         } catch {
-            if case .notRunning = error { throw .stopped }
-            throw .connectionFailed(error.description)
-        }
-        do {
-            return try await awaitPeer(id, timeout: timeout)
-        } catch {
-            if !wasStatic { try? await service.removePeer(id) }
+            await endAttempt(id, isConnected: false)
             throw error
         }
+    }
+
+    private func endAttempt(_ id: NodeID, isConnected: Bool) async {
+        let isAbandoned: Bool = attempts.withLock { attempts in
+            guard let (count, staysStatic) = attempts.removeValue(forKey: id) else { return false }
+            if count > 1 { attempts[id] = (count - 1, staysStatic || isConnected) }
+            return count == 1 && !staysStatic && !isConnected
+        }
+        if isAbandoned { try? await service.removePeer(id) }
     }
 
     /// Connects to the node with this URL; see `connect(_:timeout:)` for a string.
@@ -136,7 +144,14 @@ public final class P2PNode: Sendable {
     }
 
     /// Waits in steps, so that a failure that no retry can fix ends the wait early.
-    private func awaitPeer(_ id: NodeID, timeout: Duration) async throws(MessageError) -> RemotePeer {
+    private func dial(_ reference: NodeReference, timeout: Duration) async throws(MessageError) -> RemotePeer {
+        do {
+            try await service.addPeer(reference)
+        } catch {
+            if case .notRunning = error { throw .stopped }
+            throw .connectionFailed(error.description)
+        }
+        let id: NodeID = reference.publicKey.nodeID
         let end: ContinuousClock.Instant = .now + timeout
         while true {
             do {
@@ -153,7 +168,9 @@ public final class P2PNode: Sendable {
             }
             let obstacle: Obstacle? = await service.obstacle(for: id)
             if obstacle?.scope == .mismatch || .now >= end {
-                let cause: String = obstacle?.text ?? "no session within \(timeout); check that the node is running"
+                let cause: String =
+                    obstacle?.text
+                    ?? "no session within \(timeout); check that the node is running, and that this one has fewer than maxPeers peers"
                 throw .connectionFailed("can't connect to \(id.short): \(cause)")
             }
         }

@@ -17,7 +17,7 @@ public struct P2PSettings: Sendable {
     public var dataDirectory: String?
     /// The nodes from which discovery starts.
     public var bootnodes: [NodeReference]
-    /// The maximum number of peers, not counting those of `P2PNode.connect`.
+    /// The maximum number of peers, including those of `P2PNode.connect`.
     public var maxPeers: Int
     /// Whether the node connects through NATs by hole punching or a relay. Both need a peer in common with the other node.
     public var holePunching: Bool

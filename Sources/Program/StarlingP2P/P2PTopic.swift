@@ -14,7 +14,7 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
 
     /// Publishes a message to the nodes that currently subscribe to the topic. Delivery is best effort.
     ///
-    /// The call waits if the node publishes more than 2 MiB per second.
+    /// The call waits if the node publishes more than 2 MiB or 256 messages per second.
     public func publish(_ message: Value) async throws(MessageError) {
         try await node.perform(.publish(Envelope.payload(of: message), on: topic))
     }

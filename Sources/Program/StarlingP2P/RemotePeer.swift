@@ -36,7 +36,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
         try await node.perform(.send(Envelope(message), to: info, timeout: timeout))
     }
 
-    /// Closes the connection, and stops the redialing that `P2PNode.connect` started.
+    /// Stops the redialing that `P2PNode.connect` started, and closes the connection, or the newer one that replaced it.
     public func disconnect() async {
         try? await node.service.removePeer(id)
         _ = try? await node.perform(.disconnect(info))

@@ -1,3 +1,4 @@
+import DequeModule
 public import DevP2P
 import SansIO
 
@@ -34,9 +35,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     var sessions: [ConnectionID: PeerSession] = [:]
     var pending: PendingOperations = PendingOperations()
     var inbox: Inbox = Inbox()
-    /// The bytes in the inbox from peers that have disconnected.
-    var orphanedBytes: Int = 0
     var validators: [Topic: @Sendable ([UInt8]) -> Bool] = [:]
+    /// The tickets of publications that wait for the rate limit.
+    var queuedPublications: Deque<UInt64> = []
     /// The time at which everything published so far has been sent at the publishing rate.
     var publishedUntil: Instant = Instant(nanoseconds: .min)
 
@@ -91,9 +92,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         for ticket in (Array(session.queuedSends) + session.queuedRequests + session.sentRequests).sorted() {
             pending.fail(ticket, .disconnected, &node)
         }
-        // A peer may send its last message and exit, so its messages stay readable.
-        guard orphanedBytes + session.unreadBytes <= Inbox.maxBytes else { return inbox.dropMessages(of: peer) }
-        orphanedBytes += session.unreadBytes
+        inbox.peerLeft(peer, unreadBytes: session.unreadBytes)
     }
 
     public mutating func commandReceived(_ command: MessageCommand, _ node: inout CapabilityContext<Self>) {
@@ -118,7 +117,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         case .receive(let mailbox): addReader(ticket, to: mailbox, &node)
         case .subscribe(let topic, let validate): subscribe(ticket, to: topic, validate, &node)
         case .unsubscribe(let topic): unsubscribe(ticket, from: topic, &node)
-        case .publish(let payload, _): schedulePublication(ticket, bytes: payload.count, &node)
+        case .publish:
+            queuedPublications.append(ticket)
+            publishQueued(&node)
         case .cancel: break
         }
     }
@@ -128,7 +129,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             switch pending[ticket] {
             case .send(_, _, let timeout): abandon(ticket, .backpressure(timeout), &node)
             case .request(_, _, let timeout), .awaitPeer(_, let timeout): abandon(ticket, .timedOut(timeout), &node)
-            default: publish(ticket, &node)
+            default:
+                publishQueued(&node)
+                for peer in node.peers { sendQueued(to: peer, &node) }
             }
         }
     }
@@ -146,9 +149,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         let operation: MessageCommand.Operation? = pending[ticket]
         pending.fail(ticket, error, &node)
         switch operation {
-        case .send(_, let peer, _), .request(_, let peer, _):
-            sessions[peer.connection]?.sentRequests.remove(ticket)
-            sendQueued(to: peer, &node)
+        case .send(_, let peer, _), .request(_, let peer, _): sendQueued(to: peer, &node)
         case .receive(let mailbox): inbox.removeReader(ticket, from: mailbox)
         default: break
         }

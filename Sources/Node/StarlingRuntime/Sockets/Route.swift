@@ -12,7 +12,7 @@ package struct Route: Hashable, Sendable {
     static func to(_ destination: IPAddress) -> Route? {
         let target: [UInt8] = destination.bytes
         var gateway: [UInt8] = Array(repeating: 0, count: target.count)
-        package var source: [UInt8] = gateway
+        var source: [UInt8] = gateway
         var interface: UInt32 = 0
         guard starling_route(target, target.count, &gateway, &source, &interface) else { return nil }
         return Route(

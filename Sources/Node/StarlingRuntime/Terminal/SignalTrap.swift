@@ -12,7 +12,7 @@ import Synchronization
 /// Catches SIGINT (Ctrl-C) and SIGTERM, so that the program can shut down in order. A second signal ends it at once.
 public final class SignalTrap: @unchecked Sendable {
     // `isOver` and `signals` are accessed only under `lock`; the sources are created once, and live as long as the
-    // trap.
+    // process.
     private let lock: Mutex<Void> = Mutex(())
     private var isOver = false
     private var signals = 0
@@ -28,7 +28,8 @@ public final class SignalTrap: @unchecked Sendable {
         for number in [SIGINT, SIGTERM] + (alsoAtHangUp && !Self.isIgnored(SIGHUP) ? [SIGHUP] : []) {
             signal(number, SIG_IGN)
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-            source.setEventHandler { [weak self] in self?.caught() }
+            // The handler keeps the trap alive. Otherwise the signal would stay ignored after the trap is released.
+            source.setEventHandler { self.caught() }
             source.resume()
             sources.append(source)
         }

@@ -78,6 +78,20 @@ extension Optional: BuiltInDecodable where Wrapped: Decodable {
     }
 }
 
+extension Array: BuiltInDecodable where Element: Decodable {
+    /// Unlike the array's own RLP decoding, this counts each element against `MessageCoding.maxValues`.
+    static func decoded(from decoder: ValueDecoder) throws -> [Element] {
+        if Element.self == UInt8.self, let bytes = try decoder.read([UInt8].self) as? [Element] { return bytes }
+        return try Array(from: decoder as any Decoder)
+    }
+}
+
+extension Set: BuiltInDecodable where Element: Decodable {
+    static func decoded(from decoder: ValueDecoder) throws -> Set<Element> {
+        Set(try decoder.decode([Element].self).map(checkedKey))
+    }
+}
+
 extension Set: BuiltInEncodable where Element: Encodable {
     func encoded() throws -> [UInt8] { sortedList(try map { try ValueEncoder.encode($0) }) }
 }
@@ -95,8 +109,16 @@ extension Dictionary: BuiltInDecodable where Key: Decodable, Value: Decodable {
     }
 
     static func decoded(from decoder: ValueDecoder) throws -> [Key: Value] {
-        try Dictionary(decoder.decode([Pair].self).map { ($0.key, $0.value) }) { _, _ in throw RLPError.invalidValue }
+        try Dictionary(decoder.decode([Pair].self).map { (try checkedKey($0.key), $0.value) }) { _, _ in
+            throw RLPError.invalidValue
+        }
     }
+}
+
+/// Refuses keys that contain NaN. They share a hash but are never equal, so inserting many takes quadratic time.
+private func checkedKey<Key: Hashable>(_ key: Key) throws -> Key {
+    guard key == key else { throw RLPError.invalidValue }
+    return key
 }
 
 private func sortedList(_ items: [[UInt8]]) -> [UInt8] {

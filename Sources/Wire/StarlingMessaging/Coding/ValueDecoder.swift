@@ -24,10 +24,10 @@ struct ValueDecoder: Decoder, SingleValueDecodingContainer {
 
     static func decode<T: Decodable>(from reader: inout RLPReader, depth: Int, budget: Budget) throws -> T {
         let decoder: ValueDecoder = try ValueDecoder(&reader, depth: depth, budget: budget)
-        if let type = T.self as? any RLPDecodable.Type, let value = try decoder.read(type) as? T { return value }
         if let type = T.self as? any BuiltInDecodable.Type, let value = try type.decoded(from: decoder) as? T {
             return value
         }
+        if let type = T.self as? any RLPDecodable.Type, let value = try decoder.read(type) as? T { return value }
         return try T(from: decoder)
     }
 
@@ -97,7 +97,7 @@ struct ValueDecoder: Decoder, SingleValueDecodingContainer {
     }
 
     /// Reads properties by position. A nested container, as enums use, is preceded by its key.
-    private struct Properties<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    fileprivate struct Properties<Key: CodingKey>: KeyedDecodingContainerProtocol {
         let elements: Elements
         var codingPath: [any CodingKey] { [] }
 
@@ -113,10 +113,10 @@ struct ValueDecoder: Decoder, SingleValueDecodingContainer {
         func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T { try elements.decode(type) }
         func superDecoder() throws -> any Decoder { try elements.superDecoder() }
 
-        func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? {
-            guard elements.isAtEnd else { return try elements.decode(T?.self) }
-            return nil
-        }
+        func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? { try optional() }
+
+        /// A missing property is nil, because the sender may have an earlier version of the type.
+        func optional<T: Decodable>() throws -> T? { elements.isAtEnd ? nil : try elements.decode(T?.self) }
 
         func superDecoder(forKey key: Key) throws -> any Decoder {
             guard try elements.decode(String.self) == key.stringValue else { throw RLPError.invalidValue }
@@ -133,4 +133,24 @@ struct ValueDecoder: Decoder, SingleValueDecodingContainer {
             try superDecoder(forKey: key).unkeyedContainer()
         }
     }
+}
+
+// The standard library's defaults for these overloads expect the value without its list.
+extension ValueDecoder.Properties {
+    func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? { try optional() }
+    func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? { try optional() }
+    func decodeIfPresent(_ type: Double.Type, forKey key: Key) throws -> Double? { try optional() }
+    func decodeIfPresent(_ type: Float.Type, forKey key: Key) throws -> Float? { try optional() }
+    func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? { try optional() }
+    func decodeIfPresent(_ type: Int8.Type, forKey key: Key) throws -> Int8? { try optional() }
+    func decodeIfPresent(_ type: Int16.Type, forKey key: Key) throws -> Int16? { try optional() }
+    func decodeIfPresent(_ type: Int32.Type, forKey key: Key) throws -> Int32? { try optional() }
+    func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? { try optional() }
+    func decodeIfPresent(_ type: Int128.Type, forKey key: Key) throws -> Int128? { try optional() }
+    func decodeIfPresent(_ type: UInt.Type, forKey key: Key) throws -> UInt? { try optional() }
+    func decodeIfPresent(_ type: UInt8.Type, forKey key: Key) throws -> UInt8? { try optional() }
+    func decodeIfPresent(_ type: UInt16.Type, forKey key: Key) throws -> UInt16? { try optional() }
+    func decodeIfPresent(_ type: UInt32.Type, forKey key: Key) throws -> UInt32? { try optional() }
+    func decodeIfPresent(_ type: UInt64.Type, forKey key: Key) throws -> UInt64? { try optional() }
+    func decodeIfPresent(_ type: UInt128.Type, forKey key: Key) throws -> UInt128? { try optional() }
 }

@@ -15,8 +15,9 @@ final class ValueEncoder: Encoder {
     private var isList: Bool = true
 
     static func encode(_ value: some Encodable) throws -> [UInt8] {
-        if let value = value as? any RLPEncodable { return value.rlp }
+        // This comes first, because the second cast would unwrap an optional.
         if let value = value as? any BuiltInEncodable { return try value.encoded() }
+        if let value = value as? any RLPEncodable { return value.rlp }
         let encoder: ValueEncoder = ValueEncoder()
         try value.encode(to: encoder)
         return encoder.bytes
@@ -51,7 +52,7 @@ final class ValueEncoder: Encoder {
     }
 
     /// Appends properties by position. A nested container, as enums use, is preceded by its key.
-    private struct Properties<Key: CodingKey>: KeyedEncodingContainerProtocol {
+    fileprivate struct Properties<Key: CodingKey>: KeyedEncodingContainerProtocol {
         let encoder: ValueEncoder
         var codingPath: [any CodingKey] { [] }
 
@@ -93,4 +94,24 @@ extension ValueEncoder: UnkeyedEncodingContainer, SingleValueEncodingContainer {
     }
 
     func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { superEncoder().unkeyedContainer() }
+}
+
+// The standard library's defaults for these overloads omit nil, which would shift the later properties.
+extension ValueEncoder.Properties {
+    func encodeIfPresent(_ value: Bool?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: String?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Double?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Float?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int8?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int16?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int32?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int64?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: Int128?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt8?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt16?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt32?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt64?, forKey key: Key) throws { try encoder.encode(value) }
+    func encodeIfPresent(_ value: UInt128?, forKey key: Key) throws { try encoder.encode(value) }
 }

@@ -33,12 +33,10 @@ public struct MessageFrame: CapabilityMessage {
     public var uploadClass: UploadClass {
         switch body {
         case .credit, .request: .control
-        case .message: .relay
-        case .response: .serving
+        // The class `relay` may drop a message, which would also lose its credit.
+        case .message, .response: .serving
         }
     }
-
-    public static func use(of id: UInt8) -> MessageUse { id == 2 ? .request : .other }
 
     public func encode(into writer: inout RLPWriter) {
         writer.list { list in

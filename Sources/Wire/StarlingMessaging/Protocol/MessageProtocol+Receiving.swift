@@ -14,6 +14,7 @@ extension MessageProtocol {
         sessions[peer.connection]?.unreadBytes += envelope.cost
         inbox.append(Inbox.Entry(payload: envelope.payload, peer: peer), to: .messages(envelope.name))
         deliver(from: .messages(envelope.name), &node)
+        returnCredit(to: peer, &node)
     }
 
     mutating func addReader(_ ticket: UInt64, to mailbox: Mailbox, _ node: inout Context) {
@@ -27,25 +28,23 @@ extension MessageProtocol {
     mutating func deliver(from mailbox: Mailbox, _ node: inout Context) {
         guard let (reader, entry, dropped) = inbox.popDelivery(from: mailbox) else { return }
         pending.succeed(reader, .init(peers: [entry.peer], payload: entry.payload, dropped: dropped), &node)
-        if case .messages = mailbox { returnCredit(entry.cost, to: entry.peer, &node) }
+        guard case .messages = mailbox else { return }
+        sessions[entry.peer.connection]?.unreadBytes -= entry.cost
+        sessions[entry.peer.connection]?.readBytes += entry.cost
+        returnCredit(to: entry.peer, &node)
     }
 
-    private mutating func returnCredit(_ bytes: Int, to peer: Peer, _ node: inout Context) {
-        guard var session = sessions.removeValue(forKey: peer.connection) else { return orphanedBytes -= bytes }
-        session.unreadBytes -= bytes
-        session.readBytes += bytes
-        // In batches, unless the sender has run out.
-        if session.readBytes >= PeerSession.window / 4 || session.unreadBytes + session.readBytes >= PeerSession.window
-        {
-            node.send(MessageFrame(.credit(UInt64(session.readBytes))), to: peer)
-            session.readBytes = 0
-        }
-        sessions[peer.connection] = session
+    /// Returns credit in batches, or at once if the sender has run out.
+    private mutating func returnCredit(to peer: Peer, _ node: inout Context) {
+        guard let (unread, read) = sessions[peer.connection].map({ ($0.unreadBytes, $0.readBytes) }), read > 0,
+            read >= PeerSession.window / 4 || unread + read >= PeerSession.window
+        else { return }
+        sessions[peer.connection]?.readBytes = 0
+        node.send(MessageFrame(.credit(UInt64(read))), to: peer)
     }
 
     mutating func receiveRequest(_ id: UInt64, _ envelope: Envelope, from peer: Peer, _ node: inout Context) {
         guard let count = sessions[peer.connection]?.incomingRequests.count else { return }
-        // An honest peer exceeds the limit when it replaces requests that have timed out.
         guard handlers[envelope.name] != nil, count < PeerSession.maxRequests else {
             let status: MessageFrame.Status = handlers[envelope.name] == nil ? .unsupported : .busy
             return node.send(MessageFrame(.response(id: id, status, payload: [])), to: peer)

@@ -20,6 +20,10 @@ extension MessageProtocol {
         while let ticket = session.queuedSends.first {
             if case .send(let envelope, _, _) = pending[ticket] {
                 guard session.sendCredit > 0 else { break }
+                guard node.availableUploadBytes > 0 else {
+                    pending.retry(at: node.now + .milliseconds(100), &node)
+                    break
+                }
                 session.sendCredit -= envelope.cost
                 node.send(MessageFrame(.message(envelope)), to: peer)
                 pending.succeed(ticket, .init(), &node)
@@ -49,12 +53,12 @@ extension MessageProtocol {
         }
     }
 
-    /// A response with an unknown ID is ignored, because its request may have timed out or been cancelled.
     mutating func receiveResponse(
         _ id: UInt64, _ status: MessageFrame.Status, _ payload: [UInt8], from peer: Peer, _ node: inout Context
     ) {
-        guard sessions[peer.connection]?.sentRequests.remove(id) != nil, case .request(let request, _, _) = pending[id]
-        else { return }
+        guard sessions[peer.connection]?.sentRequests.remove(id) != nil else { return }
+        defer { sendQueued(to: peer, &node) }
+        guard case .request(let request, _, _) = pending[id] else { return }
         switch status {
         case .success:
             node.credit(.usefulResponse, to: peer, bytes: payload.count)
@@ -64,6 +68,5 @@ extension MessageProtocol {
         case .rejected:
             pending.fail(id, .rejected(String(decoding: payload.prefix(Self.maxReasonBytes), as: UTF8.self)), &node)
         }
-        sendQueued(to: peer, &node)
     }
 }

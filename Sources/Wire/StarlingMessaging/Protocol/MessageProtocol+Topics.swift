@@ -1,3 +1,4 @@
+import DequeModule
 public import DevP2P
 import RLP
 import SansIO
@@ -6,6 +7,8 @@ import SansIO
 extension MessageProtocol {
     /// Half of the rate that topics/1 accepts from a peer, which leaves capacity for forwarded messages.
     private static let publishBytesPerSecond: Double = 2 * 1_048_576
+    /// Limits small messages to 256 per second, because topics/1 also limits the announcements that each message causes.
+    private static let minPublicationBytes: Int = 8 << 10
     /// How far publishing may run ahead of that rate.
     private static let publishBurst: Duration = .seconds(1)
 
@@ -32,17 +35,22 @@ extension MessageProtocol {
         pending.succeed(ticket, .init(), &node)
     }
 
-    /// Publishes now, or when the rate limit allows.
-    mutating func schedulePublication(_ ticket: UInt64, bytes: Int, _ node: inout Context) {
-        let duration: Duration = .seconds(Double(bytes + Envelope.overhead) / Self.publishBytesPerSecond)
-        publishedUntil = max(publishedUntil, node.now) + duration
-        let excess: Duration = publishedUntil - node.now - Self.publishBurst
-        guard excess > .zero else { return publish(ticket, &node) }
-        pending.setDeadline(node.now + excess, of: ticket, &node)
+    /// Publishes what the rate limit allows, and discards cancelled publications at the front of the queue.
+    mutating func publishQueued(_ node: inout Context) {
+        while let ticket = queuedPublications.first {
+            if case .publish(let payload, let topic) = pending[ticket] {
+                let start: Instant = max(publishedUntil, node.now)
+                let wait: Duration = start - node.now - Self.publishBurst
+                guard wait <= .zero else { return pending.retry(at: node.now + wait, &node) }
+                let bytes: Int = max(payload.count, Self.minPublicationBytes)
+                publishedUntil = start + .seconds(Double(bytes) / Self.publishBytesPerSecond)
+                publish(payload, on: topic, ticket: ticket, &node)
+            }
+            queuedPublications.removeFirst()
+        }
     }
 
-    mutating func publish(_ ticket: UInt64, _ node: inout Context) {
-        guard case .publish(let payload, let topic) = pending[ticket] else { return }
+    private mutating func publish(_ payload: [UInt8], on topic: Topic, ticket: UInt64, _ node: inout Context) {
         guard validators[topic] != nil else { return pending.fail(ticket, .unsubscribed, &node) }
         let nonce: UInt64 = node.random.next()
         var writer: RLPWriter = RLPWriter()

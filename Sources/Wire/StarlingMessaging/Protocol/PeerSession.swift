@@ -22,6 +22,7 @@ struct PeerSession: Sendable {
     var queuedSends: Deque<UInt64> = []
     /// The tickets of requests that wait for a free slot.
     var queuedRequests: Deque<UInt64> = []
+    /// The requests that the peer hasn't answered. Abandoned ones keep their slot, because they still occupy the connection.
     var sentRequests: Set<UInt64> = []
 
     /// The bytes of the peer's messages in the inbox.

@@ -5,6 +5,9 @@ import SansIO
 struct PendingOperations: Sendable {
     typealias Context = CapabilityContext<MessageProtocol>
 
+    /// No operation has this ticket. Its deadline resumes the queues that wait for a rate limit.
+    static let retryTicket: UInt64 = 0
+
     private var commands: [UInt64: MessageCommand] = [:]
     private var deadlines: DeadlineHeap<UInt64> = DeadlineHeap()
 
@@ -22,6 +25,10 @@ struct PendingOperations: Sendable {
     mutating func setDeadline(_ deadline: Instant?, of ticket: UInt64, _ node: inout Context) {
         deadlines.set(ticket, to: deadline)
         node.deadline = deadlines.next
+    }
+
+    mutating func retry(at moment: Instant, _ node: inout Context) {
+        setDeadline(min(moment, deadlines[Self.retryTicket] ?? moment), of: Self.retryTicket, &node)
     }
 
     /// Returns the next operation whose deadline has passed. It stays pending.
