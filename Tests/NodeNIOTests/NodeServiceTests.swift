@@ -10,6 +10,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeNIO
 import NodeRecord
 import PeerBook
 import Primitives

@@ -9,6 +9,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeNIO
 import NodeRecord
 import Primitives
 import Storage
