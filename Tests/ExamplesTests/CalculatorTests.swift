@@ -13,6 +13,7 @@ struct CalculatorTests {
         #expect(try peer.request(Divide(dividend: 84, divisor: 2)) == 42)
 
         simulation.setSide(1, of: server)
+        simulation.block(from: 0, to: 1)
         #expect(throws: MessageError.timedOut(.seconds(5))) {
             try peer.request(Divide(dividend: 84, divisor: 2), timeout: .seconds(5))
         }

@@ -37,6 +37,7 @@ struct SimulatedMessagingTests {
     @Test func abandonedRequestsKeepTheirSlotsUntilTheyAreAnswered() throws {
         let (client, server, peer) = try pair()
         simulation.setSide(1, of: server)
+        simulation.block(from: 0, to: 1)
         for _ in 0...PeerSession.maxRequests {
             #expect(throws: MessageError.timedOut(.milliseconds(100))) {
                 try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(100))

@@ -32,9 +32,9 @@ public struct MessageFrame: CapabilityMessage {
 
     public var uploadClass: UploadClass {
         switch body {
-        case .credit, .request: .control
-        // The class `relay` may drop a message, which would also lose its credit.
-        case .message, .response: .serving
+        // The class `relay` may drop a message, and its credit with it. So the sender waits for upload capacity itself.
+        case .credit, .request, .message: .control
+        case .response: .serving
         }
     }
 

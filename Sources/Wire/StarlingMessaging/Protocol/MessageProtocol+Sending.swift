@@ -17,14 +17,16 @@ extension MessageProtocol {
     /// Sends what flow control allows, and discards abandoned operations at the front of the queues.
     mutating func sendQueued(to peer: Peer, _ node: inout Context) {
         guard var session = sessions.removeValue(forKey: peer.connection) else { return }
+        var uploadBytes: Int = node.availableUploadBytes
         while let ticket = session.queuedSends.first {
             if case .send(let envelope, _, _) = pending[ticket] {
                 guard session.sendCredit > 0 else { break }
-                guard node.availableUploadBytes > 0 else {
+                guard uploadBytes > 0 else {
                     pending.retry(at: node.now + .milliseconds(100), &node)
                     break
                 }
                 session.sendCredit -= envelope.cost
+                uploadBytes -= envelope.cost
                 node.send(MessageFrame(.message(envelope)), to: peer)
                 pending.succeed(ticket, .init(), &node)
             }
