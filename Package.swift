@@ -71,13 +71,10 @@ func module(_ name: String, _ imports: String = "", publicOnly: Bool = false) ->
 }
 
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
-func tests(
-    _ name: String, _ imports: String = "", _ settings: [SwiftSetting] = [], publicOnly: Bool = false,
-    exclude: [String] = []
-) -> Target {
+func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
     .testTarget(
         name: name, dependencies: dependencies(imports), exclude: exclude, packageAccess: !publicOnly,
-        swiftSettings: strict + settings)
+        swiftSettings: strict)
 }
 
 func fixtures(_ name: String, _ imports: String = "") -> Target {
@@ -385,10 +382,7 @@ let allTests = [
     tests("RLPxTests", "RLPx TestVectors"),
     tests("ReachTests", "Reach"),
     tests("RecordingTests", "StarlingMain TestChains"),
-    // Programs for earlier releases, which may use what is deprecated.
-    tests(
-        "ReleaseTests", "Starling", [.treatWarning("DeprecatedDeclaration", as: .warning)], publicOnly: true,
-        exclude: ["Names"]),
+    tests("ReleaseTests", "Starling", publicOnly: true, exclude: ["Names"]),
     tests("ScenarioTests", "Scenarios TestChains"),
     tests("SidecarTests", "Sidecar"),
     tests("StorageTests", "SansIO Storage"),

@@ -13,6 +13,7 @@ import Testing
 /// Contacts of other nodes have another type since then (`NodeReference`).
 @Suite("Programs for the first release")
 struct FirstReleaseTests {
+    @available(*, deprecated, message: "uses deprecated API on purpose")
     @Test("members of a toy consensus decide in the simulator")
     func simulation() throws {
         let simulation = Simulation(seed: 1)
@@ -36,12 +37,14 @@ struct FirstReleaseTests {
         #expect(decisions.allSatisfy { longest.starts(with: $0) })
     }
 
+    @available(*, deprecated, message: "uses deprecated API on purpose")
     @Test("messages of a topic go along a line of nodes")
     func topics() throws {
         #expect(
             try Rumours.simulate(nodes: 3) == [["the king has", "donkey's ears"], ["the king has", "donkey's ears"]])
     }
 
+    @available(*, deprecated, message: "uses deprecated API on purpose")
     @Test("a node on sockets tells what it is", .timeLimit(.minutes(1)))
     func sockets() async throws {
         var random = SystemRandomNumberGenerator()

@@ -36,6 +36,7 @@ struct Rumours: Capability {
     /// A line of nodes in virtual time, each connected to the ones before and after it; the first one speaks.
     ///
     /// - Returns: what each of the others has heard.
+    @available(*, deprecated, message: "uses deprecated API on purpose")
     static func simulate(nodes: Int) throws -> [[String]] {
         let simulation = Simulation(seed: 1)
         var random = NodeRandom(seed: 1)
