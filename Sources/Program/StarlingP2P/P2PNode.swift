@@ -117,7 +117,9 @@ public final class P2PNode: Sendable {
             throw .connectionFailed("\(reference) is this node; pass the other node's URL")
         }
         let wasStatic: Bool = (try? await service.read { $0.isStaticPeer(id) }) ?? false
-        attempts.withLock { $0[id, default: (0, wasStatic)].count += 1 }
+        // Removing a static peer would also revoke its trust.
+        let isTrusted: Bool = service.configuration.node.trustedPeers.contains(reference.publicKey)
+        attempts.withLock { $0[id, default: (0, wasStatic || isTrusted)].count += 1 }
         do {
             let peer: RemotePeer = try await dial(reference, timeout: timeout)
             await endAttempt(id, isConnected: true)
