@@ -36,7 +36,7 @@ PATHS = {
         ["Transactions.checked(_:index:_:)", "TransactionGossip.receivedTransactions(_:from:pool:now:)"],
     ),
     "compact blocks received and rebuilt": ("gossip", ["BlockGossip.received(_:from:_:)", "BlockGossip.assemble(_:from:_:)"]),
-    "blocks imported": ("gossip", ["ChainImporter.importBlocks(_:known:durable:now:)"]),
+    "blocks built and imported": ("gossip", ["ChainUpdater.importBlocks(_:known:durable:)", "ChainUpdater.perform(_:)"]),
     "roots of the state": ("gossip", ["WorldState.commit()"]),
     "headers served": ("sync", ["ChainServer.answer(to:version:maxBytes:)"]),
     "ranges of the state served": ("sync", ["StateServer.response(to:id:maxBytes:)"]),
@@ -230,9 +230,9 @@ def check(measured: Callable[[], dict[str, int]], used: dict[str, str], saves: b
 
 
 def built() -> Path:
-    """The debug build of this tree."""
+    """The debug build of this tree, compiled as Tools/test compiles it."""
     output("Tools/pin")
-    subprocess.run(["swift", "build", "--product", "starling"], check=True, cwd=ROOT)
+    subprocess.run(["swift", "build", "--product", "starling"], check=True, cwd=ROOT, env=os.environ | {"STARLING_WHOLE_MODULES": "1"})
     return ROOT / ".build/debug/starling"
 
 
@@ -242,7 +242,7 @@ def main() -> int:
     )
     parser.add_argument("--save", action="store_true", help="the counts of this run are the saved ones from now on")
     parser.add_argument(
-        "--program", type=lambda path: Path(path).resolve(), help="a debug build of starling; by default it is built"
+        "--program", type=lambda path: Path(path).resolve(), help="a debug build with STARLING_WHOLE_MODULES=1; by default it is built"
     )
     given = parser.parse_args()
     subprocess.run([ROOT / "Tools/setup", "valgrind=valgrind"], check=True)
