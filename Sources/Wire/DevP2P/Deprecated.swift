@@ -41,8 +41,9 @@ extension HostContext {
     }
 
     @available(*, deprecated, renamed: "init(now:wall:random:availableUploadBytes:store:)")
+    @_disfavoredOverload
     public init(
-        now: Instant, wall: WallClock = WallClock(), random: NodeRandom, uploadRoom: Int,
+        now: Instant, wall: WallClock = WallClock(), random: NodeRandom, uploadRoom: Int = .max,
         store: any KeyValueStore = MemoryStore()
     ) {
         self.init(now: now, wall: wall, random: random, availableUploadBytes: uploadRoom, store: store)
