@@ -8,7 +8,9 @@ public enum RLPError: Error, Hashable, Sendable {
     case nonCanonicalInteger
     /// A number too large for its type.
     case integerOverflow
+    /// The item is a list where a byte string or an integer is required.
     case expectedString
+    /// The item is a byte string where a list is required.
     case expectedList
     /// A string of a length other than its fixed one.
     case wrongLength(expected: Int, found: Int)

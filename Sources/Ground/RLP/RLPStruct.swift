@@ -29,6 +29,7 @@ public struct RLPFields<Root> {
 
     fileprivate var properties: [Property] = []
 
+    /// Creates the field list from key paths, in the order in which the properties are encoded.
     public init<each Value: RLPCodable>(_ paths: repeat WritableKeyPath<Root, each Value>) {
         for path in repeat each paths { properties.append(Property(path)) }
     }

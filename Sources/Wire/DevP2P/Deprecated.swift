@@ -40,6 +40,7 @@ extension HostContext {
         set { availableUploadBytes = newValue }
     }
 
+    /// The former name of `init(now:wall:random:availableUploadBytes:store:)`.
     @available(*, deprecated, renamed: "init(now:wall:random:availableUploadBytes:store:)")
     public init(
         now: Instant, wall: WallClock = WallClock(), random: NodeRandom, uploadRoom: Int,

@@ -8,6 +8,7 @@ public import Primitives
 public struct EnodeURL: Hashable, Sendable {
     /// The part of the URL before the port.
     public enum Host: Hashable, Sendable {
+        /// An IPv4 or IPv6 address literal, which needs no DNS lookup.
         case address(IPAddress)
         /// A domain name (RFC 1123), not resolved.
         case name(String)
@@ -15,11 +16,15 @@ public struct EnodeURL: Hashable, Sendable {
 
     /// Why text is not an `enode` URL.
     public enum ParseError: Error, Hashable, Sendable {
+        /// The text doesn't begin with `enode://`, in any letter case.
         case missingPrefix
         /// Not 128 hexadecimal digits, or not a point on the curve.
         case invalidPublicKey
+        /// The host is not an IPv4 address, an IPv6 address in brackets, or a domain name.
         case invalidHost
+        /// The TCP port is missing, or is not a decimal number from 0 to 65535.
         case invalidPort
+        /// The `discport` parameter is not a decimal number from 0 to 65535.
         case invalidDiscoveryPort
     }
 

@@ -2,23 +2,33 @@ import DevP2P
 
 /// An error of a program. Its description is sent to the program, and the connection ends.
 public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// A frame whose length prefix is 0, so it lacks even the type byte.
     case emptyFrame
+    /// A frame whose length prefix exceeds the limit. Both values are in bytes.
     case oversizedFrame(bytes: Int, limit: Int)
+    /// A frame whose type byte is not a request of the sidecar protocol.
     case unknownFrame(type: UInt8)
     /// A frame that ends before its last field, or continues after it.
     case malformedFrame(type: UInt8)
     /// The first frame wasn't attach, or a later one was.
     case outOfOrder
+    /// The attach frame requests a protocol version other than `SidecarSession.version`.
     case unsupportedVersion(UInt8)
     /// The socket serves another capability, of this name.
     case otherCapability(String)
     /// The socket's capability is being served by another program.
     case alreadyAttached
+    /// A message id that is not below `count`, the number of ids that the capability reserves.
     case unknownMessageID(UInt8, count: UInt8)
+    /// A message payload that is not exactly one canonical RLP item.
     case payloadIsNotRLP
+    /// A message or topic payload larger than the capability's `IngressLimits.maxMessageBytes`.
     case oversizedPayload(bytes: Int, limit: Int)
+    /// A reported offence whose name is not a raw value of `Offence`.
     case unknownOffence(String)
+    /// A credited merit whose name is not a raw value of `Merit`.
     case unknownMerit(String)
+    /// A disconnect code that is not a raw value of `DisconnectReason`.
     case unknownReason(UInt8)
 
     public var description: String {

@@ -55,5 +55,6 @@ public struct RequestRejection: Error, Hashable, Sendable {
     /// The text for the requester. Only the first 1,024 bytes are sent.
     public let reason: String
 
+    /// Creates a rejection. The remote peer can read `reason`, so it must not contain private details.
     public init(_ reason: String) { self.reason = reason }
 }

@@ -7,6 +7,7 @@ public struct CapabilityDescriptor: Sendable {
     /// The limits on what one peer may send.
     public var limits: IngressLimits
 
+    /// Creates the descriptor of one version of a capability that reserves `messageCount` message ids.
     public init(name: CapabilityName, messageCount: UInt8, limits: IngressLimits) {
         self.name = name
         self.messageCount = messageCount

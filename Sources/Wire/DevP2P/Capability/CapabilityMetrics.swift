@@ -11,6 +11,7 @@ public struct CapabilityMetrics: Sendable, Hashable {
     /// Messages that didn't decode. Each has ended a connection.
     public var malformed: UInt64 = 0
 
+    /// Creates metrics with all counters at zero.
     public init() {}
 
     /// Counts a message that is sent to one peer.

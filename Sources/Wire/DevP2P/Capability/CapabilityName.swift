@@ -10,6 +10,7 @@ public struct CapabilityName: Hashable, Comparable, Sendable, CustomStringConver
     /// The version, such as 69.
     public let version: UInt64
 
+    /// Creates a name such as `CapabilityName("eth", version: 69)`. The name's length is not validated.
     public init(_ name: String, version: UInt64) {
         self.name = name
         self.version = version

@@ -3,6 +3,7 @@ public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConverti
     /// The number of the connection, counted from the start of the node.
     public let rawValue: UInt64
 
+    /// Wraps a connection number. Use it in tests and custom drivers; a running node assigns its own ids.
     public init(rawValue: UInt64) { self.rawValue = rawValue }
 
     public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }

@@ -34,8 +34,11 @@ public enum HostCall: Sendable {
 
 /// What a host asks of the node's topics.
 public enum TopicRequest: Sendable {
+    /// Subscribes the host to the topic, unless another capability owns it or the node's topic limit is reached.
     case subscribe(Topic)
+    /// Ends the host's subscription to the topic.
     case unsubscribe(Topic)
+    /// Publishes the bytes on a topic that the host subscribes to.
     case publish(Topic, [UInt8])
     /// The verdict of the topic's owner on a message.
     case judge(TopicMessageID, TopicVerdict)

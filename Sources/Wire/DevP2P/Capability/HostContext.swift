@@ -18,6 +18,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The effects, in order. A host appends to those that are there already.
     public var effects: [HostEffect<Event>] = []
 
+    /// Creates a context with no effects. By default, upload is unlimited and the store is in memory.
     @inlinable
     public init(
         now: Instant, wall: WallClock = WallClock(), random: NodeRandom, availableUploadBytes: Int = .max,

@@ -5,7 +5,9 @@ public import Primitives
 ///
 /// - Parameter Event: the host's type of event; `any Sendable` where the node has hosts of any type.
 public enum HostEffect<Event: Sendable>: Sendable {
+    /// Sends an encoded and compressed message on the connection.
     case send(ConnectionID, OutboundMessage)
+    /// Closes the connection for all capabilities, with this reason in the Disconnect message.
     case disconnect(ConnectionID, DisconnectReason)
     /// The handshake of the session is complete. `isBehind`: the peer said that its data is far behind.
     case openSession(ConnectionID, isBehind: Bool)
@@ -14,8 +16,11 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case sessionRefused(ConnectionID, label: String, reason: String)
     /// Stop reading from the peer until `resume`.
     case pause(ConnectionID)
+    /// Resumes reading from the peer after `pause`.
     case resume(ConnectionID)
+    /// Reports the peer's offence to the peer book, which may close the connection.
     case offence(ConnectionID, Offence)
+    /// Credits the peer with a merit. `bytes` is the response size, and `latency` the time from request to response.
     case credit(ConnectionID, Merit, bytes: Int, latency: Duration?)
     /// Run a job; `jobCompleted` of the same host follows.
     case run(Job)
@@ -23,6 +28,7 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case serve(ServingJob)
     /// A message went to fewer peers than intended because the upload budget was used up.
     case heldBack
+    /// Subscribes, unsubscribes, publishes or reports a validation result in topic gossip.
     case topic(TopicRequest)
     /// Set an entry of the node's own record.
     case recordEntry(String, rlp: [UInt8])
@@ -34,6 +40,7 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case candidateFilter(any CandidateFilter)
     /// Keep a connection to this node, whatever the number of peers.
     case keepPeer(NodeContact)
+    /// Removes a static peer: disconnects it, and removes it from the trusted nodes and dial candidates.
     case dropPeer(NodeID)
     /// Nodes that a peer has named: hearsay.
     case heard([NodeContact], from: ConnectionID)
@@ -43,6 +50,7 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case clockDifference(ConnectionID, Duration)
     /// Answers a command.
     case reply(Reply)
+    /// Emits an event to the application.
     case event(Event)
 }
 
@@ -55,6 +63,7 @@ public struct HostProgress: Hashable, Sendable {
     /// Whether new blocks come from peers. Under proof of stake they come from the consensus client.
     package var expectsDeliveries: Bool = true
 
+    /// Creates a progress report, which a host passes to the node with `HostEffect.progress`.
     public init(isSyncing: Bool, isHeldUp: Bool) {
         self.isSyncing = isSyncing
         self.isHeldUp = isHeldUp

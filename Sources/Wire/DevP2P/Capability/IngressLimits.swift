@@ -10,6 +10,7 @@ public struct IngressLimits: Sendable, Hashable {
     /// The messages that may wait for the node. Above it, the connection stops reading.
     public var maxBufferedMessages: Int
 
+    /// Creates custom per-peer limits. Sizes are payload bytes after decompression.
     public init(maxMessageBytes: Int, maxBufferedBytes: Int, maxBufferedMessages: Int) {
         self.maxMessageBytes = maxMessageBytes
         self.maxBufferedBytes = maxBufferedBytes

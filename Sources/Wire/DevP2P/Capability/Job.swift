@@ -12,6 +12,7 @@ public struct Job: Sendable {
     /// The work itself. It stores its result in the owner's `JobTable`.
     public let work: @Sendable () -> Void
 
+    /// Creates a job with a caller-assigned ticket. `JobTable.add` assigns the ticket and stores the result for you.
     public init(
         name: StaticString, ticket: UInt64, outlivesStop: Bool = false, work: @escaping @Sendable () -> Void
     ) {

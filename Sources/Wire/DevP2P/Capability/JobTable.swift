@@ -18,6 +18,7 @@ public struct JobTable<Result: Sendable>: Sendable {
     @usableFromInline var entries: [UInt64: Entry] = [:]
     @usableFromInline var lastTicket: UInt64 = 0
 
+    /// Creates an empty table, whose first ticket is 1.
     @inlinable
     public init() {}
 

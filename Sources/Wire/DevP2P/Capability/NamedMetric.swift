@@ -6,6 +6,7 @@ public struct NamedMetric: Hashable, Sendable {
     public enum Kind: String, Hashable, Sendable {
         /// Only grows while the node runs.
         case counter
+        /// A value that can increase and decrease.
         case gauge
     }
 

@@ -18,8 +18,11 @@ public enum Offence: String, Hashable, Sendable, CaseIterable {
     case falseCompactBlock
     /// No response in time.
     case requestTimeout
+    /// A block header that violates a consensus rule.
     case invalidHeader
+    /// A block that violates a consensus rule.
     case invalidBlock
+    /// A transaction that can never become valid.
     case invalidTransaction
     /// A message of a topic that its owner rejects, and that an honest node wouldn't have forwarded.
     case invalidMessage

@@ -17,6 +17,7 @@ public struct OutboundMessage: Sendable {
     /// The streams that end with this message.
     public var endedStreams: [UInt64] = []
 
+    /// Creates a message from a payload that is already snappy-compressed.
     public init(capability: Int, id: UInt8, payload: [UInt8], uploadClass: UploadClass = .relay) {
         self.capability = capability
         self.id = id

@@ -45,6 +45,7 @@ public struct Peer: Sendable {
         set { details = Details(id, publicKey, isInbound, clientID, endpoint, newValue) }
     }
 
+    /// Creates a peer with `version` 0 and no shared capabilities. `id` is not checked against `publicKey`.
     public init(
         connection: ConnectionID, id: NodeID, publicKey: PublicKey, isInbound: Bool, clientID: String,
         endpoint: Endpoint

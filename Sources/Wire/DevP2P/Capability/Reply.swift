@@ -2,6 +2,7 @@
 public struct Reply: Sendable {
     private let deliver: @Sendable () -> Void
 
+    /// Wraps the closure that delivers the reply. It runs on the node's home loop, so it must not block.
     public init(_ deliver: @escaping @Sendable () -> Void) { self.deliver = deliver }
 
     /// Delivers the reply.

@@ -14,6 +14,7 @@ public struct ServingJob: Sendable {
     public let since: Instant
     private let work: @Sendable (Int) -> Void
 
+    /// Creates a serving job. `work` receives the maximum response size that the upload budget allows, in bytes.
     public init(
         name: StaticString, ticket: UInt64, connection: ConnectionID, bytes: Int, since: Instant,
         work: @escaping @Sendable (Int) -> Void

@@ -14,6 +14,7 @@ public struct TalkRequest: Hashable, Sendable {
     /// The request, of some 1,100 bytes at most.
     public let message: [UInt8]
 
+    /// Creates a request. `HostEffect.talkResponse` refers to it by `number`.
     public init(number: UInt64, sender: NodeID, endpoint: Endpoint, protocolName: String, message: [UInt8]) {
         self.number = number
         self.sender = sender

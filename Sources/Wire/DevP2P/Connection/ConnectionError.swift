@@ -3,7 +3,9 @@ public import RLPx
 
 /// How a peer can break the transport or the base protocol.
 public enum ConnectionError: Error, Hashable, Sendable {
+    /// The RLPx key exchange (auth and ack) failed.
     case handshake(RLPxError)
+    /// An RLPx frame is invalid, for example because of a wrong MAC or an excessive size.
     case frame(RLPxError)
     /// A payload that is not a valid snappy block.
     case corruptCompression
@@ -17,6 +19,7 @@ public enum ConnectionError: Error, Hashable, Sendable {
     case helloExpected(code: UInt64)
     /// A message code outside the ranges of all shared capabilities.
     case codeOutOfRange(UInt64)
+    /// The peer exceeded the ping rate limit (`ConnectionLimits.pingBurst` and `pingsPerSecond`).
     case pingFlood
 }
 

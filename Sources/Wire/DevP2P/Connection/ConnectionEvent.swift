@@ -11,5 +11,6 @@ public enum ConnectionEvent: Sendable {
     /// A message of the capability at an index of the node's list, with its id within the capability and its
     /// decompressed payload.
     case message(capability: Int, id: UInt8, payload: [UInt8])
+    /// The connection has ended. No further events follow.
     case closed(CloseCause)
 }

@@ -30,6 +30,7 @@ public struct ConnectionLimits: Sendable {
     /// `pausingOutputBytes`.
     public var maxOutputBytes = 24 << 20
 
+    /// Creates the default limits, the same as `standard`.
     public init() {}
 
     /// Extends the handshake timeouts, because a round trip through Tor may take seconds.

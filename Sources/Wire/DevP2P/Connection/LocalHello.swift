@@ -8,6 +8,7 @@ public struct LocalHello: Sendable {
     /// Legacy field: go-ethereum sends 0 and ignores the peer's.
     public var listenPort: UInt16
 
+    /// Creates the content of a Hello. The order of `capabilities` defines their indices in messages and events.
     public init(clientID: String, capabilities: [CapabilityDescriptor], listenPort: UInt16 = 0) {
         self.clientID = clientID
         self.capabilities = capabilities

@@ -12,6 +12,7 @@ public struct PeerHello: Sendable {
     /// highest common version is here.
     public let shared: [Int]
 
+    /// Creates a negotiation result. `shared` indexes the local node's capability list, not `capabilities`.
     public init(
         clientID: String, p2pVersion: UInt64, listenPort: UInt64, capabilities: [CapabilityName], shared: [Int]
     ) {

@@ -98,8 +98,11 @@ public enum RelayEvent<Content: CapabilityMessage>: Sendable {
     /// The program with this number is attached, and receives all events that follow. These peers are connected
     /// already.
     case attached(UInt64, peers: [Peer])
+    /// A peer that shares the capability has connected.
     case joined(Peer)
+    /// A decoded message from a peer, with its payload size.
     case received(RelayedMessage<Content>, from: Peer)
+    /// A peer has disconnected. Later commands for its connection are ignored.
     case left(Peer)
     /// A message on a topic that the program subscribed to. The node forwards it once the program accepts it.
     case topicMessage(TopicMessage)
@@ -109,15 +112,24 @@ public enum RelayEvent<Content: CapabilityMessage>: Sendable {
 public enum RelayCommand<Content: CapabilityMessage>: Sendable {
     /// The program with this number wants all events from now on. It replaces the previous one.
     case attach(UInt64)
+    /// Detaches the program with this number and ends its subscriptions. Ignored if it is not the attached one.
     case detach(UInt64)
+    /// Sends a message to one peer. Ignored if the peer has disconnected.
     case send(Content, to: ConnectionID)
     /// Send to all peers that share the capability.
     case broadcast(Content)
+    /// Reports a peer's offence to the peer book, which may close the connection.
     case report(Offence, by: ConnectionID)
+    /// Credits a peer with a merit, which makes it less likely to be rotated out.
     case credit(Merit, to: ConnectionID)
+    /// Closes a peer's connection for all capabilities.
     case disconnect(ConnectionID, DisconnectReason)
+    /// Subscribes to a topic. Ignored if the program already subscribes to it, or to `Topic.maxCount` topics.
     case subscribe(Topic)
+    /// Ends the program's subscription to a topic.
     case unsubscribe(Topic)
+    /// Publishes the bytes on a topic that the program subscribes to.
     case publish([UInt8], on: Topic)
+    /// Reports the validation result for a `RelayEvent.topicMessage`. Only accepted messages are forwarded.
     case judge(TopicMessageID, TopicVerdict)
 }

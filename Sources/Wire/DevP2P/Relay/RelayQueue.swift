@@ -30,6 +30,7 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
     /// Peers whose `joined` is still in the queue.
     private var unread: Set<ConnectionID> = []
 
+    /// Creates an empty queue. A message larger than `maxBytes` is accepted only if no other message is queued.
     public init(maxMessages: Int, maxBytes: Int) {
         self.maxMessages = maxMessages
         self.maxBytes = maxBytes

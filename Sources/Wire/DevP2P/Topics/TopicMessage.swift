@@ -9,6 +9,7 @@ public struct TopicMessage: Sendable {
     /// The mesh neighbour that forwarded the message first. It need not be the author, nor share the capability.
     public let peer: Peer
 
+    /// Creates a message as received from `peer`. `id` is not checked against `bytes`.
     public init(topic: Topic, id: TopicMessageID, bytes: [UInt8], from peer: Peer) {
         self.topic = topic
         self.id = id

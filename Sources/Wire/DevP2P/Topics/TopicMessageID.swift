@@ -9,6 +9,7 @@ public struct TopicMessageID: FixedBytes {
     @usableFromInline var a: UInt64 = 0
     @usableFromInline var b: UInt64 = 0
 
+    /// Creates the all-zero id.
     @inlinable public init() {}
 
     /// Creates an id from two numbers, for programs that don't hash.

@@ -13,6 +13,7 @@ public struct NodeListWalk: Sendable {
         case node(NodeRecord, of: NodeListURL)
         /// The list can't be read; it is tried again after `again`. Further failures for the same reason are `nothing`.
         case failed(NodeListError, of: NodeListURL, again: Duration)
+        /// Nothing to report: the lookup returned no node, and revealed no new failure of a list's root.
         case nothing
     }
 
