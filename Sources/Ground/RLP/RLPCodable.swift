@@ -1,12 +1,12 @@
 /// A value that is encoded as exactly one RLP item.
 public protocol RLPEncodable {
-    /// Appends the item.
+    /// Writes the value to `writer` as one item.
     func encode(to writer: inout RLPWriter)
 }
 
 /// A value that is decoded from exactly one RLP item.
 public protocol RLPDecodable {
-    /// Reads the next item of `reader`.
+    /// Decodes the value from the next item of `reader`.
     init(from reader: inout RLPReader) throws(RLPError)
 }
 
@@ -14,7 +14,7 @@ public protocol RLPDecodable {
 public typealias RLPCodable = RLPEncodable & RLPDecodable
 
 extension RLPEncodable {
-    /// The value's RLP item.
+    /// The value's RLP encoding.
     @inlinable
     public var rlp: [UInt8] {
         var writer = RLPWriter()
@@ -24,12 +24,12 @@ extension RLPEncodable {
 }
 
 extension RLPDecodable {
-    /// Reads exactly one item: bytes after it are an error.
+    /// Decodes exactly one item. Trailing bytes are an error.
     @inlinable
     @_disfavoredOverload
     public init(rlp bytes: [UInt8]) throws(RLPError) { try self.init(rlp: bytes[...]) }
 
-    /// Reads exactly one item: bytes after it are an error.
+    /// Decodes exactly one item. Trailing bytes are an error.
     @inlinable
     @_disfavoredOverload
     public init(rlp bytes: ArraySlice<UInt8>) throws(RLPError) {

@@ -1,8 +1,8 @@
-/// Why bytes are not the RLP that was expected.
+/// An error in decoding RLP.
 public enum RLPError: Error, Hashable, Sendable {
     /// The input ends within an item.
     case truncated
-    /// A length written longer than needed, or a single byte below 0x80 behind a prefix.
+    /// A length prefix that is longer than necessary, or a prefix before a single byte below 0x80.
     case nonCanonicalLength
     /// A number with leading zeros.
     case nonCanonicalInteger
@@ -12,13 +12,13 @@ public enum RLPError: Error, Hashable, Sendable {
     case expectedString
     /// The item is a byte string where a list is required.
     case expectedList
-    /// A string of a length other than its fixed one.
+    /// A fixed-size byte string with the wrong length, in bytes.
     case wrongLength(expected: Int, found: Int)
     /// Elements or bytes after the expected end.
     case trailingBytes
     /// Lists nested deeper than the limit.
     case tooDeep
-    /// More elements than the caller's limit, or a string of more bytes.
+    /// A list with more elements, or a byte string with more bytes, than the caller's limit.
     case tooMany(limit: Int)
     /// A value that its type doesn't allow.
     case invalidValue

@@ -2,13 +2,13 @@ public import Primitives
 
 // Inlinable, so that each is specialised for the type that it reads.
 extension RLPReader {
-    /// A byte string of exactly the type's size.
+    /// Reads a byte string of exactly the type's size.
     @inlinable
     public mutating func read<Value: FixedBytes>(_ type: Value.Type = Value.self) throws(RLPError) -> Value {
         try Value(filledBy: { (bytes) throws(RLPError) in try readBytes(into: bytes) })
     }
 
-    /// An unsigned integer in canonical form, of at most 128 bits.
+    /// Reads a canonically encoded unsigned integer of at most 128 bits.
     @inlinable
     public mutating func read<Value: FixedWidthInteger & UnsignedInteger>(
         _ type: Value.Type = Value.self
@@ -20,12 +20,12 @@ extension RLPReader {
         return Value(truncatingIfNeeded: limbs.1) << 64 | Value(truncatingIfNeeded: limbs.0)
     }
 
-    /// An unsigned integer in canonical form, of at most 32 bytes.
+    /// Reads a canonically encoded unsigned integer of at most 256 bits.
     public mutating func read(_ type: UInt256.Type = UInt256.self) throws(RLPError) -> UInt256 {
         try readLargeInteger(maxBytes: 32)
     }
 
-    /// False (0x80) or true (0x01).
+    /// Reads a Boolean: 0x80 is false, and 0x01 is true.
     public mutating func read(_ type: Bool.Type = Bool.self) throws(RLPError) -> Bool {
         switch try read(UInt8.self) {
         case 0: false
@@ -34,14 +34,14 @@ extension RLPReader {
         }
     }
 
-    /// A value that decodes itself from the next item.
+    /// Decodes an `RLPDecodable` value from the next item.
     @inlinable
     @_disfavoredOverload
     public mutating func read<Value: RLPDecodable>(_ type: Value.Type = Value.self) throws(RLPError) -> Value {
         try Value(from: &self)
     }
 
-    /// A list of at most `limit` values; the limit is checked before each one is decoded.
+    /// Reads a list of at most `limit` values. The limit is checked before each value is decoded.
     @inlinable
     @_disfavoredOverload
     public mutating func readList<Value: RLPDecodable>(
@@ -50,7 +50,7 @@ extension RLPReader {
         try readList(limit: limit) { (list) throws(RLPError) in try Value(from: &list) }
     }
 
-    /// A list of at most `limit` fixed-size strings.
+    /// Reads a list of at most `limit` fixed-size byte strings.
     @inlinable
     public mutating func readList<Value: FixedBytes>(
         of type: Value.Type = Value.self, limit: Int = .max
@@ -58,7 +58,7 @@ extension RLPReader {
         try readList(limit: limit) { (list) throws(RLPError) in try list.read(Value.self) }
     }
 
-    /// A list of at most `limit` elements, each read by `body`.
+    /// Reads a list of at most `limit` elements, calling `body` to decode each.
     @inlinable
     public mutating func readList<Value>(
         limit: Int, _ body: (inout RLPReader) throws(RLPError) -> Value

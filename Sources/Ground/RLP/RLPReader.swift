@@ -1,9 +1,9 @@
 public import Primitives
 
-/// Reads RLP items one after the other from a slice, without copying.
+/// A sequential, zero-copy reader of RLP items.
 ///
-/// Strict: every length and integer must be in its canonical form. A list is read through a
-/// separate reader over the list's payload, so the reader itself never recurses, and no input can exhaust the stack.
+/// Decoding is strict: every length and integer must be canonical. A list is read through a separate reader over its
+/// payload, so the reader never recurses and no input can overflow the stack.
 ///
 /// `RLPReader+Values.swift` reads numbers, hashes and lists of values.
 public struct RLPReader: Sendable {
@@ -14,10 +14,10 @@ public struct RLPReader: Sendable {
     @usableFromInline private(set) var next: Int
     @usableFromInline let end: Int
 
-    /// A reader of the items in `bytes`.
+    /// Creates a reader of the items in `bytes`.
     public init(_ bytes: ArraySlice<UInt8>) { self.init(bytes, bytes.indices) }
 
-    /// A reader of the items in `bytes`.
+    /// Creates a reader of the items in `bytes`.
     public init(_ bytes: [UInt8]) { self.init(bytes[...]) }
 
     private init(_ storage: ArraySlice<UInt8>, _ range: Range<Int>) {
@@ -38,32 +38,31 @@ public struct RLPReader: Sendable {
     /// Throws `trailingBytes` unless all items have been read.
     public func expectEnd() throws(RLPError) { guard isAtEnd else { throw .trailingBytes } }
 
-    /// The content of the next item, which must be a byte string.
+    /// Reads the next item, which must be a byte string, and returns its content.
     public mutating func readBytes() throws(RLPError) -> ArraySlice<UInt8> { storage[try readString()] }
 
-    /// As `readBytes()`; throws `tooMany` for more than `limit` bytes.
+    /// Reads a byte string of at most `limit` bytes. Throws `tooMany` for a longer one.
     public mutating func readBytes(limit: Int) throws(RLPError) -> ArraySlice<UInt8> {
         let string = try readString()
         guard string.count <= limit else { throw .tooMany(limit: limit) }
         return storage[string]
     }
 
-    /// Copies the content of the next item, which must be a byte string of the buffer's size; else throws
-    /// `wrongLength`.
+    /// Reads a byte string into `buffer`. Throws `wrongLength` unless it has exactly the buffer's size.
     public mutating func readBytes(into buffer: UnsafeMutableRawBufferPointer) throws(RLPError) {
         let string = try readString()
         guard string.count == buffer.count else { throw .wrongLength(expected: buffer.count, found: string.count) }
         copy(string, to: buffer)
     }
 
-    /// A reader over the payload of the next item, which must be a list.
+    /// Reads the next item, which must be a list, and returns a reader over its elements.
     public mutating func readList() throws(RLPError) -> RLPReader {
         let (isList, header, count) = try nextHeader()
         guard isList else { throw .expectedList }
         return RLPReader(storage, take(header, count))
     }
 
-    /// The encoding of the next item, header included. Its content is not checked.
+    /// Reads the next item and returns its encoding, including the header. The content is not validated.
     public mutating func readRaw() throws(RLPError) -> ArraySlice<UInt8> {
         let start = next
         try skip()
@@ -76,7 +75,7 @@ public struct RLPReader: Sendable {
         _ = take(header, count)
     }
 
-    /// The number of items not yet read, without looking into lists.
+    /// Returns the number of unread items. A nested list counts as one item.
     ///
     /// - Complexity: O(items).
     public func countItems() throws(RLPError) -> Int {

@@ -6,9 +6,10 @@
 ///         static var fields: RLPFields<Self> { RLPFields(\.round, \.block) }
 ///     }
 ///
-/// A property that isn't named is neither sent nor signed. Decoding refuses a list with fewer or more elements.
+/// A property that is not in `fields` is neither sent nor signed. Decoding fails if the list has too few or too many
+/// elements.
 public protocol RLPStruct: RLPEncodable, RLPDecodable {
-    /// The value that decoding begins with.
+    /// Creates the default value, whose properties decoding then overwrites.
     init()
 
     /// The properties, in the order of the list.

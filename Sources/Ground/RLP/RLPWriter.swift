@@ -12,20 +12,20 @@ public struct RLPWriter: Sendable {
     /// The output so far.
     public private(set) var bytes: [UInt8]
 
-    /// - Parameter bytes: the beginning of the output, for instance the type byte of a transaction.
+    /// Creates a writer whose output begins with `bytes`, for example the type byte of a transaction.
     public init(prefix bytes: [UInt8] = []) { self.bytes = bytes }
 
     /// Reserves memory for `count` bytes of output in total.
     public mutating func reserveCapacity(_ count: Int) { bytes.reserveCapacity(count) }
 
-    /// A byte string.
+    /// Writes a byte string.
     @inlinable
     public mutating func write(_ string: some Collection<UInt8>) {
         if string.withContiguousStorageIfAvailable({ write(UnsafeRawBufferPointer($0)) }) != nil { return }
         Array(string).withUnsafeBytes { write($0) }
     }
 
-    /// A byte string.
+    /// Writes a byte string.
     public mutating func write(_ string: UnsafeRawBufferPointer) {
         if string.count == 1, string[0] < 0x80 { return bytes.append(string[0]) }
         guard string.count < 56 else {
@@ -36,13 +36,13 @@ public struct RLPWriter: Sendable {
         appendShort(0x80, string)
     }
 
-    /// A byte string of the type's size.
+    /// Writes a fixed-size value as a byte string.
     @inlinable
     public mutating func write(_ value: some FixedBytes) {
         value.withUnsafeBytes { write($0) }
     }
 
-    /// An integer of at most 128 bits: big-endian without leading zeros, zero as the empty string.
+    /// Writes an integer of at most 128 bits, big-endian without leading zeros. Zero is the empty string.
     @inlinable
     public mutating func write(_ value: some FixedWidthInteger & UnsignedInteger) {
         let low = UInt64(truncatingIfNeeded: value)
@@ -62,7 +62,7 @@ public struct RLPWriter: Sendable {
         }
     }
 
-    /// An integer: big-endian without leading zeros, zero as the empty string.
+    /// Writes a 256-bit integer, big-endian without leading zeros. Zero is the empty string.
     public mutating func write(_ value: UInt256) {
         if let small = value.uint64 { return write(integer: small) }
         let limbs = value.limbs
@@ -76,34 +76,34 @@ public struct RLPWriter: Sendable {
         }
     }
 
-    /// True as 0x01, false as 0x80.
+    /// Writes a Boolean: 0x01 for true, and 0x80 for false.
     public mutating func write(_ value: Bool) { bytes.append(value ? 1 : 0x80) }
 
-    /// The item of `value`.
+    /// Writes an `RLPEncodable` value as one item.
     @inlinable
     @_disfavoredOverload
     public mutating func write(_ value: some RLPEncodable) { value.encode(to: &self) }
 
-    /// A list of the elements in order.
+    /// Writes the elements as a list, in order.
     @inlinable
     @_disfavoredOverload
     public mutating func write(list elements: some Collection<some RLPEncodable>) {
         list { writer in for element in elements { element.encode(to: &writer) } }
     }
 
-    /// A list of fixed-size strings.
+    /// Writes a list of fixed-size byte strings.
     @inlinable
     public mutating func write(list elements: some Collection<some FixedBytes>) {
         list { writer in for element in elements { writer.write(element) } }
     }
 
-    /// Appends an encoded item as it is.
+    /// Appends an already encoded item, without validating it.
     public mutating func writeRaw(_ item: some Collection<UInt8>) { bytes.append(contentsOf: item) }
 
-    /// An empty list.
+    /// Writes an empty list.
     public mutating func writeEmptyList() { bytes.append(0xc0) }
 
-    /// A list whose payload `body` writes.
+    /// Writes a list whose elements are written by `body`.
     ///
     /// - Complexity: the payload is moved once, by the size of the list's header.
     @inlinable

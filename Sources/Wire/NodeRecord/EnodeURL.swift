@@ -1,12 +1,12 @@
 import EthCrypto
 public import Primitives
 
-/// `enode://<128 hexadecimal digits of the public key>@<host>:<TCP port>[?discport=<UDP port>]`.
+/// A node URL: `enode://<public key as 128 hex digits>@<host>:<TCP port>[?discport=<UDP port>]`.
 ///
 /// The host is an IPv4 address, an IPv6 address in brackets, or a domain name, which is kept as text for the driver to
-/// resolve. The incomplete form is the key alone.
+/// resolve. An incomplete URL has only the key.
 public struct EnodeURL: Hashable, Sendable {
-    /// The part of the URL before the port.
+    /// The host component of the URL.
     public enum Host: Hashable, Sendable {
         /// An IPv4 or IPv6 address literal, which needs no DNS lookup.
         case address(IPAddress)
@@ -14,11 +14,11 @@ public struct EnodeURL: Hashable, Sendable {
         case name(String)
     }
 
-    /// Why text is not an `enode` URL.
+    /// An error in parsing an `enode` URL.
     public enum ParseError: Error, Hashable, Sendable {
         /// The text doesn't begin with `enode://`, in any letter case.
         case missingPrefix
-        /// Not 128 hexadecimal digits, or not a point on the curve.
+        /// The key is not 128 hexadecimal digits, or not a point on the secp256k1 curve.
         case invalidPublicKey
         /// The host is not an IPv4 address, an IPv6 address in brackets, or a domain name.
         case invalidHost
@@ -28,18 +28,18 @@ public struct EnodeURL: Hashable, Sendable {
         case invalidDiscoveryPort
     }
 
-    /// The node's identity.
+    /// The node's public key.
     public let publicKey: PublicKey
-    /// Nil in the incomplete form.
+    /// The host; nil in an incomplete URL.
     public var host: Host?
-    /// 0 in the incomplete form.
+    /// The RLPx port; 0 in an incomplete URL.
     public var tcpPort: UInt16
-    /// The `discport` of the URL, or the TCP port if there is none.
+    /// The discovery port: the URL's `discport`, or the TCP port if there is none.
     public var udpPort: UInt16
 
-    /// The URL of these parts.
+    /// Creates a URL from its components.
     ///
-    /// - Parameter udpPort: nil for the TCP port.
+    /// - Parameter udpPort: the discovery port, or nil to use `tcpPort`.
     public init(publicKey: PublicKey, host: Host?, tcpPort: UInt16, udpPort: UInt16? = nil) {
         self.publicKey = publicKey
         self.host = host
@@ -47,13 +47,13 @@ public struct EnodeURL: Hashable, Sendable {
         self.udpPort = udpPort ?? tcpPort
     }
 
-    /// The contact; nil unless the host is an address.
+    /// The node's contact; nil unless the host is an IP address.
     public var contact: NodeContact? {
         guard case .address(let ip) = host else { return nil }
         return contact(at: ip)
     }
 
-    /// The contact with `ip`, to which the host's name was resolved.
+    /// Returns the node's contact at `ip`, the resolved address of the host name.
     public func contact(at ip: IPAddress) -> NodeContact {
         NodeContact(publicKey: publicKey, ip: ip, udpPort: udpPort, tcpPort: tcpPort)
     }
@@ -142,7 +142,7 @@ extension EnodeURL: CustomStringConvertible {
 }
 
 extension EnodeURL.ParseError: CustomStringConvertible {
-    /// What is wrong, for the user who wrote the URL.
+    /// A user-facing description of the error.
     public var description: String {
         switch self {
         case .missingPrefix: "it must begin with enode://"

@@ -1,7 +1,7 @@
 public import EthCrypto
 public import SansIO
 
-/// This node's own record: signed again with the next sequence number whenever a pair changes, and only then.
+/// The local node's record (ENR). It is re-signed with the next sequence number only when a pair changes.
 public struct LocalNodeRecord: Sendable {
     private let key: PrivateKey
     private var draft: NodeRecordDraft
@@ -27,7 +27,8 @@ public struct LocalNodeRecord: Sendable {
     /// The record's sequence number, to be stored for the next start.
     public var seq: UInt64 { record.seq }
 
-    /// Changes pairs. Returns true if that made a new record; setting a pair to its present value is not a change.
+    /// Modifies the pairs, and returns whether a new record was signed. Setting a pair to its current value is not a
+    /// change.
     ///
     /// - Throws: as `NodeRecordDraft.signed`; the record is then unchanged.
     @discardableResult

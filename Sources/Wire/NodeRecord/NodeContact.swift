@@ -1,23 +1,23 @@
 import EthCrypto
 public import Primitives
 
-/// A node's identity and address: what discovery finds and the dialer dials.
+/// A node's public key and network address, as found by discovery and used for dialing.
 public struct NodeContact: Hashable, Sendable {
-    /// The identity of the node.
+    /// The node's public key.
     public let publicKey: PublicKey
-    /// Keccak-256 of the public key.
+    /// The node id: the Keccak-256 hash of the public key.
     public let id: NodeID
-    /// The address of both ports.
+    /// The IP address for both discovery and RLPx.
     public var ip: IPAddress
-    /// The port of discovery; 0 if unknown.
+    /// The discovery port; 0 if unknown.
     public var udpPort: UInt16
-    /// The port of RLPx; 0 if unknown, or if the node doesn't listen.
+    /// The RLPx port; 0 if unknown, or if the node doesn't listen.
     public var tcpPort: UInt16
     /// The node's record, if known. Its address may differ from `ip`, which is the address that the node was contacted
     /// at.
     public var record: NodeRecord?
 
-    /// The contact with this key; computes the id (one hash).
+    /// Creates a contact, and computes its id by hashing the key.
     public init(
         publicKey: PublicKey, ip: IPAddress, udpPort: UInt16, tcpPort: UInt16, record: NodeRecord? = nil
     ) {
@@ -25,7 +25,7 @@ public struct NodeContact: Hashable, Sendable {
             publicKey: publicKey, id: publicKey.nodeID, ip: ip, udpPort: udpPort, tcpPort: tcpPort, record: record)
     }
 
-    /// The contact with this key, for a caller that has computed the id already.
+    /// Creates a contact with a precomputed id.
     public init(
         publicKey: PublicKey, id: NodeID, ip: IPAddress, udpPort: UInt16, tcpPort: UInt16, record: NodeRecord? = nil
     ) {
@@ -37,7 +37,7 @@ public struct NodeContact: Hashable, Sendable {
         self.record = record
     }
 
-    /// The contact that a record describes; nil if it has no address of these families.
+    /// Creates a contact from a record; nil if the record has no address of these families.
     public init?(_ record: NodeRecord, in families: AddressFamilies = .all) {
         guard let endpoint = record.endpoint(in: families) else { return nil }
         self.init(
@@ -45,8 +45,8 @@ public struct NodeContact: Hashable, Sendable {
             tcpPort: endpoint.tcpPort, record: record)
     }
 
-    /// The node that has sent its record from an endpoint; nil if the record has no address, because then the node
-    /// isn't to be contacted.
+    /// Creates the contact of a node that sent its record from `endpoint`; nil if the record has no address, which
+    /// means that the node should not be contacted.
     public init?(_ record: NodeRecord, at endpoint: Endpoint) {
         guard record.endpoint != nil else { return nil }
         self.init(
@@ -54,15 +54,15 @@ public struct NodeContact: Hashable, Sendable {
             tcpPort: record.tcpPort(for: endpoint.ip) ?? 0, record: record)
     }
 
-    /// The same node, at another address of its record if the present one isn't of these families.
+    /// Returns the contact, switching to another address from its record if `ip` is not of these families.
     public func preferring(_ families: AddressFamilies) -> NodeContact {
         families.contains(ip) ? self : record.flatMap { NodeContact($0, in: families) } ?? self
     }
 
-    /// The endpoint of discovery.
+    /// The discovery endpoint.
     public var udpEndpoint: Endpoint { Endpoint(ip: ip, port: udpPort) }
 
-    /// The endpoint of RLPx.
+    /// The RLPx endpoint.
     public var tcpEndpoint: Endpoint { Endpoint(ip: ip, port: tcpPort) }
 
     /// The sequence number of the record; 0 without one.

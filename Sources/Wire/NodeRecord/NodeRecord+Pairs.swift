@@ -30,13 +30,13 @@ extension NodeRecord {
     public var ip: IPAddress? { addresses.ip }
     /// The address of the `ip6` pair; nil unless it has 16 bytes. An IPv4-mapped one is returned as IPv4.
     public var ip6: IPAddress? { addresses.ip6 }
-    /// The port of RLPx; nil if absent or not a 16-bit integer, as are the other ports.
+    /// The RLPx (TCP) port. Like the other ports, it is nil if absent or not a 16-bit integer.
     public var tcp: UInt16? { addresses.tcp }
-    /// The port of discovery.
+    /// The discovery (UDP) port.
     public var udp: UInt16? { addresses.udp }
-    /// The port of RLPx over IPv6; if absent, `tcp` is that of both families.
+    /// The RLPx port for IPv6. If absent, `tcp` applies to both address families.
     public var tcp6: UInt16? { addresses.tcp6 }
-    /// The port of discovery over IPv6; if absent, `udp` is that of both families.
+    /// The discovery port for IPv6. If absent, `udp` applies to both address families.
     public var udp6: UInt16? { addresses.udp6 }
 
     /// The raw RLP list of the `eth` pair, whose first element is the fork id.
@@ -44,11 +44,11 @@ extension NodeRecord {
 
     /// The node's address with its ports (0 if absent); nil without an address.
     ///
-    /// Of an IPv4 and an IPv6 address, the one with the larger scope is used, IPv4 if both have the same (as in
-    /// go-ethereum).
+    /// If the record has both an IPv4 and an IPv6 address, the one with the wider scope is used, and IPv4 wins a tie
+    /// (as in go-ethereum).
     public var endpoint: (ip: IPAddress, udpPort: UInt16, tcpPort: UInt16)? { endpoint(in: .all) }
 
-    /// As `endpoint`, but only an address of these families.
+    /// Returns the same as `endpoint`, considering only addresses of these families.
     public func endpoint(in families: AddressFamilies) -> (ip: IPAddress, udpPort: UInt16, tcpPort: UInt16)? {
         let v4 = ip.flatMap { $0.isMulticast || !families.contains($0) ? nil : $0 }
         let v6 = ip6.flatMap { $0.isMulticast || !families.contains($0) ? nil : $0 }
@@ -58,13 +58,13 @@ extension NodeRecord {
         return v4.map { ($0, udp ?? 0, tcp ?? 0) }
     }
 
-    /// The port of RLPx for an address of this family; nil if absent.
+    /// Returns the RLPx port for the address family of `ip`; nil if absent.
     public func tcpPort(for ip: IPAddress) -> UInt16? { ip.isV4 ? tcp : tcp6 ?? tcp }
 
-    /// The port of discovery for an address of this family; nil if absent.
+    /// Returns the discovery port for the address family of `ip`; nil if absent.
     public func udpPort(for ip: IPAddress) -> UInt16? { ip.isV4 ? udp : udp6 ?? udp }
 
-    /// Whether the record names this endpoint of discovery.
+    /// Returns whether the record advertises this discovery (UDP) endpoint.
     public func names(_ endpoint: Endpoint) -> Bool {
         (ip == endpoint.ip || ip6 == endpoint.ip) && udpPort(for: endpoint.ip) == endpoint.port
     }

@@ -1,8 +1,8 @@
 extension NodeRecord: CustomStringConvertible {
-    /// The text form: `enr:` and base64 of the URL alphabet without padding (EIP-778).
+    /// The text form: `enr:` followed by unpadded URL-safe base64 (EIP-778).
     public var description: String { "enr:" + BitText.base64URL.encode(encoded) }
 
-    /// Reads the text form and verifies the record.
+    /// Parses the `enr:` text form and verifies the signature.
     public init(text: some StringProtocol) throws(NodeRecordError) {
         // Text that is too long for the largest record isn't decoded at all.
         guard text.utf8.count <= 4 + Self.maxByteCount / 3 * 4 else { throw .tooLarge(text.utf8.count * 3 / 4) }

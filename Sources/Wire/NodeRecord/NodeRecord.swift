@@ -2,13 +2,13 @@ import EthCrypto
 public import Primitives
 import RLP
 
-/// An Ethereum node record (EIP-778): what a node says of itself, signed with its key.
+/// An Ethereum Node Record (ENR, EIP-778): key-value pairs that describe a node, signed with its key.
 ///
 ///     content = [seq, k1, v1, k2, v2, ...]
 ///     record  = [signature, seq, k1, v1, k2, v2, ...]
 ///
-/// A value of this type is verified: none can be made from bytes whose signature is invalid. It keeps the encoding (at
-/// most 300 bytes) and finds pairs by a linear search. It is a single reference, because tables of nodes copy it often.
+/// Every value of this type has a verified signature. It stores the encoding (at most 300 bytes) and finds pairs by
+/// linear search. Copies are cheap because they share one reference.
 public struct NodeRecord: Sendable {
     /// The maximum size of a record in bytes, list header included (EIP-778).
     public static let maxByteCount = 300
@@ -34,18 +34,18 @@ public struct NodeRecord: Sendable {
 
     private let storage: Storage
 
-    /// The record's RLP, as it was signed.
+    /// The RLP encoding of the signed record.
     public var encoded: [UInt8] { storage.encoded }
     /// The sequence number: of two records of one node, the one with the higher number is newer.
     public var seq: UInt64 { storage.seq }
     /// The key that signed the record.
     public var publicKey: PublicKey { storage.publicKey }
-    /// Keccak-256 of the public key.
+    /// The node id: the Keccak-256 hash of the public key.
     public var id: NodeID { storage.id }
     /// The pairs that say where the node is.
     var addresses: Addresses { storage.addresses }
 
-    /// Decodes and verifies a record; nothing may follow it.
+    /// Decodes a record and verifies its signature. Trailing bytes are an error.
     ///
     /// - Complexity: one square root, one signature check and two hashes (about 40 us).
     public init(encoded bytes: some Collection<UInt8>) throws(NodeRecordError) {
@@ -126,7 +126,7 @@ public struct NodeRecord: Sendable {
         return result
     }
 
-    /// The value of `key` as a raw RLP item; nil if there is none.
+    /// Returns the value of `key` as a raw RLP item; nil if the key is absent.
     ///
     /// - Complexity: O(bytes of the record).
     public func value(of key: String) -> ArraySlice<UInt8>? {
@@ -139,7 +139,7 @@ public struct NodeRecord: Sendable {
         return found
     }
 
-    /// The content of the byte string that is the value of `key`; nil if there is none, or a list.
+    /// Returns the value of `key` as a byte string; nil if the key is absent or its value is a list.
     public func bytes(of key: String) -> ArraySlice<UInt8>? { value(of: key).flatMap(Self.string) }
 
     private func forEachPair(_ body: (_ key: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>) -> Bool) {

@@ -2,7 +2,7 @@ public import EthCrypto
 public import Primitives
 import RLP
 
-/// The pairs of a record that isn't signed yet.
+/// The key-value pairs of an unsigned node record.
 ///
 /// `id` and `secp256k1` are added by `signed`.
 public struct NodeRecordDraft: Sendable, Hashable {
@@ -14,10 +14,10 @@ public struct NodeRecordDraft: Sendable, Hashable {
     /// Ascending by key.
     private(set) var pairs: [Pair] = []
 
-    /// No pairs.
+    /// Creates an empty draft.
     public init() {}
 
-    /// The pairs of a record.
+    /// Creates a draft with the pairs of an existing record.
     public init(_ record: NodeRecord) {
         pairs = record.pairs.map { Pair(key: $0.key, value: $0.value) }
     }

@@ -1,29 +1,29 @@
 public import RLP
 
-/// Why bytes or text are not a valid node record.
+/// An error in decoding, parsing or verifying a node record.
 public enum NodeRecordError: Error, Hashable, Sendable {
-    /// More than `NodeRecord.maxByteCount` bytes; the number of bytes.
+    /// The record exceeds `NodeRecord.maxByteCount`. Carries its size in bytes.
     case tooLarge(Int)
-    /// The structure isn't that of a record.
+    /// The RLP doesn't have the structure of a record.
     case malformed(RLPError)
     /// A key without a value after it.
     case missingValue
-    /// Keys that are not strictly ascending; a duplicate key is the same fault.
+    /// The keys are not in ascending order, or a key is duplicated.
     case unsortedKeys
     /// No `id` pair, or another identity scheme than "v4".
     case unknownIdentityScheme
     /// No `secp256k1` pair, or one that isn't a point on the curve.
     case invalidPublicKey
-    /// The signature isn't that of the record's key, or has a high `s`.
+    /// The signature doesn't match the record's key, or has a high `s` value.
     case invalidSignature
     /// Text that doesn't begin with `enr:`.
     case missingPrefix
-    /// Text that isn't unpadded base64 of the URL alphabet.
+    /// Text that is not unpadded URL-safe base64.
     case invalidBase64
 }
 
 extension NodeRecordError: CustomStringConvertible {
-    /// What is wrong, for the user who wrote the record.
+    /// A user-facing description of the error.
     public var description: String {
         switch self {
         case .tooLarge(let count): "it has \(count) bytes, and at most \(NodeRecord.maxByteCount) are allowed"

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A node as an operator gives it: an `enode://` URL with an address or a host name, or a record (`enr:`).
+/// A node as specified by an operator: an `enode://` URL with an address or a host name, or an `enr:` record.
 public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
     /// A node with an address.
     case contact(NodeContact)
@@ -9,7 +9,7 @@ public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
 
     /// Parses an `enode://` URL or an `enr:` record.
     ///
-    /// - Throws: a description of the mistake, for the user.
+    /// - Throws: an error with a user-facing description.
     public init(_ text: some StringProtocol) throws(NodeReferenceError) {
         if text.lowercased().hasPrefix("enr:") {
             guard let record = try? NodeRecord(text: "enr:" + text.dropFirst(4)) else {
@@ -59,7 +59,7 @@ public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
         if case .named(let url) = self { url } else { nil }
     }
 
-    /// The node's identity.
+    /// The node's public key.
     public var publicKey: PublicKey {
         switch self {
         case .contact(let contact): contact.publicKey
@@ -105,9 +105,9 @@ public enum NodeReference: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// Why text is not a node, as a part of a sentence.
+/// An error in parsing a `NodeReference`.
 public struct NodeReferenceError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The mistake, for the user.
+    /// A user-facing description, phrased as a sentence fragment.
     public let description: String
 
     init(_ description: String) { self.description = description }

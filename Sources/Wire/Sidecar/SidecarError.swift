@@ -1,6 +1,6 @@
 import DevP2P
 
-/// An error of a program. Its description is sent to the program, and the connection ends.
+/// An error caused by an external plugin. The node sends the plugin its description and closes the connection.
 public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A frame whose length prefix is 0, so it lacks even the type byte.
     case emptyFrame

@@ -1,6 +1,6 @@
 public import DevP2P
 
-/// A capability that is served by a program outside the node, and the socket to which the program connects.
+/// A capability that an external plugin serves, and the socket to which the plugin connects.
 public struct SidecarReservation: Sendable {
     /// The capability, as negotiated with peers.
     public let descriptor: CapabilityDescriptor

@@ -1,29 +1,29 @@
 public import NodeRecord
 
-/// Decides from a node's record whether to dial it: whether it is on the same chain or speaks the same protocol.
+/// A filter that decides from a node's record (ENR) whether to dial it, for example by its chain or protocols.
 ///
 /// Without a filter, a wrong network is noticed only after a TCP connection and two handshakes, while the peer holds a
 /// slot.
 public protocol CandidateFilter: Sendable {
-    /// Returns why the node with this record should not be dialed; nil if it may be dialed. `record` is nil for most
-    /// nodes that are known by hearsay only.
+    /// Returns the reason not to dial the node, or nil to allow the dial. `record` is nil for most unverified addresses
+    /// learned from peers.
     func refusal(of record: NodeRecord?) -> CandidateRefusal?
 }
 
 /// The reason why a candidate is not dialed.
 public enum CandidateRefusal: String, CaseIterable, Hashable, Sendable {
-    /// This node itself.
+    /// The candidate is the local node.
     case isSelf
-    /// No TCP port, or an address nobody can connect to.
+    /// The candidate has no TCP port, or an unusable address.
     case notDialable
-    /// Its record names another chain or an incompatible fork.
+    /// Its record advertises a different chain or an incompatible fork.
     case wrongFork
-    /// Its record names no Ethereum chain at all.
+    /// Its record advertises no Ethereum chain.
     case notEthereum
     /// The node is banned.
     case banned
-    /// Its id carries less proof of work than `PeerLimits.minNodeIDWork` asks for.
+    /// Its id has less proof of work than `PeerLimits.minNodeIDWork` requires.
     case insufficientWork
-    /// It is known by hearsay only, and the quota of the peer that named it, or that of all peers together, is used up.
+    /// It is an unverified address from a peer, and that peer's quota or the quota of all peers is exhausted.
     case hearsayFull
 }

@@ -1,90 +1,87 @@
 public import NodeRecord
 
-/// A subprotocol of devp2p: its state and its reaction to each event. Conform to this protocol to write your own.
+/// A devp2p subprotocol: its state and its event handlers. Conform to this protocol to write your own.
 ///
-/// One value serves a whole node, with all its peers. Calls come one at a time, and none may block. Time and randomness
-/// come from the context only, so that the simulator can repeat a run. All methods but `received` have an empty
-/// default.
+/// One instance serves all peers of a node. Calls are serialized and must not block. Take time and randomness only from
+/// the context, so that simulations are deterministic. All handlers except `received` have an empty default
+/// implementation.
 ///
-/// The host decodes payloads. One that `Message` refuses never reaches the capability: the peer is charged with an
-/// offence.
+/// The host decodes payloads. A payload that `Message` fails to decode never reaches the capability, and the peer is
+/// penalized for it.
 public protocol Capability: EventSource {
     /// The messages of the capability.
     associatedtype Message: VersionedMessage
     /// The result type of the capability's jobs.
     associatedtype JobResult: Sendable = Never
-    /// The type of command that the program can give the capability.
+    /// The type of the commands that the application can send to the capability.
     associatedtype Command: Sendable = Never
 
-    /// Name and version, as in Hello. For a family of versions: the newest one.
+    /// The name and version advertised in Hello. For a capability with several versions, this is the newest.
     static var name: CapabilityName { get }
 
-    /// The supported versions, ascending: only that of `name`, unless the capability is a family. A peer joins with the
-    /// highest version that both sides support (`Peer.version`). Empty for a capability that isn't negotiated: it has
-    /// no peers.
+    /// The supported versions, in ascending order. Defaults to the version of `name`. Each peer uses the highest
+    /// version that both sides support (`Peer.version`). If empty, the capability is not negotiated and has no peers.
     static var versions: [UInt64] { get }
 
-    /// The limits on what one peer may send.
+    /// The per-peer limits on inbound messages.
     static var limits: IngressLimits { get }
 
-    /// Whether a session with a peer begins with a handshake of this capability. If so, the peer gets a slot and the
-    /// other capabilities see it only after `openSession`.
+    /// Whether a session begins with this capability's own handshake. If so, the peer gets a slot and becomes visible
+    /// to other capabilities only after `openSession`.
     static var hasHandshake: Bool { get }
 
-    /// The protocols of this capability over discv5 (TALKREQ), by which nodes talk that aren't connected. Empty by
-    /// default.
+    /// The discv5 TALKREQ protocols that this capability serves. They need no RLPx connection. Empty by default.
     static var talkProtocols: [String] { get }
 
-    /// What connections negotiate: one descriptor per version, ascending. The default is made of `name`, `versions`,
-    /// `limits` and the message ids; implement it if these are known at run time only.
+    /// The descriptors to negotiate, one per version, in ascending order. The default is derived from `name`,
+    /// `versions`, `limits` and the message ids; implement it if these are known only at run time.
     var descriptors: [CapabilityDescriptor] { get }
 
-    /// What it counts and measures beside its messages, which the node counts. Read on the node's home loop for each
+    /// Custom metrics, in addition to the message counts that the node keeps. Read on the node's home loop for each
     /// snapshot, so it must be cheap.
     var namedMetrics: [NamedMetric] { get }
 
-    /// The node has started; there are no peers yet.
+    /// Called when the node has started, before any peer connects.
     mutating func started(_ node: inout CapabilityContext<Self>)
 
-    /// A peer that shares this capability is connected. It is in `node.peers` already.
+    /// Called when a peer that shares this capability has connected. The peer is already in `node.peers`.
     mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>)
 
-    /// The handshake that this capability held with a peer is complete, and the peer has a slot. Only called with
-    /// `hasHandshake`.
+    /// Called when this capability's handshake is complete and the peer has a slot. Requires `hasHandshake`.
     mutating func sessionOpened(_ peer: Peer, _ node: inout CapabilityContext<Self>)
 
-    /// A message from a joined peer has arrived.
+    /// Called for each decoded message from a joined peer.
     mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>)
 
-    /// The peer has disconnected and is no longer in `node.peers`. Called once for each `peerJoined`.
+    /// Called once for each `peerJoined`, when the peer has disconnected. It is no longer in `node.peers`.
     mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>)
 
-    /// The time `node.deadline` is reached; the deadline is nil again.
+    /// Called when `node.deadline` is reached. The deadline is reset to nil before the call.
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>)
 
-    /// A job that `node.run` started has ended.
+    /// Called with the result of a job started by `node.run` or `node.serve`.
     mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>)
 
-    /// A message has arrived on a topic that this capability subscribed to. The node forwards it if the verdict is
-    /// `accept`, given now or later with `judge`.
+    /// Validates a message on a subscribed topic. The node forwards the message if the verdict is `accept`, whether
+    /// returned here or reported later with `judge`.
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict
 
-    /// Discovery has found a node, or a newer record of it. The node needn't become a peer.
+    /// Called when discovery finds a node, or a newer record of it. The node may never become a peer.
     mutating func nodeFound(_ contact: NodeContact, _ node: inout CapabilityContext<Self>)
 
-    /// A node has sent a request of one of `talkProtocols`. Returns the response, of some 1,100 bytes at most.
+    /// Handles a TALKREQ for one of `talkProtocols`. Returns the response, of at most about 1,100 bytes.
     mutating func talkRequested(_ request: TalkRequest, _ node: inout CapabilityContext<Self>) -> [UInt8]
 
-    /// The request that `node.talk` has sent with this ticket is answered; nil if there was no response in time.
+    /// Called with the response to the `node.talk` request with this ticket, or with nil if it timed out.
     mutating func talkEnded(ticket: UInt64, _ response: [UInt8]?, _ node: inout CapabilityContext<Self>)
 
-    /// The program that runs the node has sent a command.
+    /// Called for each command from the application.
     mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>)
 
-    /// The system clock was set: `node.unixTime` has jumped.
+    /// Called when the system clock was adjusted, so that `node.unixTime` has jumped.
     mutating func clockSet(_ node: inout CapabilityContext<Self>)
 
-    /// The node is about to stop. The peers are still connected.
+    /// Called before the node stops, while its peers are still connected.
     mutating func stopping(_ node: inout CapabilityContext<Self>)
 }
 

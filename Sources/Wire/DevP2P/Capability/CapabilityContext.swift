@@ -3,9 +3,10 @@ public import NodeRecord
 public import Primitives
 public import SansIO
 
-/// What a capability can see and do during one call.
+/// A capability's interface to the node for the duration of one call.
 ///
-/// Nothing here acts: each method appends an effect that the node carries out after the call, in order.
+/// Methods don't take effect immediately: each queues an effect, and the node performs the effects in order after the
+/// call returns.
 public struct CapabilityContext<C: Capability>: ~Copyable {
     /// The peers that share this capability, sorted by `id`.
     public let peers: [Peer]
@@ -34,14 +35,14 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     @inlinable
     consuming func end() -> (node: HostContext<C.Event>, jobs: JobTable<C.JobResult>) { (node, jobs) }
 
-    /// The time of this call on the node's own monotonic clock, for timers.
+    /// The time of this call on the node's monotonic clock. Use it for timers.
     @inlinable
     public var now: Instant { node.now }
 
-    /// Unix time, to compare with timestamps that others have written.
+    /// The wall-clock time as Unix time. Use it to compare with timestamps from other nodes.
     public var unixTime: Instant { node.wall.unixTime(at: node.now) }
 
-    /// The node's randomness: the only source that a capability may use.
+    /// The node's random number generator. A capability must not use any other.
     public var random: NodeRandom {
         get { node.random }
         set { node.random = newValue }
@@ -56,7 +57,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.availableUploadBytes == .max && !node.congested.contains(peer.connection)
     }
 
-    /// The records that this capability keeps in the node's store. They touch the disk, so use them in jobs.
+    /// This capability's persistent records in the node's store. Access does disk I/O, so use them only in jobs.
     public var records: Records { Records(node.store, owner: C.name.name) }
 
     /// Sends a message to one peer. Does nothing if the peer has disconnected.
@@ -79,7 +80,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         }
     }
 
-    /// Reports an offence of a peer to the peer book, which may end the connection.
+    /// Reports a peer's offence to the peer book, which may close the connection.
     public mutating func report(_ offence: Offence, by peer: Peer) {
         node.effects.append(.offence(peer.connection, offence))
     }
@@ -87,64 +88,62 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// Credits a peer with a merit in the peer book, which makes it less likely to be rotated out.
     ///
     /// - Parameters:
-    ///   - bytes: the size of what the peer sent on request.
+    ///   - bytes: the size of the peer's response.
     ///   - latency: the time from request to response.
     @inlinable
     public mutating func credit(_ merit: Merit, to peer: Peer, bytes: Int = 0, latency: Duration? = nil) {
         node.effects.append(.credit(peer.connection, merit, bytes: bytes, latency: latency))
     }
 
-    /// Ends the connection for all capabilities.
+    /// Closes the peer's connection for all capabilities.
     public mutating func disconnect(_ peer: Peer, _ reason: DisconnectReason) {
         node.effects.append(.disconnect(peer.connection, reason))
     }
 
-    /// Completes the handshake with a peer, for a capability with `hasHandshake`: the peer gets a slot, and the other
-    /// capabilities see it. The peer book may refuse it; then `peerLeft` follows.
+    /// Completes the handshake of a capability with `hasHandshake`: the peer gets a slot and becomes visible to other
+    /// capabilities. If the peer book refuses the peer, `peerLeft` follows.
     ///
-    /// - Parameter isBehind: whether the peer said that its data is far behind this node's. In a local network whose
-    ///   nodes are full, such a peer gets a slot for a short time all the same.
+    /// - Parameter isBehind: whether the peer reported that it is far behind this node. On a local network, such a peer
+    ///   gets a temporary slot even if all slots are taken.
     public mutating func openSession(with peer: Peer, isBehind: Bool = false) {
         node.effects.append(.openSession(peer.connection, isBehind: isBehind))
     }
 
-    /// Stops reading from a peer, for all capabilities, until `resume`: for a peer with more requests than the
-    /// capability answers. Messages that are already under way still arrive.
+    /// Stops reading from a peer, for all capabilities, until `resume`. Use it to apply backpressure to a peer that
+    /// sends requests faster than they are served. Messages already in flight are still delivered.
     public mutating func pause(_ peer: Peer) {
         node.effects.append(.pause(peer.connection))
     }
 
-    /// Reads from a paused peer again.
+    /// Resumes reading from a paused peer.
     public mutating func resume(_ peer: Peer) {
         node.effects.append(.resume(peer.connection))
     }
 
-    /// Records that the handshake has shown the peer to be unusable, for the node's reports. Call `disconnect` to end
-    /// the connection.
+    /// Records a failed handshake for the node's diagnostics. Call `disconnect` to close the connection.
     ///
     /// - Parameters:
     ///   - label: one word, for metrics.
-    ///   - reason: a sentence for people.
+    ///   - reason: a human-readable sentence.
     public mutating func refuseSession(with peer: Peer, label: String, reason: String) {
         node.effects.append(.sessionRefused(peer.connection, label: label, reason: reason))
     }
 
-    /// Runs `work` on a worker thread and hands its result to `jobCompleted`.
+    /// Runs `work` on a worker thread and passes its result to `jobCompleted`.
     ///
-    /// `work` captures its inputs by value and runs synchronously. Results may arrive in another order than the jobs
-    /// were started.
+    /// `work` captures its inputs by value and runs synchronously. Jobs may complete out of order.
     public mutating func run(_ name: StaticString, _ work: @escaping @Sendable () -> C.JobResult) {
         node.effects.append(.run(jobs.add(name, work)))
     }
 
-    /// Runs `work`, which builds a response for a peer, on a worker thread as soon as the upload budget has room for
-    /// the response, and hands the result to `jobCompleted`. If the peer disconnects first, `work` may never run.
+    /// Runs `work` on a worker thread to build a response, as soon as the upload budget allows, and passes the result
+    /// to `jobCompleted`. If the peer disconnects first, `work` may never run.
     ///
-    /// `work` receives the number of bytes that the response may have: `bytes` if upload is unlimited, less if it is
-    /// limited, and 0 if the request has waited too long. With 0, send an empty response rather than none.
+    /// `work` receives the response's size limit: `bytes` if upload is unlimited, less if it is limited, and 0 if the
+    /// request has waited too long. With 0, send an empty response rather than none.
     ///
     /// - Parameters:
-    ///   - bytes: the maximum size of the response, roughly, before compression.
+    ///   - bytes: the approximate maximum size of the response, before compression.
     ///   - since: when the request arrived.
     public mutating func serve(
         _ name: StaticString, to peer: Peer, bytes: Int, since: Instant,
@@ -153,21 +152,21 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: since, work)))
     }
 
-    /// Counts a message that went to fewer peers than intended because the upload budget was used up.
+    /// Records that a message was sent to fewer peers than intended because the upload budget was exhausted.
     public mutating func noteHeldBack() { node.effects.append(.heldBack) }
 
     /// Sets an entry of the node's own record (ENR), which other nodes read before they dial.
     ///
-    /// - Parameter rlp: the value, one RLP item. All entries together may take 300 bytes; an entry that doesn't fit is
-    ///   left out.
+    /// - Parameter rlp: the value, one RLP item. The whole record, including its signature, is limited to 300 bytes; an
+    ///   entry that doesn't fit is omitted.
     public mutating func setRecordEntry(_ key: String, rlp: [UInt8]) {
         node.effects.append(.recordEntry(key, rlp: rlp))
     }
 
-    /// Sends a request of an application's protocol to a node, which needn't be a peer, over discv5 (TALKREQ). The
-    /// response arrives in `talkEnded`, with the same ticket.
+    /// Sends a discv5 TALKREQ to a node, which need not be a peer. The response is passed to `talkEnded` with the same
+    /// ticket.
     ///
-    /// - Parameter message: some 1,100 bytes at most; a longer one isn't sent.
+    /// - Parameter message: at most about 1,100 bytes; a longer message is not sent.
     public mutating func talk(
         _ protocolName: String, _ message: [UInt8], to contact: NodeContact, ticket: UInt64
     ) {
@@ -178,28 +177,28 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.talkResponse(number: request.number, message: message))
     }
 
-    /// Sets the filter for dial candidates. A node has one filter: the last one set.
+    /// Sets the node's filter for dial candidates, replacing any previous filter.
     public mutating func setCandidateFilter(_ filter: any CandidateFilter) {
         node.effects.append(.candidateFilter(filter))
     }
 
-    /// Keeps a connection to a node, whatever the number of peers, until `removeStaticPeer`.
+    /// Adds a static peer: the node stays connected to it, regardless of the peer limit, until `removeStaticPeer`.
     public mutating func addStaticPeer(_ contact: NodeContact) { node.effects.append(.keepPeer(contact)) }
 
-    /// Makes a static peer an ordinary dial candidate again.
+    /// Removes a static peer: disconnects it, and removes it from the trusted nodes and dial candidates.
     public mutating func removeStaticPeer(_ id: NodeID) { node.effects.append(.dropPeer(id)) }
 
-    /// Adds nodes that a peer has named to the dial candidates, as unverified addresses.
+    /// Adds nodes that a peer has advertised to the dial candidates, as unverified addresses.
     public mutating func addCandidates(_ contacts: [NodeContact], from peer: Peer) {
         node.effects.append(.heard(contacts, from: peer.connection))
     }
 
-    /// Answers a command that expects a reply.
+    /// Sends the reply to a command.
     public mutating func reply<Answer>(_ answer: Answer, to receiver: ReplyTo<Answer>) {
         node.effects.append(.reply(receiver.reply(answer)))
     }
 
-    /// Emits an event to the program that runs the node.
+    /// Emits an event to the application.
     @inlinable
     public mutating func emit(_ event: C.Event) {
         node.effects.append(.event(event))
@@ -217,16 +216,16 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.topic(.unsubscribe(topic)))
     }
 
-    /// Publishes a message on a topic that this capability subscribed to, to all other subscribed nodes. Equal bytes
-    /// are one message, which is sent only once: include something unique.
+    /// Publishes a message to all other subscribers of a topic that this capability subscribes to. Messages are
+    /// deduplicated by content, so include something unique, such as a sequence number.
     public mutating func publish(_ bytes: [UInt8], on topic: Topic) {
         node.effects.append(.topic(.publish(topic, bytes)))
     }
 
-    /// Gives the verdict on a `topicMessage` that was answered with `later`.
+    /// Reports the validation result for a message for which `topicMessage` returned `later`.
     public mutating func judge(_ message: TopicMessage, _ verdict: TopicVerdict) { judge(message.id, verdict) }
 
-    /// Gives the verdict on a message by its id, for callers that kept only the id.
+    /// Reports the validation result for the message with this id.
     public mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict) {
         node.effects.append(.topic(.judge(id, verdict)))
     }

@@ -1,10 +1,10 @@
-/// What a connection knows of a capability: enough to negotiate it and to limit its ingress, but not its messages.
+/// The parameters that a connection needs to negotiate a capability and to limit its inbound messages.
 public struct CapabilityDescriptor: Sendable {
-    /// Name and version, as in Hello.
+    /// The name and version advertised in Hello.
     public var name: CapabilityName
     /// The number of message ids reserved for the capability.
     public var messageCount: UInt8
-    /// The limits on what one peer may send.
+    /// The per-peer limits on inbound messages.
     public var limits: IngressLimits
 
     /// Creates the descriptor of one version of a capability that reserves `messageCount` message ids.

@@ -2,8 +2,8 @@ public import SansIO
 
 /// Hosts one capability: decodes its messages, calls it, and collects its effects.
 ///
-/// A payload that doesn't decode is an offence of the peer and ends the connection; the capability's author writes no
-/// code for it. The remaining messages of that peer are dropped.
+/// If a payload fails to decode, the host reports an offence, closes the connection and drops the peer's remaining
+/// messages. The capability needs no code for this.
 public struct CapabilityHost<C: Capability>: CapabilityHosting {
     /// The capability's own state. Call methods that need a context through `withContext`.
     public var capability: C

@@ -16,11 +16,11 @@ public protocol CapabilityHosting: Sendable {
     /// The message counts for each of `descriptors`.
     var metrics: [CapabilityMetrics] { get }
 
-    /// What its capabilities count and measure beside that.
+    /// The custom metrics of the host's capabilities.
     var namedMetrics: [NamedMetric] { get }
 
-    /// What it adds to a snapshot of the node: a value of a type of its own, by which programs find it; nil for
-    /// nothing. Read on the node's home loop, so it takes O(peers) at most.
+    /// The host's contribution to a node snapshot, or nil for none. Applications look it up by its type, so use a
+    /// dedicated one. Read on the node's home loop, so it must take at most O(peers).
     var snapshotPart: (any Sendable)? { get }
 
     /// When to call `deadlineReached` next; nil for never.
@@ -32,10 +32,10 @@ public protocol CapabilityHosting: Sendable {
     /// The purpose of an incoming message of the capability at this index.
     func use(of id: UInt8, at index: Int) -> MessageUse
 
-    /// Whether commands for the capability with this name are for this host.
+    /// Whether this host handles commands for the capability with this name.
     func takesCommands(of name: CapabilityName) -> Bool
 
-    /// Whether requests of this protocol over discv5 are for this host.
+    /// Whether this host handles discv5 TALKREQ messages of this protocol.
     func answersTalk(of protocolName: String) -> Bool
 
     /// Counts a message that is sent to one peer.

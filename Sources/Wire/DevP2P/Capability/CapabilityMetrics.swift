@@ -8,7 +8,7 @@ public struct CapabilityMetrics: Sendable, Hashable {
     public var messagesSent: UInt64 = 0
     /// Payload bytes sent, before compression, counted once for each receiver.
     public var bytesSent: UInt64 = 0
-    /// Messages that didn't decode. Each has ended a connection.
+    /// Messages that failed to decode. Each one closed a connection.
     public var malformed: UInt64 = 0
 
     /// Creates metrics with all counters at zero.

@@ -33,6 +33,6 @@ public struct CapabilityName: Hashable, Comparable, Sendable, CustomStringConver
         hasher.combine(version)
     }
 
-    /// `name/version`, for logs and pages: hidden characters in a peer's name are written as numbers.
+    /// `name/version`, for logs and the dashboard. Invisible characters in a peer's name are escaped as numbers.
     public var description: String { "\(name.visible)/\(version)" }
 }

@@ -1,11 +1,11 @@
-/// A capability, or a host of several, that emits events of a type of its own.
+/// A capability, or a host of several, that emits events of its own type.
 ///
-/// Programs read the events by this type: `for await event in service.events(of: RoundRobin.self)`.
+/// Applications select the events by this type: `for await event in service.events(of: RoundRobin.self)`.
 public protocol EventSource: Sendable {
-    /// What it tells the program that runs the node.
+    /// The type of the events that it emits to the application.
     associatedtype Event: Sendable = Never
 
-    /// The name that the node passes the events on with: that of the first descriptor.
+    /// The name under which the node publishes the events: the name of the first descriptor.
     static var eventName: CapabilityName { get }
 }
 

@@ -1,12 +1,12 @@
 public import NodeRecord
 
-/// One call to a host as a value, so that a node can call hosts of any type.
+/// A call from the node to a host, represented as a value so that the node can call hosts of any type.
 public enum HostCall: Sendable {
     /// The node starts; there are no peers yet.
     case started
     /// A peer has connected that shares the capability at this index of the node's list.
     case joined(Peer, index: Int)
-    /// The session is open: the handshake that this host held is complete, and the peer has a slot.
+    /// The session is open: this host's handshake is complete, and the peer has a slot.
     case sessionOpened(ConnectionID)
     /// A message of the capability at this index has arrived, still encoded.
     case received(ConnectionID, index: Int, id: UInt8, payload: [UInt8])
@@ -20,19 +20,19 @@ public enum HostCall: Sendable {
     case topicMessage(TopicMessage)
     /// Discovery has found a node, or a newer record of it.
     case nodeFound(NodeContact)
-    /// A node has sent a request of a protocol that this host answers.
+    /// A node has sent a TALKREQ for a protocol that this host serves.
     case talkRequested(TalkRequest)
-    /// A request that this host has sent over discv5 is answered; nil without a response in time.
+    /// A TALKREQ from this host has completed. `response` is nil if it timed out.
     case talkEnded(ticket: UInt64, response: [UInt8]?)
     /// A command: a value of the `Command` type of one of the host's capabilities.
     case commandReceived(any Sendable)
-    /// The system clock was set.
+    /// The system clock was adjusted.
     case clockSet
     /// The node is about to stop. The peers are still connected; `left` follows for each.
     case stopping
 }
 
-/// What a host asks of the node's topics.
+/// A host's request to the node's topic gossip.
 public enum TopicRequest: Sendable {
     /// Subscribes the host to the topic, unless another capability owns it or the node's topic limit is reached.
     case subscribe(Topic)
@@ -40,6 +40,6 @@ public enum TopicRequest: Sendable {
     case unsubscribe(Topic)
     /// Publishes the bytes on a topic that the host subscribes to.
     case publish(Topic, [UInt8])
-    /// The verdict of the topic's owner on a message.
+    /// Reports the topic owner's validation result for a message.
     case judge(TopicMessageID, TopicVerdict)
 }

@@ -1,13 +1,13 @@
 public import KeyValue
 public import SansIO
 
-/// What the node lends a host for one call.
+/// The node state that a host can access during one call, and the effects that the call produces.
 public struct HostContext<Event: Sendable>: Sendable {
     /// The time of this call.
     public var now: Instant
     /// The offset from `now` to Unix time.
     public var wall: WallClock
-    /// The node's randomness.
+    /// The node's random number generator.
     public var random: NodeRandom
     /// The number of bytes that may be relayed now within the node's upload limits.
     public var availableUploadBytes: Int

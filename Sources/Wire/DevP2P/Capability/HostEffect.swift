@@ -1,7 +1,7 @@
 public import NodeRecord
 public import Primitives
 
-/// What a host asks the node to do.
+/// An action that a host requests from the node.
 ///
 /// - Parameter Event: the host's type of event; `any Sendable` where the node has hosts of any type.
 public enum HostEffect<Event: Sendable>: Sendable {
@@ -9,12 +9,12 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case send(ConnectionID, OutboundMessage)
     /// Closes the connection for all capabilities, with this reason in the Disconnect message.
     case disconnect(ConnectionID, DisconnectReason)
-    /// The handshake of the session is complete. `isBehind`: the peer said that its data is far behind.
+    /// Completes the session's handshake. `isBehind` is true if the peer reported that it is far behind.
     case openSession(ConnectionID, isBehind: Bool)
-    /// The handshake has shown that the peer is unusable: a short label for metrics, and the reason in words. A
-    /// separate `disconnect` ends the connection.
+    /// Records a failed handshake, with a short label for metrics and a human-readable reason. A separate `disconnect`
+    /// closes the connection.
     case sessionRefused(ConnectionID, label: String, reason: String)
-    /// Stop reading from the peer until `resume`.
+    /// Stops reading from the peer until `resume`.
     case pause(ConnectionID)
     /// Resumes reading from the peer after `pause`.
     case resume(ConnectionID)
@@ -22,33 +22,33 @@ public enum HostEffect<Event: Sendable>: Sendable {
     case offence(ConnectionID, Offence)
     /// Credits the peer with a merit. `bytes` is the response size, and `latency` the time from request to response.
     case credit(ConnectionID, Merit, bytes: Int, latency: Duration?)
-    /// Run a job; `jobCompleted` of the same host follows.
+    /// Runs a job. The host receives `jobCompleted` when it finishes.
     case run(Job)
-    /// Run a job that builds a response, once the upload budget has room for it.
+    /// Runs a job that builds a response, as soon as the upload budget allows.
     case serve(ServingJob)
-    /// A message went to fewer peers than intended because the upload budget was used up.
+    /// Records that a message was sent to fewer peers than intended because the upload budget was exhausted.
     case heldBack
     /// Subscribes, unsubscribes, publishes or reports a validation result in topic gossip.
     case topic(TopicRequest)
-    /// Set an entry of the node's own record.
+    /// Sets an entry of the node's own record (ENR).
     case recordEntry(String, rlp: [UInt8])
-    /// Send a request of an application's protocol over discv5; `talkEnded` with the ticket follows.
+    /// Sends a discv5 TALKREQ. The host then receives `talkEnded` with the same ticket.
     case talk(NodeContact, protocolName: String, message: [UInt8], ticket: UInt64)
-    /// The response to the `TalkRequest` with this number.
+    /// Sends the response to the `TalkRequest` with this number.
     case talkResponse(number: UInt64, message: [UInt8])
-    /// Set the filter for dial candidates.
+    /// Sets the filter for dial candidates.
     case candidateFilter(any CandidateFilter)
-    /// Keep a connection to this node, whatever the number of peers.
+    /// Adds a static peer, to which the node stays connected regardless of the peer limit.
     case keepPeer(NodeContact)
     /// Removes a static peer: disconnects it, and removes it from the trusted nodes and dial candidates.
     case dropPeer(NodeID)
-    /// Nodes that a peer has named: hearsay.
+    /// Adds nodes that a peer has advertised to the dial candidates, as unverified addresses.
     case heard([NodeContact], from: ConnectionID)
-    /// Whether the host is syncing, and whether its peers hold it up.
+    /// Reports whether the host is syncing, and whether the sync has stalled.
     case progress(HostProgress)
-    /// By how much the clock of a peer is ahead of this node's.
+    /// Reports how far a peer's clock is ahead of this node's.
     case clockDifference(ConnectionID, Duration)
-    /// Answers a command.
+    /// Delivers the reply to a command.
     case reply(Reply)
     /// Emits an event to the application.
     case event(Event)
@@ -56,9 +56,9 @@ public enum HostEffect<Event: Sendable>: Sendable {
 
 /// The progress of a host that fetches data from peers.
 public struct HostProgress: Hashable, Sendable {
-    /// The host is fetching data that it lacks: peers may know more than this node.
+    /// Whether the host is fetching missing data, so that peers may be ahead of this node.
     public var isSyncing: Bool
-    /// Nothing new has arrived for a long time, although peers claim to have more: the peer book tries others.
+    /// Whether progress has stalled although peers claim to have more data. The peer book then tries other peers.
     public var isHeldUp: Bool
     /// Whether new blocks come from peers. Under proof of stake they come from the consensus client.
     package var expectsDeliveries: Bool = true

@@ -1,11 +1,11 @@
-/// Synchronous work for a worker thread, because it touches the disk or burns CPU.
+/// Synchronous work that runs on a worker thread, such as disk I/O or a CPU-intensive computation.
 ///
 /// The simulator runs it inline with virtual latency, so it may use only what it captured. Its result goes to the
 /// `JobTable` of its owner, which looks it up by the ticket.
 public struct Job: Sendable {
     /// The name of the job, for metrics and traces.
     public let name: StaticString
-    /// Whether the job runs even if the node stops before its turn.
+    /// Whether the job still runs if the node stops before the job has started.
     public let outlivesStop: Bool
     /// Identifies the job to its owner.
     public let ticket: UInt64

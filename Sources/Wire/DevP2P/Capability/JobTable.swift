@@ -1,8 +1,8 @@
 public import SansIO
 public import Synchronization
 
-/// The running jobs of one owner, each with a slot for its result. So a result keeps its type, while node and driver
-/// see only tickets.
+/// The running jobs of one owner, each with a slot for its result. Results stay typed, while the node and the driver
+/// handle only tickets.
 public struct JobTable<Result: Sendable>: Sendable {
     /// Written once, by the worker thread.
     @usableFromInline

@@ -1,10 +1,10 @@
-/// A number that a capability counts or measures, for `GET /metrics` and for programs that watch the node.
+/// A custom metric of a capability, exposed at `GET /metrics` and to applications that monitor the node.
 ///
 ///     var namedMetrics: [NamedMetric] { [.gauge("toy_height", "The height that is being decided.", Double(height))] }
 public struct NamedMetric: Hashable, Sendable {
-    /// The metric types of Prometheus that need one number only.
+    /// The single-valued Prometheus metric types.
     public enum Kind: String, Hashable, Sendable {
-        /// Only grows while the node runs.
+        /// A value that only increases while the node runs.
         case counter
         /// A value that can increase and decrease.
         case gauge
@@ -14,7 +14,7 @@ public struct NamedMetric: Hashable, Sendable {
     public let kind: Kind
     /// Letters, digits, `_` and `:`, as Prometheus allows them.
     public let name: String
-    /// One sentence.
+    /// The help text, one sentence.
     public let help: String
     /// The current value.
     public let value: Double
@@ -31,7 +31,7 @@ public struct NamedMetric: Hashable, Sendable {
         self.value = value
     }
 
-    /// A number of things that have happened since the node started.
+    /// Creates a counter: the number of occurrences since the node started.
     ///
     /// - Parameter name: begins with the name of the capability and ends in `_total`, by Prometheus' convention.
     ///   Characters that a name can't have become `_`.
@@ -39,7 +39,7 @@ public struct NamedMetric: Hashable, Sendable {
         NamedMetric(.counter, name, help, Double(value))
     }
 
-    /// A number that rises and falls.
+    /// Creates a gauge: a value that can increase and decrease.
     ///
     /// - Parameter name: begins with the name of the capability and ends with the unit, by Prometheus' convention.
     ///   Characters that a name can't have become `_`.

@@ -1,22 +1,22 @@
-/// The closed list of things that a peer can do wrong. One table in the peer book weighs them.
+/// A kind of peer misbehavior. The set is fixed, and the peer book assigns each kind its penalty.
 public enum Offence: String, Hashable, Sendable, CaseIterable {
-    /// A payload that isn't the RLP of its message.
+    /// A payload that is not valid RLP for its message type.
     case malformedMessage
-    /// A message id that the capability doesn't use.
+    /// A message id that the capability doesn't define.
     case unknownMessageID
-    /// More bytes or elements than allowed.
+    /// A message that exceeds a size or element limit.
     case oversizedMessage
-    /// A message that breaks a rule of its protocol.
+    /// A message that violates a rule of its protocol.
     case protocolBreach
-    /// A response to no request.
+    /// A response that matches no request.
     case unsolicitedResponse
-    /// A response that doesn't help: empty, or not what was asked for.
+    /// A response that is empty or lacks the requested data.
     case uselessResponse
-    /// A response that is provably false.
+    /// A response that is provably wrong.
     case invalidResponse
     /// A compact block that doesn't match its own header.
     case falseCompactBlock
-    /// No response in time.
+    /// A request that timed out.
     case requestTimeout
     /// A block header that violates a consensus rule.
     case invalidHeader
@@ -24,32 +24,32 @@ public enum Offence: String, Hashable, Sendable, CaseIterable {
     case invalidBlock
     /// A transaction that can never become valid.
     case invalidTransaction
-    /// A message of a topic that its owner rejects, and that an honest node wouldn't have forwarded.
+    /// A gossip message that the topic's owner rejects, and that an honest node wouldn't have forwarded.
     case invalidMessage
     /// The peer announced a message and didn't deliver it.
     case brokenPromise
-    /// The peer grafted into a mesh again before its backoff ended.
+    /// The peer grafted onto a mesh during its backoff period.
     case backoffBreach
-    /// Too many messages of an allowed kind.
+    /// The peer exceeded the rate limit for a message type.
     case spam
-    /// Another network, genesis or fork.
+    /// The peer has a different network id, genesis block or fork id.
     case wrongFork
     /// The key exchange or Hello failed.
     case badHandshake
-    /// The key exchange or Hello didn't complete in time.
+    /// The key exchange or Hello timed out.
     case handshakeTimeout
-    /// A frame with a correct MAC but broken content: corrupt compression, or a message id outside all ranges.
+    /// A frame with a valid MAC, but with corrupt compression or an out-of-range message id.
     case badFrame
-    /// The session fell silent, without a Disconnect.
+    /// The session timed out without a Disconnect message.
     case connectionTimeout
-    /// The peer reads what it is sent too slowly.
+    /// The peer reads this node's messages too slowly.
     case slowReader
-    /// A dial without an answer.
+    /// A dial that got no response.
     case unreachable
 }
 
 extension Offence {
-    /// The name in words, for people.
+    /// The human-readable name, such as "malformed message".
     public var words: String {
         switch self {
         case .unknownMessageID: "unknown message id"

@@ -2,7 +2,7 @@ public import Primitives
 
 /// A connected peer that shares a capability with this node.
 ///
-/// Equality and hash are those of the connection: a node that connects again later is another peer.
+/// Peers are compared and hashed by connection, so a node that reconnects is a different peer.
 public struct Peer: Sendable {
     /// Behind one reference, because each part of a node has a table of peers.
     private final class Details: Sendable {
@@ -28,7 +28,7 @@ public struct Peer: Sendable {
     public let connection: ConnectionID
     /// The node id: the Keccak-256 hash of the public key.
     public var id: NodeID { details.id }
-    /// The peer's static public key, proved by the RLPx handshake.
+    /// The peer's static public key, authenticated by the RLPx handshake.
     public var publicKey: PublicKey { details.publicKey }
     /// Whether the peer dialed this node.
     public var isInbound: Bool { details.isInbound }
@@ -36,7 +36,7 @@ public struct Peer: Sendable {
     public var clientID: String { details.clientID }
     /// The remote end of the TCP connection. Its port is the peer's listening port only if this node dialed.
     public var endpoint: Endpoint { details.endpoint }
-    /// The version of the capability that this value was handed to; 0 in the events of a node, which belong to no
+    /// The negotiated version of the capability that received this value; 0 in node-level events, which belong to no
     /// capability.
     public package(set) var version: UInt64 = 0
     /// The capabilities that the peer shares with this node, each in the negotiated version.

@@ -9,11 +9,11 @@ public struct Reply: Sendable {
     public func callAsFunction() { deliver() }
 }
 
-/// The receiver of the reply to a command. It is part of the command and is answered once.
+/// The destination of a command's reply. Include it in the command, and reply exactly once.
 public struct ReplyTo<Answer: Sendable>: Sendable {
     private let deliver: @Sendable (Answer) -> Void
 
-    /// - Parameter deliver: called on the node's home loop, so it must return at once.
+    /// - Parameter deliver: called on the node's home loop, so it must not block.
     public init(_ deliver: @escaping @Sendable (Answer) -> Void) { self.deliver = deliver }
 
     /// Returns the reply with this answer.

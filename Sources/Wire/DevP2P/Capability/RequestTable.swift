@@ -6,13 +6,13 @@ public import SansIO
 ///
 /// - Complexity: O(log n) per call; `removeAll` O(n log n).
 public struct RequestTable<Pending: Sendable>: Sendable {
-    /// What a response answers.
+    /// The result of matching a response against the pending requests.
     public enum Answer {
         /// The response to this request, which the table has now removed.
         case expected(Pending)
         /// The response to a request that has timed out. Harmless.
         case late
-        /// The response to no request that this peer was sent.
+        /// A response that matches no request sent to this peer.
         case unsolicited
     }
 
@@ -22,7 +22,7 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         public let id: UInt64
         /// The connection that the request was sent on.
         public let connection: ConnectionID
-        /// What the capability stored with the request.
+        /// The value that the capability stored with the request.
         public let pending: Pending
     }
 

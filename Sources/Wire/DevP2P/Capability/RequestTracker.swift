@@ -12,13 +12,13 @@ public import SansIO
 public struct RequestTracker<Pending: Sendable>: Sendable {
     /// A pending request with its time of sending.
     public struct Request: Sendable {
-        /// What the capability stored with the request.
+        /// The value that the capability stored with the request.
         public let pending: Pending
         /// When the request was sent.
         public let sentAt: Instant
     }
 
-    /// What a response answers.
+    /// The result of matching a response against the pending requests.
     public typealias Answer = RequestTable<Request>.Answer
     /// A request that has timed out, or whose peer has disconnected.
     public typealias Failed = RequestTable<Request>.Failed
@@ -40,7 +40,7 @@ public struct RequestTracker<Pending: Sendable>: Sendable {
     /// The number of pending requests to a peer.
     public func count(of peer: Peer) -> Int { table.count(of: peer) }
 
-    /// How well a peer has responded so far; nil before its first request, and after it has disconnected.
+    /// Returns a peer's response statistics; nil before the first request to it, and after it has disconnected.
     public func record(of peer: Peer) -> ResponseRecord? { records[peer.connection] }
 
     /// Records a request and returns the id to send with it; nil if the table or the peer's share is full.

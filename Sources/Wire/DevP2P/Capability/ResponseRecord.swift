@@ -1,6 +1,6 @@
 import SansIO
 
-/// How one peer has responded to its last requests: how fast, how reliably, and with how many bytes.
+/// The latency, success rate and throughput of one peer's responses to recent requests.
 public struct ResponseRecord: Sendable {
     /// The number of requests that percentiles and the success rate cover.
     public static let window = 128
@@ -43,9 +43,9 @@ public struct ResponseRecord: Sendable {
 
     /// The median latency.
     public var p50: Duration? { latency(percentile: 50) }
-    /// The latency that 95 % of the responses kept.
+    /// The 95th percentile latency.
     public var p95: Duration? { latency(percentile: 95) }
-    /// The latency that 99 % of the responses kept.
+    /// The 99th percentile latency.
     public var p99: Duration? { latency(percentile: 99) }
 
     mutating func asked(_ now: Instant) {

@@ -1,6 +1,6 @@
 public import SansIO
 
-/// A job that builds a response for a peer. The node runs it once the upload budget has room for the response.
+/// A job that builds a response for a peer. The node runs it as soon as the upload budget allows.
 public struct ServingJob: Sendable {
     /// The name of the job, for metrics and traces.
     public let name: StaticString

@@ -1,17 +1,17 @@
 public import Primitives
 
-/// A request of an application's protocol that a node has sent over discv5 (TALKREQ). The node needn't be a peer, and
-/// may be on another chain.
+/// An application-level request received over discv5 (TALKREQ). The sender need not be a peer, and may be on another
+/// chain.
 public struct TalkRequest: Hashable, Sendable {
     /// Identifies the request among those of this node.
     public let number: UInt64
-    /// The node that has sent it.
+    /// The sender's node id.
     public let sender: NodeID
-    /// The endpoint of discovery that it was sent from.
+    /// The sender's discovery (UDP) endpoint.
     public let endpoint: Endpoint
     /// The name of the protocol, one of `Capability.talkProtocols`.
     public let protocolName: String
-    /// The request, of some 1,100 bytes at most.
+    /// The request payload, of at most about 1,100 bytes.
     public let message: [UInt8]
 
     /// Creates a request. `HostEffect.talkResponse` refers to it by `number`.

@@ -7,9 +7,9 @@ public enum UploadClass: String, Hashable, Sendable, CaseIterable {
     /// Small messages that everything else depends on: handshakes, pings, requests, announcements of the chain head.
     /// Always sent.
     case control
-    /// Messages that keep the network together: new blocks and transactions, messages of a consensus. They may use the
-    /// whole budget, and wait when it is spent.
+    /// Gossip and consensus messages, such as new blocks and transactions. They may use the whole budget, and wait when
+    /// it is exhausted.
     case relay
-    /// Responses to peers that fetch what they missed. They get what relaying leaves of the budget.
+    /// Responses to peers that are catching up. They use the budget that `relay` messages leave.
     case serving
 }

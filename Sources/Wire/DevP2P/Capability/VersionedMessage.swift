@@ -37,9 +37,9 @@ extension VersionedMessage {
     public var endedStreams: [UInt64] { [] }
 }
 
-/// The purpose of an incoming message. The node may drop some kinds from a peer that it has reason to doubt.
+/// The purpose of an incoming message. The node may drop some kinds from a suspect peer.
 public enum MessageUse: Sendable {
-    /// News that other peers send too.
+    /// Gossip, which other peers also deliver.
     case gossip
     /// A request that expects a response.
     case request

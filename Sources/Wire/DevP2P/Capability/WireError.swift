@@ -4,11 +4,11 @@ public import RLP
 public enum WireError: Error, Hashable, Sendable {
     /// An id within the capability's range that no message has.
     case unknownMessageID(UInt8)
-    /// Not the RLP structure of the message.
+    /// The payload doesn't have the message's RLP structure.
     case malformed(RLPError)
     /// More elements or bytes than the capability allows.
     case limitExceeded(limit: Int)
-    /// It decodes, but breaks a rule of the capability.
+    /// The payload decodes, but violates a rule of the capability.
     case ruleBroken
 }
 

@@ -1,7 +1,7 @@
 public import RLP
 public import RLPx
 
-/// How a peer can break the transport or the base protocol.
+/// A peer's violation of the RLPx transport or the devp2p base protocol.
 public enum ConnectionError: Error, Hashable, Sendable {
     /// The RLPx key exchange (auth and ack) failed.
     case handshake(RLPxError)
@@ -38,8 +38,8 @@ extension ConnectionError: CustomStringConvertible {
         }
     }
 
-    /// The peer's offence. Nil for a wrong MAC: anybody who can write into the TCP connection, or who replays a
-    /// recorded key exchange, can cause one in another node's name.
+    /// The peer's offence. Nil for a wrong MAC, because an attacker who injects data into the TCP connection or replays
+    /// a recorded key exchange could use it to frame another node.
     public var offence: Offence? {
         switch self {
         case .frame(.badHeaderMAC), .frame(.badFrameMAC): nil

@@ -5,7 +5,7 @@ public struct ConnectionLimits: Sendable {
     /// The timeout from the key exchange to the peer's Hello. go-ethereum allows 30 s, but until then a stranger holds
     /// a slot, and an honest peer sends Hello at once.
     public var hello = Duration.seconds(10)
-    /// The timeout without any frame from the peer.
+    /// The maximum time without any frame from the peer.
     public var idle = Duration.seconds(30)
     /// The interval between this node's pings.
     public var pingInterval = Duration.seconds(15)
@@ -13,15 +13,15 @@ public struct ConnectionLimits: Sendable {
     public var answer = Duration.seconds(3)
     /// The timeout for the peer to read waiting output.
     public var write = Duration.seconds(20)
-    /// The timeout for the last output after the end of the connection. go-ethereum has 1 s, the specification 2 s.
+    /// The timeout for flushing output when the connection closes. go-ethereum uses 1 s, the specification 2 s.
     public var flush = Duration.seconds(2)
     /// The number of pings that may arrive at once. go-ethereum's conformance suite sends ten within a second.
     public var pingBurst = 16.0
     /// The rate at which the allowance for pings is refilled.
     public var pingsPerSecond = 1.0
-    /// The payload bytes of all capabilities together that may wait for the node. Above it, the connection stops
-    /// reading. So a peer can't fill the shares of many capabilities at once. A single message may be larger; then it
-    /// waits alone.
+    /// The maximum payload bytes buffered for the node across all capabilities, so that a peer can't fill many
+    /// capabilities' buffers at once. Above it, the connection stops reading. A single message may be larger; it is
+    /// then the only one buffered.
     public var maxBufferedBytes = 4 << 20
     /// The output in bytes above which the connection stops reading: a peer must read its responses before it sends
     /// more requests.

@@ -18,7 +18,7 @@ public import SansIO
 /// Nothing that a peer sends makes it trap, or makes it hold more memory than `ConnectionLimits` and the capabilities'
 /// `IngressLimits` allow.
 public struct PeerConnection: ~Copyable, Sendable {
-    /// How far the closing of the connection has got.
+    /// The state of the connection's shutdown.
     public enum Ending: Sendable, Equatable {
         /// The connection is open.
         case open
@@ -208,7 +208,7 @@ public struct PeerConnection: ~Copyable, Sendable {
         end(.local(reason), telling: reason, now: now)
     }
 
-    /// Finds out soon whether the peer is still there: the next `deadline` is now, and sends a ping.
+    /// Starts a liveness check: moves `deadline` to now, so that `deadlineReached` sends a ping.
     public mutating func demandAnswer(now: Instant) {
         if ending == .open { timers.demandAnswer(now) }
     }

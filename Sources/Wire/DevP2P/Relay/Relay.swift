@@ -1,19 +1,19 @@
-/// A capability without logic of its own: it reports every event to a program and carries out that program's commands.
+/// A proxy capability: it forwards every event to a program and performs that program's commands.
 ///
 /// AsyncCapability and capabilities outside the node's process build on it. While no program is attached, peers see a
 /// capability that is negotiated and silent.
 public struct Relay<Content: CapabilityMessage>: Capability {
     /// The messages of the relayed capability, with their sizes.
     public typealias Message = RelayedMessage<Content>
-    /// What the relay reports to the program.
+    /// The events that the relay reports to the program.
     public typealias Event = RelayEvent<Content>
-    /// What the program tells the relay.
+    /// The commands that the program sends to the relay.
     public typealias Command = RelayCommand<Content>
 
-    /// Unused: `descriptor` says what is negotiated.
+    /// A placeholder: peers negotiate `descriptor`.
     public static var name: CapabilityName { CapabilityName("relay", version: 0) }
 
-    /// What connections negotiate for the relayed capability.
+    /// The descriptor that connections negotiate for the relayed capability.
     public let descriptor: CapabilityDescriptor
 
     public var descriptors: [CapabilityDescriptor] { [descriptor] }
@@ -45,7 +45,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
         if attachment != nil { node.emit(.left(peer)) }
     }
 
-    /// The program gives the verdict, within some ten seconds.
+    /// Passes the message to the program, which must validate it within about ten seconds.
     public mutating func topicMessage(
         _ message: TopicMessage, _ node: inout CapabilityContext<Self>
     ) -> TopicVerdict {
@@ -54,7 +54,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
         return .later
     }
 
-    /// A command about a peer that has left does nothing: the program may not know yet.
+    /// Performs a command. A command for a disconnected peer is ignored, because the program may not know yet.
     public mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>) {
         switch command {
         case .attach(let number):
@@ -93,7 +93,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
     }
 }
 
-/// What a relay reports to its program.
+/// An event that a relay reports to its program.
 public enum RelayEvent<Content: CapabilityMessage>: Sendable {
     /// The program with this number is attached, and receives all events that follow. These peers are connected
     /// already.
@@ -108,15 +108,15 @@ public enum RelayEvent<Content: CapabilityMessage>: Sendable {
     case topicMessage(TopicMessage)
 }
 
-/// What a program tells its relay.
+/// A command that a program sends to its relay.
 public enum RelayCommand<Content: CapabilityMessage>: Sendable {
-    /// The program with this number wants all events from now on. It replaces the previous one.
+    /// Attaches the program with this number, replacing the previous one. It receives all subsequent events.
     case attach(UInt64)
     /// Detaches the program with this number and ends its subscriptions. Ignored if it is not the attached one.
     case detach(UInt64)
     /// Sends a message to one peer. Ignored if the peer has disconnected.
     case send(Content, to: ConnectionID)
-    /// Send to all peers that share the capability.
+    /// Sends a message to all peers that share the capability.
     case broadcast(Content)
     /// Reports a peer's offence to the peer book, which may close the connection.
     case report(Offence, by: ConnectionID)

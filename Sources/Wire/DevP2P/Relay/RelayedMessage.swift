@@ -1,6 +1,6 @@
 public import RLP
 
-/// A message with its size on the wire, so that queues in front of slow programs can be bounded in bytes.
+/// A message with its uncompressed payload size, so that queues for slow programs can be bounded in bytes.
 public struct RelayedMessage<Content: CapabilityMessage>: CapabilityMessage {
     public static var reservedIDs: UInt8 { Content.reservedIDs }
 

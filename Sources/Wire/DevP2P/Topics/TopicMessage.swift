@@ -18,15 +18,15 @@ public struct TopicMessage: Sendable {
     }
 }
 
-/// The verdict of a topic's owner on a message. The node forwards the message only after `accept`.
+/// The topic owner's validation result for a message. The node forwards the message only after `accept`.
 public enum TopicVerdict: Hashable, Sendable {
     /// Valid: forward it.
     case accept
-    /// Invalid, and an honest node would have known: drop it, and charge the sender with an offence.
+    /// Invalid in a way that an honest node would have detected: drop it, and penalize the sender.
     case reject
-    /// Neither valid nor an offence: drop it.
+    /// Drop it without penalizing the sender.
     case ignore
-    /// Undecided: the verdict follows with `CapabilityContext.judge`, for instance after a job. After some ten seconds
-    /// without a verdict the message is dropped.
+    /// Deferred: report the verdict with `CapabilityContext.judge`, for example after a job. Without a verdict, the
+    /// message is dropped after about ten seconds.
     case later
 }

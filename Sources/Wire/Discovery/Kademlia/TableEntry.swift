@@ -4,11 +4,11 @@ public import NodeRecord
 public struct TableEntry: Hashable, Sendable {
     /// The node's identity and endpoint.
     public let contact: NodeContact
-    /// The versions of the protocol in which the node has answered at its present endpoint.
+    /// The protocol versions in which the node has responded at its current endpoint.
     public let liveVersions: DiscoveryVersions
     /// The number of checks answered; a failed check divides it by three, and at zero the entry is removed.
     public let livenessChecks: UInt32
 
-    /// Whether the node has answered at its present endpoint. Only such nodes are relayed to others.
+    /// Whether the node has responded at its current endpoint. Only such nodes are relayed to others.
     public var isLive: Bool { !liveVersions.isEmpty }
 }

@@ -4,9 +4,9 @@ public import Primitives
 public struct EndpointV4: Hashable, Sendable {
     /// Nil if the sender doesn't know it (go-ethereum sends an empty string), or if it has neither 4 nor 16 bytes.
     public var ip: IPAddress?
-    /// The port of discovery.
+    /// The discovery port.
     public var udpPort: UInt16
-    /// The port of RLPx; 0 if unknown.
+    /// The RLPx port; 0 if unknown.
     public var tcpPort: UInt16
 
     /// An endpoint with these parts.

@@ -7,11 +7,11 @@ public enum PacketErrorV4: Error, Hashable, Sendable {
     case wrongSize(Int)
     /// The first 32 bytes are not the hash of the rest: it may be a discv5 packet.
     case wrongHash
-    /// No key can have made the signature.
+    /// No public key can be recovered from the signature.
     case invalidSignature
     /// A packet type that discv4 doesn't define.
     case unknownType(UInt8)
-    /// The packet data isn't the list of its type.
+    /// The packet data doesn't have the RLP structure of its packet type.
     case malformed(RLPError)
     /// The record of an ENRResponse isn't valid.
     case invalidRecord(NodeRecordError)

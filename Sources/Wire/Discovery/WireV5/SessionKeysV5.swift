@@ -3,13 +3,13 @@ public import Primitives
 
 /// The keys of a session, and the proof of identity by which it begins (discv5-theory.md, "Handshake Steps").
 public struct SessionKeysV5: Hashable, Sendable {
-    /// Encrypts what the node sends that has answered the WHOAREYOU packet, 16 bytes.
+    /// The 16-byte key for messages from the initiator, the node that responded to the WHOAREYOU packet.
     public let initiator: [UInt8]
-    /// Encrypts what the other node sends, 16 bytes.
+    /// The 16-byte key for messages from the recipient, the node that sent the WHOAREYOU packet.
     public let recipient: [UInt8]
 
     /// - Parameters:
-    ///   - secret: the product of the one node's ephemeral key and the other one's static key, a compressed point.
+    ///   - secret: the ECDH shared secret of one node's ephemeral key and the other's static key, a compressed point.
     ///   - challenge: the challenge-data: the masking-iv and the header of the WHOAREYOU packet.
     public init(secret: [UInt8], challenge: [UInt8], initiator: NodeID, recipient: NodeID) {
         let info = Array("discovery v5 key agreement".utf8) + initiator.bytes + recipient.bytes

@@ -4,8 +4,9 @@ public import SansIO
 
 /// Finds nodes on the local network by multicast DNS (RFC 6762), and announces this one there.
 ///
-/// It is a machine without I/O: the owner sends what `datagrams` returns to both groups, and passes what arrives there to
-/// `received`. A node asks at its start, and then ever more rarely; whoever hears it answers to all.
+/// It is a sans-I/O state machine: the owner sends the output of `datagrams` to both multicast groups, and passes
+/// incoming datagrams to `received`. A node queries at startup and then at increasing intervals; responses are
+/// multicast.
 public struct LocalSearch: Sendable {
     /// The port that all messages come from and go to (RFC 6762, section 3).
     public static let port: UInt16 = 5353
@@ -29,7 +30,7 @@ public struct LocalSearch: Sendable {
     /// Limits the verification of signatures.
     private var verifications: TokenBucket
 
-    /// A search that begins now.
+    /// Creates a search that starts at `now`.
     public init(now: Instant) {
         nextQuestion = now
         verifications = TokenBucket(burst: 100, perSecond: 20, now: now)

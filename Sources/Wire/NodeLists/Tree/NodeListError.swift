@@ -8,7 +8,7 @@ public enum NodeListError: Error, Hashable, Sendable {
     case invalidDomain(String)
     /// The domain has no record that begins with `enrtree-root:v1`.
     case missingRoot(domain: String)
-    /// No name server has answered.
+    /// No name server responded.
     case noAnswer(domain: String)
     /// The domain has a TXT record that begins with `enrtree-root:v1`, but no such record can be parsed.
     case malformedRoot(domain: String)
@@ -18,7 +18,7 @@ public enum NodeListError: Error, Hashable, Sendable {
     case olderRoot(domain: String, sequence: UInt64, known: UInt64)
     /// The tree refers to an entry, but there is no TXT record at its full domain name.
     case missingEntry(name: String)
-    /// No text at this name has the hash that the name commits to.
+    /// No TXT record at this name matches the hash that the name commits to.
     case wrongHash(name: String)
     /// The TXT record at this name matches its hash, but can't be parsed as a tree entry.
     case malformedEntry(name: String)

@@ -1,14 +1,14 @@
-/// The highest sequence number that was seen of each node list.
+/// The highest sequence number seen for each node list.
 ///
-/// It is kept over a restart. Otherwise whoever controls a name server could then serve an old version of a list, with nodes
-/// that he has taken over since.
+/// It persists across restarts. Otherwise an attacker who controls a name server could replay an old version of a list
+/// whose nodes have since been compromised.
 public struct ListSequences: Hashable, Sendable {
     /// The maximum number of lists.
     static let maxCount = 64
 
     private var numbers: [NodeListURL: UInt64] = [:]
 
-    /// No list was seen.
+    /// Creates an empty set of sequence numbers.
     public init() {}
 
     /// The numbers of the lists in use, and of earlier ones as far as there is room.
@@ -19,7 +19,7 @@ public struct ListSequences: Hashable, Sendable {
         }
     }
 
-    /// Reads what `text` has returned. Damaged lines are left out.
+    /// Parses the output of `text`, skipping malformed lines.
     public init(text: some StringProtocol) {
         for line in text.split(separator: "\n").prefix(Self.maxCount) {
             let parts = line.split(separator: " ")

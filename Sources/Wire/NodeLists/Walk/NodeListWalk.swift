@@ -2,16 +2,16 @@ public import NodeRecord
 import Primitives
 public import SansIO
 
-/// Looks up the nodes of lists in DNS (EIP-1459), a few at a time and only while they are wanted.
+/// An incremental crawler of DNS node lists (EIP-1459). It makes a few lookups at a time, and only on demand.
 ///
-/// It is a machine without I/O: `lookups` says what to look up, `answered` takes the results. All lists have equal turns,
-/// so a large one doesn't hide the others.
+/// It is a sans-I/O state machine: `lookups` returns the DNS queries to make, and `answered` takes their results. Lists
+/// take equal turns, so a large one can't starve the others.
 public struct NodeListWalk: Sendable {
     /// The result of a lookup.
     public enum Outcome: Sendable {
-        /// A node. The URL is that of the list that the operator has named, which has the node or leads to it.
+        /// A node record, with the URL of the configured list that contains it or links to it.
         case node(NodeRecord, of: NodeListURL)
-        /// The list can't be read; it is tried again after `again`. Further failures for the same reason are `nothing`.
+        /// The list can't be read, and is retried after `again`. Repeats of the same error are reported as `nothing`.
         case failed(NodeListError, of: NodeListURL, again: Duration)
         /// Nothing to report: the lookup returned no node, and revealed no new failure of a list's root.
         case nothing
@@ -92,13 +92,13 @@ public struct NodeListWalk: Sendable {
         return (work + pending.values.map(\.deadline)).min()
     }
 
-    /// Looks nothing up for a while of a list that the operator has named, and of those that it led to, because no more of
-    /// its nodes are wanted.
+    /// Suspends lookups until `moment` for a configured list and the lists that it links to. Call it when no more of
+    /// its nodes are needed.
     public mutating func rest(_ url: NodeListURL, until moment: Instant) {
         for index in lists.indices where lists[index].origin == url { lists[index].restsUntil = moment }
     }
 
-    /// The lookups to begin now, because more nodes are wanted.
+    /// Returns the lookups to start now. Call it while more nodes are needed.
     public mutating func lookups(now: Instant, using random: inout NodeRandom) -> [TextLookup] {
         for (number, lookup) in pending.sorted(by: { $0.key < $1.key }) where lookup.deadline <= now {
             pending[number] = nil

@@ -1,4 +1,4 @@
-/// A lookup of the TXT records of a domain name, which the driver carries out.
+/// A DNS query for the TXT records of a domain name, which the driver performs.
 public struct TextLookup: Hashable, Sendable {
     /// Distinguishes the lookups of one walk.
     public let number: UInt64
