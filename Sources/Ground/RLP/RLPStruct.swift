@@ -6,9 +6,10 @@
 ///         static var fields: RLPFields<Self> { RLPFields(\.round, \.block) }
 ///     }
 ///
-/// A property that isn't named is neither sent nor signed. Decoding refuses a list with fewer or more elements.
+/// A property that is not in `fields` is neither sent nor signed. Decoding fails if the list has too few or too many
+/// elements.
 public protocol RLPStruct: RLPEncodable, RLPDecodable {
-    /// The value that decoding begins with.
+    /// Creates the default value, whose properties decoding then overwrites.
     init()
 
     /// The properties, in the order of the list.
@@ -29,6 +30,7 @@ public struct RLPFields<Root> {
 
     fileprivate var properties: [Property] = []
 
+    /// Creates the field list from key paths, in the order in which the properties are encoded.
     public init<each Value: RLPCodable>(_ paths: repeat WritableKeyPath<Root, each Value>) {
         for path in repeat each paths { properties.append(Property(path)) }
     }

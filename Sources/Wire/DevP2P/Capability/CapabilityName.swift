@@ -10,6 +10,7 @@ public struct CapabilityName: Hashable, Comparable, Sendable, CustomStringConver
     /// The version, such as 69.
     public let version: UInt64
 
+    /// Creates a name such as `CapabilityName("eth", version: 69)`. The name's length is not validated.
     public init(_ name: String, version: UInt64) {
         self.name = name
         self.version = version
@@ -32,6 +33,6 @@ public struct CapabilityName: Hashable, Comparable, Sendable, CustomStringConver
         hasher.combine(version)
     }
 
-    /// `name/version`, for logs and pages: hidden characters in a peer's name are written as numbers.
+    /// `name/version`, for logs and the dashboard. Invisible characters in a peer's name are escaped as numbers.
     public var description: String { "\(name.visible)/\(version)" }
 }

@@ -1,8 +1,8 @@
 public import SansIO
 public import Synchronization
 
-/// The running jobs of one owner, each with a slot for its result. So a result keeps its type, while node and driver
-/// see only tickets.
+/// The running jobs of one owner, each with a slot for its result. Results stay typed, while the node and the driver
+/// handle only tickets.
 public struct JobTable<Result: Sendable>: Sendable {
     /// Written once, by the worker thread.
     @usableFromInline
@@ -18,6 +18,7 @@ public struct JobTable<Result: Sendable>: Sendable {
     @usableFromInline var entries: [UInt64: Entry] = [:]
     @usableFromInline var lastTicket: UInt64 = 0
 
+    /// Creates an empty table, whose first ticket is 1.
     @inlinable
     public init() {}
 

@@ -2,17 +2,18 @@
 public struct Reply: Sendable {
     private let deliver: @Sendable () -> Void
 
+    /// Wraps the closure that delivers the reply. It runs on the node's home loop, so it must not block.
     public init(_ deliver: @escaping @Sendable () -> Void) { self.deliver = deliver }
 
     /// Delivers the reply.
     public func callAsFunction() { deliver() }
 }
 
-/// The receiver of the reply to a command. It is part of the command and is answered once.
+/// The destination of a command's reply. Include it in the command, and reply exactly once.
 public struct ReplyTo<Answer: Sendable>: Sendable {
     private let deliver: @Sendable (Answer) -> Void
 
-    /// - Parameter deliver: called on the node's home loop, so it must return at once.
+    /// - Parameter deliver: called on the node's home loop, so it must not block.
     public init(_ deliver: @escaping @Sendable (Answer) -> Void) { self.deliver = deliver }
 
     /// Returns the reply with this answer.

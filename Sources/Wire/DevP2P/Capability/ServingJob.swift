@@ -1,6 +1,6 @@
 public import SansIO
 
-/// A job that builds a response for a peer. The node runs it once the upload budget has room for the response.
+/// A job that builds a response for a peer. The node runs it as soon as the upload budget allows.
 public struct ServingJob: Sendable {
     /// The name of the job, for metrics and traces.
     public let name: StaticString
@@ -14,6 +14,7 @@ public struct ServingJob: Sendable {
     public let since: Instant
     private let work: @Sendable (Int) -> Void
 
+    /// Creates a serving job. `work` receives the maximum response size that the upload budget allows, in bytes.
     public init(
         name: StaticString, ticket: UInt64, connection: ConnectionID, bytes: Int, since: Instant,
         work: @escaping @Sendable (Int) -> Void

@@ -1,9 +1,11 @@
 public import RLP
 public import RLPx
 
-/// How a peer can break the transport or the base protocol.
+/// A peer's violation of the RLPx transport or the devp2p base protocol.
 public enum ConnectionError: Error, Hashable, Sendable {
+    /// The RLPx key exchange (auth and ack) failed.
     case handshake(RLPxError)
+    /// An RLPx frame is invalid, for example because of a wrong MAC or an excessive size.
     case frame(RLPxError)
     /// A payload that is not a valid snappy block.
     case corruptCompression
@@ -17,6 +19,7 @@ public enum ConnectionError: Error, Hashable, Sendable {
     case helloExpected(code: UInt64)
     /// A message code outside the ranges of all shared capabilities.
     case codeOutOfRange(UInt64)
+    /// The peer exceeded the ping rate limit (`ConnectionLimits.pingBurst` and `pingsPerSecond`).
     case pingFlood
 }
 
@@ -35,8 +38,8 @@ extension ConnectionError: CustomStringConvertible {
         }
     }
 
-    /// The peer's offence. Nil for a wrong MAC: anybody who can write into the TCP connection, or who replays a
-    /// recorded key exchange, can cause one in another node's name.
+    /// The peer's offence. Nil for a wrong MAC, because an attacker who injects data into the TCP connection or replays
+    /// a recorded key exchange could use it to frame another node.
     public var offence: Offence? {
         switch self {
         case .frame(.badHeaderMAC), .frame(.badFrameMAC): nil
