@@ -2,11 +2,11 @@ import CLibCrypto
 
 /// AES-128 in Galois/counter mode (NIST SP 800-38D), which encrypts and authenticates the messages of discv5.
 ///
-/// A value decrypts one message after the other without an allocation; the static functions serve single messages.
+/// An instance decrypts successive messages without allocating. Use the static functions for one-off messages.
 public struct AES128GCM: Sendable {
     private var context = CipherContext(BlockCipher.aes128GCM)
 
-    /// Decrypts messages of any keys.
+    /// Creates a reusable decryptor that isn't tied to a key.
     public init() {}
 
     /// The length of the tag that follows the ciphertext: 16.
@@ -41,7 +41,7 @@ public struct AES128GCM: Sendable {
         return sealed
     }
 
-    /// Decrypts what `seal` returns; nil if the tag doesn't fit key, nonce, ciphertext and `data`.
+    /// Decrypts the output of `seal`; nil if the tag doesn't authenticate the key, nonce, ciphertext and `data`.
     ///
     /// Another length than 16 for the key or 12 for the nonce traps.
     public static func open(
@@ -55,8 +55,7 @@ public struct AES128GCM: Sendable {
         return isAuthentic ? bytes : nil
     }
 
-    /// As the static function, but `bytes` becomes the plaintext; false if it isn't authentic, and then `bytes` is without
-    /// meaning.
+    /// Decrypts `bytes` in place. Returns false if authentication fails, in which case `bytes` is unspecified.
     public mutating func open(
         _ bytes: inout [UInt8], key: [UInt8], nonce: UnsafeRawBufferPointer, authenticating data: UnsafeRawBufferPointer
     ) -> Bool {

@@ -1,8 +1,7 @@
 public import Primitives
 
 extension Address {
-    /// The address with a checksum in the case of its letters (EIP-55): the form that people and wallets write. web3.py
-    /// accepts no other form.
+    /// The mixed-case checksum encoding (EIP-55) that wallets display. web3.py accepts no other form.
     public var checksummed: String {
         let digits = Array(hex.utf8)
         let hash = Keccak256.hash(digits)

@@ -1,4 +1,4 @@
-/// What is wrong with a key or a signature that came from outside.
+/// An error caused by an invalid key or signature in external input.
 public enum CryptoError: Error, Equatable, Sendable {
     /// Not 32 bytes, zero, or not below the order of the group.
     case invalidPrivateKey

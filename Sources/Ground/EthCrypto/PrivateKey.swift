@@ -65,7 +65,7 @@ public struct PrivateKey: Sendable {
         return Signature(made)
     }
 
-    /// The X coordinate of the product of this key and `peer`, not hashed: what ECIES and RLPx derive secrets from.
+    /// Returns the unhashed X coordinate of the ECDH shared point, from which ECIES and RLPx derive secrets.
     ///
     /// - Throws: `CryptoError.invalidPublicKey` if `peer` is not on the curve.
     public func sharedSecret(with peer: PublicKey) throws(CryptoError) -> Hash32 {
@@ -86,7 +86,7 @@ public struct PrivateKey: Sendable {
         return secret
     }
 
-    /// The product of this key and `peer` as a compressed point of 33 bytes, not hashed: what discv5 derives keys from.
+    /// Returns the unhashed ECDH shared point in 33-byte compressed form, from which discv5 derives keys.
     ///
     /// - Throws: `CryptoError.invalidPublicKey` if `peer` is not on the curve.
     public func sharedPoint(with peer: PublicKey) throws(CryptoError) -> [UInt8] {

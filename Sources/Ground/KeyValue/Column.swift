@@ -1,15 +1,15 @@
-/// A table of a store. Each owner of data declares its own tables, in an extension of this type.
+/// A table in a key-value store. Each module declares its own columns in an extension of this type.
 ///
-/// Columns are equal if their names are. The other properties say how the table is used; a store on disk chooses its
-/// options by them.
+/// Columns are compared by name. The other properties are hints from which an on-disk store chooses its options.
 public struct Column: Sendable {
     /// The table's name on disk.
     public let name: String
-    /// Whether compression makes its values smaller. It doesn't for hashes and numbers.
+    /// Whether the values benefit from compression. Hashes and numbers don't.
     public let isCompressible: Bool
-    /// Whether the table is only scanned. Then a filter, which tells that a single key is absent, is of no use.
+    /// Whether the table is read only by scans, so that a filter for point lookups would be useless.
     public let isOnlyScanned: Bool
 
+    /// Creates a column. Columns with the same name refer to the same table.
     public init(_ name: String, isCompressible: Bool = false, isOnlyScanned: Bool = false) {
         self.name = name
         self.isCompressible = isCompressible

@@ -1,4 +1,4 @@
-/// Tables of byte strings, ordered by key, that can be read: a store, or a snapshot of one.
+/// Read access to tables of byte strings, ordered by key: a store, or a snapshot of one.
 ///
 /// Calls are synchronous and may come from any thread.
 public protocol KeyValueReader: Sendable {
@@ -18,7 +18,7 @@ public protocol KeyValueReader: Sendable {
         _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
     ) throws(StorageError)
 
-    /// As an ascending `scan`, without an array for each key and value: the buffers are valid during the call of `body` only.
+    /// Scans in ascending order without allocating arrays. The buffers are valid only during the call to `body`.
     func scanInPlace(
         _ column: Column, from start: [UInt8], limit: Int,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
@@ -26,7 +26,7 @@ public protocol KeyValueReader: Sendable {
 }
 
 extension KeyValueReader {
-    /// A store in memory has the arrays anyway.
+    /// The default implementation calls `scan`, which suits an in-memory store: its entries are already arrays.
     public func scanInPlace(
         _ column: Column, from start: [UInt8], limit: Int,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool

@@ -2,29 +2,29 @@
 ///
 /// Calls are synchronous and may come from any thread. Each sees every batch written before it began.
 public protocol KeyValueStore: KeyValueReader, AnyObject {
-    /// Makes all changes, or none if it throws or if the process dies within it.
+    /// Applies a batch atomically. If the call throws or the process crashes during it, no change is applied.
     ///
-    /// - Parameter durable: whether the batch must survive a power failure when the call returns. A batch that isn't
-    ///   durable survives the death of the process, and never without those before it.
+    /// - Parameter durable: whether the batch must survive a power failure once the call returns. A non-durable batch
+    ///   survives a process crash, and is never recovered without the batches before it.
     func write(_ batch: WriteBatch, durable: Bool) throws(StorageError)
 
-    /// All tables as they are now. Later writes don't change what the snapshot returns.
+    /// Returns a point-in-time view of all tables, which later writes don't affect.
     ///
-    /// Release it soon: as long as it exists, a store on disk can't free the space of what was deleted.
+    /// Release it promptly: while it exists, an on-disk store can't reclaim the space of deleted entries.
     func snapshot() throws(StorageError) -> any KeyValueReader
 
-    /// Begins to add many entries to one table.
+    /// Starts a bulk load into one table.
     ///
-    /// A store on disk puts them into a sorted file of their own, past the log and the memory for writes: the fastest way
-    /// to load data. They survive a power failure even if earlier batches don't. So add entries that no record refers to
-    /// yet, and write that record afterwards.
+    /// An on-disk store writes the entries to a separate sorted file, bypassing the write-ahead log and the write
+    /// buffer, which is the fastest way to load data. They survive a power failure even if earlier batches don't, so
+    /// load the entries first and then write the record that refers to them.
     func loader(for column: Column) throws(StorageError) -> any SortedLoader
 
-    /// Rewrites the files of a table without what was replaced or removed. Do it after much was removed from a table into which a
-    /// loader puts entries: otherwise what marks the removed ones lies above them, and they are rewritten for it.
+    /// Compacts a table, discarding overwritten and deleted entries. Call it between a large deletion and a bulk load:
+    /// otherwise the tombstones lie above the loaded entries, and cause them to be rewritten.
     func compact(_ column: Column) throws(StorageError)
 
-    /// Why the store can't be written at present; nil if it can.
+    /// The error that currently prevents writes; nil if the store is writable.
     var failure: StorageError? { get }
 
     /// Closes the store: waits for running calls, and writes everything to disk. Later calls throw `closed`. It may be

@@ -1,9 +1,10 @@
 import Synchronization
 
-/// A store in memory, for tests, the simulator, and nodes that persist nothing.
+/// An in-memory store, for tests, the simulator, and nodes that persist nothing.
 public final class MemoryStore: KeyValueStore {
     private let tables = Mutex<[Column: SortedTable]>([:])
 
+    /// Creates an empty store.
     public init() {}
 
     /// Creates an independent copy of a store. The two share memory until one is written.

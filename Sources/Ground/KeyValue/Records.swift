@@ -1,4 +1,5 @@
-/// A few records of one owner, in a table that all owners share. Reads and writes touch the disk, so they belong in jobs.
+/// A small set of named records that belong to one owner, in a shared table. Access touches the disk, so do it in a
+/// job.
 public struct Records: Sendable {
     private let store: any KeyValueStore
     private let owner: String
@@ -25,6 +26,6 @@ public struct Records: Sendable {
 }
 
 extension Column {
-    /// What capabilities keep of their own.
+    /// The table in which capabilities store their own records.
     public static let capabilities = Column("capabilities")
 }

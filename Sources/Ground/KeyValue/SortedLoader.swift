@@ -1,10 +1,11 @@
-/// Adds many entries to one table, in ascending order of their keys: see `KeyValueStore.loader(for:)`. One that is released before
-/// `finish` adds nothing, or some of its entries if the store can't take files at present; so nothing may refer to them yet.
+/// A bulk loader that adds entries to one table in ascending key order; see `KeyValueStore.loader(for:)`. Nothing may
+/// refer to the entries before `finish`: a loader that is released earlier adds none of them, or only some if the store
+/// currently can't ingest files.
 public protocol SortedLoader: AnyObject {
     /// Adds an entry, whose key must be greater than all before.
     func add(_ key: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>) throws(StorageError)
 
-    /// Puts all entries into the table, or none if it throws. They take the place of those with the same keys. Call it once.
+    /// Commits all entries, or none if it throws, replacing existing entries with the same keys. Call it once.
     func finish() throws(StorageError)
 }
 

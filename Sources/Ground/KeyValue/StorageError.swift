@@ -1,10 +1,10 @@
 import Primitives
 
-/// Why a store could not be opened, read or written.
+/// An error from opening, reading or writing a store.
 public enum StorageError: Error, Hashable, Sendable {
     /// Another process has the database open.
     case locked(path: String)
-    /// The disk is full. The store can be read, and takes writes again once there is room.
+    /// The disk is full. The store remains readable, and accepts writes again once space is available.
     case diskFull(reason: String)
     /// The store was closed; the node has stopped.
     case closed
@@ -21,12 +21,12 @@ public enum StorageError: Error, Hashable, Sendable {
 }
 
 extension StorageError {
-    /// Whether the store takes writes again by itself, without another start of the program.
+    /// Whether the store can recover and accept writes again without a restart.
     public var isTemporary: Bool { if case .diskFull = self { true } else { false } }
 }
 
 extension StorageError: CustomStringConvertible {
-    /// One sentence for the user, with what to do.
+    /// A one-sentence message for the user, including the remedy.
     public var description: String {
         switch self {
         case .locked(let path):

@@ -1,10 +1,12 @@
-/// Changes that a store makes atomically, in this order.
+/// An ordered list of changes that a store applies atomically.
 public struct WriteBatch: Sendable {
     /// A single change.
     public enum Change: Hashable, Sendable {
+        /// Sets the value of a key, replacing any existing value.
         case put(Column, key: [UInt8], value: [UInt8])
+        /// Removes a key, which need not exist.
         case delete(Column, key: [UInt8])
-        /// Removes all keys from `from` on that are below `to`; nil for the end of the table.
+        /// Removes the keys in the range `from..<to`. A nil `to` means the end of the table.
         case deleteRange(Column, from: [UInt8], to: [UInt8]?)
     }
 
@@ -13,6 +15,7 @@ public struct WriteBatch: Sendable {
     /// The size of all keys and values, in bytes.
     public private(set) var byteCount = 0
 
+    /// Creates an empty batch.
     public init() {}
 
     /// Whether the batch has no changes.
@@ -30,7 +33,7 @@ public struct WriteBatch: Sendable {
         byteCount += key.count
     }
 
-    /// Removes all keys from `start` on that are below `end`. On disk this is one record, however many keys there are.
+    /// Removes the keys in the range `start..<end`. On disk this is one record, regardless of the number of keys.
     ///
     /// - Parameter end: nil for the end of the table.
     public mutating func delete(_ column: Column, from start: [UInt8], to end: [UInt8]?) {

@@ -5,6 +5,7 @@ public struct Address: FixedBytes {
     @usableFromInline var b: UInt64 = 0
     @usableFromInline var c: UInt32 = 0
 
+    /// Creates the zero address.
     @inlinable public init() {}
 
     @inlinable

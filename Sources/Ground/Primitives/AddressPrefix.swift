@@ -1,10 +1,10 @@
-/// The leading bits of an IP address, at a fixed length: what limits per network count by.
+/// A fixed-length IP address prefix, used as the key for per-network limits.
 public protocol AddressPrefix: Hashable, Sendable {
     /// The prefix of an address.
     init(_ ip: IPAddress)
 }
 
-/// The addresses that one customer of a provider can have to himself: a /24 of IPv4, a /48 of IPv6.
+/// The address block that a single ISP customer may control: an IPv4 /24 or an IPv6 /48.
 ///
 /// Identities are free and addresses aren't, so limits and scores of nodes apply to subnets as well.
 ///
@@ -59,12 +59,12 @@ package enum NetworkGroup: AddressPrefix {
 
 /// Counts addresses by prefix. Addresses of local networks aren't counted: many nodes in one subnet are normal there.
 ///
-/// It is inlinable, so that each room compiles it for its own prefix, and public, because the compiler doesn't do that for what
-/// only the package sees.
+/// It is inlinable so that each module can specialize it for its own prefix, and public because the compiler doesn't
+/// specialize `package` declarations across modules.
 public struct PrefixCounter<Prefix: AddressPrefix>: Sendable {
     @usableFromInline var counts: [Prefix: Int] = [:]
 
-    /// No addresses.
+    /// Creates an empty counter.
     @inlinable
     public init() {}
 
@@ -79,7 +79,7 @@ public struct PrefixCounter<Prefix: AddressPrefix>: Sendable {
         counts[Prefix(ip), default: 0] += 1
     }
 
-    /// Uncounts an address that was added.
+    /// Decrements the count for an address that was added.
     @inlinable
     public mutating func remove(_ ip: IPAddress) {
         guard !ip.isLAN, let count = counts[Prefix(ip)] else { return }

@@ -5,6 +5,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// The TCP or UDP port.
     public var port: UInt16
 
+    /// Creates an endpoint. `port` is in host byte order.
     public init(ip: IPAddress, port: UInt16) {
         self.ip = ip
         self.port = port

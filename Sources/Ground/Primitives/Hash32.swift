@@ -7,6 +7,7 @@ public struct Hash32: FixedBytes {
     @usableFromInline var c: UInt64 = 0
     @usableFromInline var d: UInt64 = 0
 
+    /// Creates a value with all bytes zero.
     @inlinable public init() {}
 
     /// Compares as big-endian numbers, which is the byte-wise order of keys in a trie or a database.

@@ -49,7 +49,7 @@ public enum Hex {
 }
 
 extension Array where Element == UInt8 {
-    /// The bytes that `hex` writes, with or without `0x`; nil for an odd number of digits or another character.
+    /// Decodes hexadecimal, with or without `0x`; nil for an odd number of digits or an invalid character.
     public init?(hex: some StringProtocol) {
         var text = Substring(hex)
         guard let bytes = text.withUTF8(Hex.decode) else { return nil }

@@ -4,6 +4,7 @@ public struct NodeID: FixedBytes {
     /// The 32 bytes.
     public var hash: Hash32
 
+    /// Creates an ID with all bytes zero.
     @inlinable public init() { hash = Hash32() }
 
     /// The id with these bytes.

@@ -8,6 +8,7 @@ public struct PublicKey: FixedBytes {
     /// The Y coordinate, big-endian.
     public var y: Hash32
 
+    /// Creates an all-zero placeholder, which is not a point on the curve.
     @inlinable
     public init() {
         x = Hash32()

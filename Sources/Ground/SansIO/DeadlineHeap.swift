@@ -27,6 +27,7 @@ public struct DeadlineHeap<Key: Hashable & Comparable & Sendable>: Sendable {
     /// Stored, because drivers read it after each input.
     @usableFromInline var earliest: Instant?
 
+    /// Creates a heap with no deadlines.
     public init() {}
 
     /// The earliest deadline; nil if there is none.

@@ -7,6 +7,7 @@ public struct Outbox<Effect: Sendable>: Sendable {
     /// The effects appended since the last `drain`, in order.
     @inlinable public var effects: [Effect] { appended }
 
+    /// Creates an empty outbox.
     public init() {}
 
     /// Whether there are no effects.

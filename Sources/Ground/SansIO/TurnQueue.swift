@@ -17,6 +17,7 @@ public struct TurnQueue<Owner: Hashable & Sendable, Element: Sendable>: Sendable
         /// The maximum number of bytes of one owner.
         public var shareBytes: Int
 
+        /// Creates limits: `maxCount` and `maxBytes` apply to the whole queue, and the `share` values to each owner.
         public init(maxCount: Int, maxBytes: Int, shareCount: Int, shareBytes: Int) {
             self.maxCount = maxCount
             self.maxBytes = maxBytes

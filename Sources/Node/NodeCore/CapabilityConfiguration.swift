@@ -7,6 +7,7 @@ public struct CapabilityConfiguration<C: Capability>: HostConfiguration {
     /// The capability to register.
     public let capability: C
 
+    /// Wraps a capability so that it can be registered as a host without columns.
     public init(_ capability: C) { self.capability = capability }
 
     public var capabilities: [CapabilityName] { capability.descriptors.map(\.name) }

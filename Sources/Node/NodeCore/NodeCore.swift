@@ -16,9 +16,9 @@ import Topics
 ///     connections  -> peer book -> hosts of capabilities
 ///     hosts        -> messages, jobs, topics, offences, events
 ///
-/// It does no I/O. A driver calls `handle` with each input, and carries out the effects that `takeEffects` returns.
-/// Work that reads the disk or takes much CPU time is returned as a job, whose completion is another input. The same
-/// inputs at the same times give the same effects.
+/// It performs no I/O. A driver passes each input to `handle`, and performs the effects that `takeEffects` returns.
+/// Disk access and CPU-heavy work are returned as jobs, whose completion is another input. The same inputs at the same
+/// times produce the same effects.
 public struct NodeCore: Sendable {
     /// The configuration given to the initializer.
     public let configuration: NodeConfiguration
@@ -101,7 +101,7 @@ public struct NodeCore: Sendable {
     var now: Instant { time.now }
     var isStopping: Bool { phase == .stopping }
 
-    /// Handles an input. Then carry out `takeEffects`, and read `deadline` again, which may have changed.
+    /// Handles an input. Afterwards, perform the effects from `takeEffects` and reread `deadline`, which may change.
     public mutating func handle(_ input: NodeInput, now: Instant) {
         time.now = now
         switch input {
@@ -151,7 +151,7 @@ public struct NodeCore: Sendable {
         }
     }
 
-    /// Removes and returns the effects to carry out, in order.
+    /// Removes and returns the pending effects, in order.
     public mutating func takeEffects() -> [NodeEffect] {
         defer { effects = [] }
         return effects

@@ -2,29 +2,35 @@ public import DevP2P
 public import NodeLists
 public import Primitives
 
-/// An effect of a node. The driver carries them out in order.
+/// An action that the node requests from its driver. The driver performs effects in order.
 public enum NodeEffect: Sendable {
+    /// Send a discovery packet from the node's UDP socket.
     case sendDatagram([UInt8], to: Endpoint)
-    /// Open a TCP connection, and begin the RLPx handshake with the holder of the key. Inputs of the kind
-    /// `connection` follow, or `dialFailed`.
+    /// Open a TCP connection and start the RLPx handshake with the node that has this key. Respond with `connection`
+    /// inputs, or with `dialFailed`.
     case dial(ConnectionID, to: Endpoint, PublicKey)
+    /// Send capability messages on a connection, in order.
     case send(ConnectionID, [OutboundMessage])
+    /// Close a connection. If the key exchange is complete, first send a Disconnect message with this reason.
     case disconnect(ConnectionID, DisconnectReason)
     /// Call `PeerConnection.demandAnswer`: the peer may have lost the connection.
     case demandAnswer(ConnectionID)
     /// Stop reading from the peer until `resume`, because it sends requests faster than they are answered. Messages
     /// that are already on their way still arrive.
     case pause(ConnectionID)
+    /// Resume reading from the peer after `pause`.
     case resume(ConnectionID)
     /// Look up the addresses of a host name. Respond with `NodeInput.resolved`, even after a long time.
     case resolve(NameLookup)
     /// Look up the TXT records at a domain name. Respond with `NodeInput.textsResolved`.
     case resolveTexts(TextLookup)
-    /// Send a datagram to `LocalSearch.group` on the local network. Only nodes with `PeerSourceOptions.localNetwork` do.
+    /// Send a datagram to `LocalSearch.group` on the local network. Emitted only if `PeerSourceOptions.localNetwork` is
+    /// set.
     case sendMulticast([UInt8])
     /// Run the job on a worker thread, then respond with `NodeInput.jobCompleted`.
     case run(JobID, Job)
-    /// Call this reply to a command.
+    /// Invoke this callback, which delivers the reply to a command.
     case reply(Reply)
+    /// Deliver an event to the application.
     case event(NodeEvent)
 }

@@ -1,9 +1,10 @@
-/// The reason why a node can't be created, or can't go on. The text says what to do about it.
+/// An error that prevents a node from being created or from continuing. The message includes the remedy.
 public enum NodeError: Error, Sendable, CustomStringConvertible {
     /// The store belongs to another chain, or can't be read.
     case storage(String)
+    /// The stored chain doesn't match the configuration: its forks differ, or it was stored without being executed.
     case genesis(String)
-    /// The node's own record can't be created.
+    /// The local node record (ENR) can't be created.
     case record(String)
 
     public var description: String {

@@ -2,11 +2,13 @@ public import DevP2P
 public import PeerBook
 public import Primitives
 
-/// An event of a node, for programs and for the log.
+/// An event that a node emits, for applications and logging.
 ///
 /// Each host emits events of its own type, which `event(of:)` returns.
 public enum NodeEvent: Sendable {
+    /// A peer completed its handshakes and was given a slot. `capabilities` lists those that both nodes share.
     case peerConnected(Peer, capabilities: [CapabilityName])
+    /// A peer's connection closed. Emitted only for connections that were reported by `peerConnected`.
     case peerDisconnected(Peer, CloseCause)
     /// A connection ended before it became a peer, or was refused.
     case connectionRefused(Endpoint, reason: String)
@@ -14,27 +16,27 @@ public enum NodeEvent: Sendable {
     case offence(Peer, Offence)
     /// A decision of the peer book, with its reason.
     case peerBook(PeerEvent)
-    /// A capability has emitted a value of its `Event` type, which `event(of:)` returns. If a host has several
+    /// A capability emitted a value of its `Event` type; use `event(of:)` to read it. For a host with several
     /// capabilities, the name is that of the first.
     case capability(CapabilityName, any Sendable)
-    /// A program outside the node has begun or stopped serving a capability.
+    /// An external plugin (sidecar) started or stopped serving a capability.
     case sidecar(CapabilityName, isAttached: Bool)
-    /// Stored records of peers, or of node lists, can't be read or written. The text names the record and the reason.
+    /// Persisted peer or node list data can't be read or written. The message names the record and the cause.
     case peersForgotten(String)
     /// The system clock was set forwards, or backwards if the value is negative.
     case clockSet(by: Duration)
-    /// This node's clock is behind the clocks of others by this duration, or ahead of them if it is negative. The
-    /// value is the median of this number of subnets. Most likely this node's clock is wrong.
+    /// The local clock is behind other nodes' clocks by this duration, or ahead if it is negative. The value is the
+    /// median over `subnets` subnets, so the local clock is most likely wrong.
     case clockDiffers(by: Duration, subnets: Int)
-    /// There are no file descriptors left for connections; `limit` is the maximum of the process. For a while, no
-    /// connections are accepted or dialed.
+    /// The process ran out of file descriptors; `limit` is its maximum. The node temporarily stops accepting and
+    /// dialing connections.
     case descriptorsLacking(limit: Int)
-    /// A host name has no address. The text is the reason, and `again` the time until the next lookup.
+    /// A host name didn't resolve. The string gives the cause, and `again` is the delay until the next lookup.
     case nameNotFound(String, again: Duration)
 }
 
 extension NodeEvent {
-    /// The event of a capability or host, with its type; nil for all other events.
+    /// Returns the typed event if `source` emitted it, and nil otherwise.
     ///
     ///     if let decision = event.event(of: RoundRobin.self) { … }
     public func event<Source: EventSource>(of source: Source.Type) -> Source.Event? {

@@ -3,46 +3,47 @@ public import NodeLists
 public import NodeRecord
 public import Primitives
 
-/// An input of a node. The driver passes these one after the other, on the node's home loop.
+/// An input to a node. The driver delivers inputs serially, on the node's event loop.
 public enum NodeInput: Sendable {
     /// The sockets are open, so the node may send.
     case start
+    /// A datagram arrived on the node's UDP discovery socket.
     case datagram([UInt8], from: Endpoint)
     /// A TCP connection was accepted. The node may close it at once.
     case accepted(ConnectionID, from: Endpoint)
     /// A `dial` effect has failed: the connection was refused or timed out, or the address is unreachable.
     case dialFailed(ConnectionID)
-    /// A `dial` effect couldn't be carried out, because this machine lacks a resource such as file descriptors.
+    /// A `dial` effect couldn't be performed, because this machine lacks a resource such as file descriptors.
     case dialPostponed(ConnectionID)
     /// The events of a `PeerConnection` since the last batch, in order.
     case connection(ConnectionID, [ConnectionEvent])
     /// Whether a peer reads more slowly than this node sends (`PeerConnection.isCongested`). Meanwhile its requests
     /// wait.
     case congested(ConnectionID, Bool)
-    /// A job has ended. The owner of the job finds the result.
+    /// A job completed. Its owner retrieves the result.
     case jobCompleted(JobID)
     /// The addresses of a host name, as the response to a `resolve` effect; empty if it has none.
     case resolved(NameLookup, [IPAddress])
-    /// The TXT records at a domain name, each with its strings joined, as the response to a `resolveTexts` effect; empty
-    /// if there are none, nil if no name server has answered.
+    /// The response to a `resolveTexts` effect: the domain's TXT records, each with its strings concatenated. Empty if
+    /// there are none; nil if no name server responded.
     case textsResolved(TextLookup, [String]?)
     /// A datagram to `LocalSearch.group` on the local network. It may be this node's own.
     case multicast([UInt8], from: Endpoint)
-    /// Keep a connection to this node, like `admin_addPeer`. A node given by host name is ignored if there are too
-    /// many (`NodeCore.hasRoom`).
+    /// Add a static peer, like `admin_addPeer`. A node given by host name is ignored once the limit on names is reached
+    /// (`NodeCore.hasRoom`).
     case addPeer(NodeReference)
-    /// Stop keeping a connection to this node.
+    /// Remove a static peer, revoke any trust in it, and disconnect it.
     case removePeer(NodeID)
-    /// Begin or cease to trust a node: a trusted one may connect even if all slots are taken.
+    /// Add or remove a trusted node, which may connect even if all slots are taken.
     case trust(NodeID, Bool)
     /// A command to a capability: a value of its `Command` type. It is ignored if no capability has the name.
     case command(CapabilityName, any Sendable)
     /// The number of bytes sent over TCP that aren't part of the node's messages: handshakes, pings, Disconnects.
     case controlSent(Int)
-    /// The time of day minus the node's own time. The driver measures it from time to time, because the clock may be
-    /// set, or the machine may have slept.
+    /// Wall-clock time minus the node's monotonic time. The driver measures it periodically, because the system clock
+    /// may be set or the machine may sleep.
     case clockSet(offset: Duration)
-    /// The time of `NodeCore.deadline` has come.
+    /// `NodeCore.deadline` was reached.
     case deadlineReached
     /// Disconnect all peers, and stop dialing.
     case stop
@@ -52,6 +53,7 @@ public enum NodeInput: Sendable {
 public struct JobID: Hashable, Comparable, Sendable {
     public let rawValue: UInt64
 
+    /// Creates an ID from a job's number, which is unique within one node.
     public init(rawValue: UInt64) { self.rawValue = rawValue }
 
     public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }

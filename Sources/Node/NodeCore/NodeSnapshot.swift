@@ -5,30 +5,30 @@ package import Primitives
 package import Reach
 public import SansIO
 
-/// The state of a node at one moment, for JSON-RPC, metrics, the status page and programs that monitor a node.
+/// A point-in-time view of a node's state, for JSON-RPC, metrics, the dashboard and monitoring.
 ///
-/// It is a value and doesn't change with the node. Hosts and drivers add parts of their own types, which are
-/// available by names such as `chain` and `sockets`.
+/// A snapshot is a value, and doesn't update as the node runs. Hosts and drivers add their own typed parts, which are
+/// exposed as properties such as `chain` and `sockets`.
 public struct NodeSnapshot: Sendable {
-    /// The node's own time, which all other `Instant`s here use as well, unless they say otherwise.
+    /// The time of the snapshot on the node's monotonic clock, which every `Instant` here uses unless stated otherwise.
     public package(set) var takenAt: Instant
-    /// The same moment as Unix time on the system clock.
+    /// The time of the snapshot as Unix time, from the system clock.
     public package(set) var unixTime: Instant
-    /// The number of peers, the start time and the record.
+    /// The peer count, start time and node record (ENR).
     public package(set) var status: NodeStatus
-    /// The connected peers, in the order of their connections.
+    /// The connected peers, sorted by connection ID.
     public package(set) var peers: [PeerStatus] = []
     /// One entry for each version of each capability, in the order of registration, `topics` last.
     public package(set) var capabilities: [CapabilityStatus] = []
-    /// The capabilities' own metrics.
+    /// The custom metrics that capabilities report.
     public package(set) var metrics: [NamedMetric] = []
-    /// The banned nodes and addresses, by the end of the ban.
+    /// The banned nodes and addresses, sorted by expiry.
     public package(set) var bans: [PeerBan] = []
-    /// The sources from which the node knows its dial candidates.
+    /// Statistics for each source of dial candidates.
     public package(set) var sources: [PeerSource] = []
-    /// The uploaded bytes, and what the upload limits have delayed or dropped.
+    /// Upload statistics, including the traffic that upload limits delayed or dropped.
     public package(set) var upload = UploadStatus(limits: [])
-    /// The latest decisions about peers, and the number of decisions for each reason.
+    /// The most recent peer management decisions, and counts by reason.
     public package(set) var journal = PeerJournal()
     /// Whether others can reach the node; nil for one that doesn't find that out.
     package var reach: ReachStatus?
@@ -55,7 +55,7 @@ public struct NodeSnapshot: Sendable {
 
     mutating func add(_ part: any Sendable) { parts[ObjectIdentifier(type(of: part))] = part }
 
-    /// The node's identity and the address that it announces.
+    /// The node's identity and advertised address.
     public var contact: NodeContact {
         let record = status.record
         // A record with a multicast address isn't a valid contact.
@@ -63,13 +63,13 @@ public struct NodeSnapshot: Sendable {
             ?? NodeContact(publicKey: record.publicKey, id: record.id, ip: .unspecified, udpPort: 0, tcpPort: 0)
     }
 
-    /// The URL by which others can dial the node.
+    /// The `enode://` URL at which other nodes can dial this one.
     public var enode: EnodeURL { contact.enode }
 
-    /// The reasons why nodes that were tried in the last five minutes aren't peers, with the number of nodes, the
-    /// most frequent first. Each reason completes a sentence that begins with "were".
+    /// The reasons that connection attempts in the last five minutes failed, each with its number of nodes, most
+    /// frequent first. Each reason completes a sentence that begins with "were".
     ///
-    /// - Complexity: O(n log n) for n entries of the journal, some thousands.
+    /// - Complexity: O(n log n), where n is the number of journal entries (a few thousand).
     public var obstacles: [(reason: String, count: Int)] { Obstacles(journal, now: takenAt).counts }
 
     /// The remedy for the first of `obstacles`.
@@ -92,10 +92,10 @@ public struct NodeSnapshot: Sendable {
 }
 
 extension NodeCore {
-    /// The state of the node at this moment.
+    /// Returns a snapshot of the node's current state.
     ///
-    /// It leaves out data that may be large, such as the table of discovery or the transaction pool. The journal is
-    /// shared; the node copies it when it adds the next entry.
+    /// The snapshot omits potentially large data, such as the discovery table and the transaction pool. The journal is
+    /// shared copy-on-write, so the node copies it when it adds the next entry.
     ///
     /// - Complexity: O(peers log peers + candidates + scored nodes), and the parts of the hosts: well below a
     ///   millisecond with 50 peers.

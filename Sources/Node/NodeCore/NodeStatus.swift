@@ -5,13 +5,13 @@ public import PeerBook
 public import SansIO
 import Topics
 
-/// The facts about a node that are fast to read, for programs that poll many nodes, such as simulations.
+/// A summary of a node's state that is cheap to read, for callers that poll many nodes, such as simulations.
 public struct NodeStatus: Sendable {
     /// The number of peers. Each has a slot.
     public let peerCount: Int
     /// The Unix time at which the node started.
     public let startedAt: Instant
-    /// The node's signed record in discovery (EIP-778).
+    /// The signed node record (ENR, EIP-778) used in discovery.
     public let record: NodeRecord
 
     package init(peerCount: Int, startedAt: Instant, record: NodeRecord) {
@@ -31,9 +31,9 @@ public struct PeerStatus: Sendable {
     public let since: Instant
     /// The peer's offences and merits; nil if the node counts neither.
     public let reputation: PeerReputation?
-    /// Whether the peer may always connect.
+    /// Whether the peer is trusted, and so may connect even if all slots are taken.
     public let isTrusted: Bool
-    /// Whether the node keeps a connection to the peer.
+    /// Whether the peer is a static peer, which the node stays connected to.
     public let isStatic: Bool
 
     package init(
@@ -79,7 +79,7 @@ extension NodeCore {
     /// The names of the capabilities that every node has.
     public static var builtIn: [CapabilityName] { TopicsCapability.descriptors.map(\.name) }
 
-    /// The number of peers, the start time and the record.
+    /// The peer count, start time and node record (ENR).
     ///
     /// - Complexity: O(1)
     public var status: NodeStatus {
@@ -94,7 +94,7 @@ extension NodeCore {
         return nil
     }
 
-    /// The connected peers, in the order of their connections.
+    /// The connected peers, sorted by connection ID.
     ///
     /// - Complexity: O(peers log peers)
     public var peerStatuses: [PeerStatus] {

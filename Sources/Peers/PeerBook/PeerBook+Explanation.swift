@@ -2,15 +2,15 @@ public import DevP2P
 public import Primitives
 public import SansIO
 
-/// The score of a peer, and what it has contributed.
+/// A peer's penalty score and its contributions.
 public struct PeerReputation: Hashable, Sendable {
     /// The offences of one kind that still count.
     public struct Part: Hashable, Sendable {
         /// The kind.
         public let offence: Offence
-        /// How many there were.
+        /// The number of offences.
         public let count: Int
-        /// When the last one was.
+        /// The time of the most recent offence.
         public let last: Instant
         /// The points that they have added.
         public let points: Int
@@ -37,7 +37,7 @@ public struct PeerReputation: Hashable, Sendable {
     public let isIgnored: Bool
     /// What it has contributed lately.
     public let usefulness: PeerUsefulness
-    /// Whether it is never rotated out at random: it is among the most useful peers, or the operator wants it.
+    /// Whether the peer is exempt from random rotation, as one of the most useful peers or one that the operator named.
     public let isProtected: Bool
 
     /// The reputation of one peer.
@@ -57,7 +57,9 @@ public struct PeerReputation: Hashable, Sendable {
 public struct PeerBan: Hashable, Sendable {
     /// What is banned.
     public enum Subject: Hashable, Sendable {
+        /// A node identity, banned at any address.
         case node(NodeID)
+        /// An IP address, banned because too many banned nodes used it.
         case address(IPAddress)
     }
 
@@ -65,12 +67,12 @@ public struct PeerBan: Hashable, Sendable {
     public let subject: Subject
     /// The offence that led to it; nil for an address, which is banned for its nodes.
     public let offence: Offence?
-    /// When it ends.
+    /// The time at which the ban expires.
     public let until: Instant
     /// The number of bans of the node so far; for an address, the number of its banned nodes.
     public let count: Int
 
-    /// One ban.
+    /// Creates a ban.
     public init(_ subject: Subject, for offence: Offence?, until: Instant, count: Int) {
         self.subject = subject
         self.offence = offence

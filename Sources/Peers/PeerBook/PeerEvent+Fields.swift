@@ -3,11 +3,15 @@ public import Primitives
 import SansIO
 
 extension PeerEvent {
-    /// The cases of `PeerEvent` without their values. Programs read the raw values, so these stay as they are.
+    /// The cases of `PeerEvent` without their associated values. The raw values are stable.
     public enum Kind: String, CaseIterable, Hashable, Sendable {
+        /// Decisions about dial candidates, dials and pending inbound connections.
         case candidateAdded, candidateRefused, candidateDropped, dialing, dialFailed, backedOff, inboundRefused, evicted
+        /// Decisions about handshakes, sessions and penalties.
         case handshakeEnded, refused, connected, sessionRefused, disconnected, offence, ignored, spared, banned
+        /// A subnet was closed to new nodes. The raw value differs from the case name.
         case subnetClosed = "rangeClosed"
+        /// A node's offences were cleared, or a peer was disconnected to free its slot.
         case pardoned, rotated
     }
 
@@ -20,11 +24,11 @@ extension PeerEvent {
     /// The endpoint of a dial or a connection that isn't a peer; nil for other decisions.
     public var endpoint: Endpoint? { fields.endpoint }
 
-    /// The reason in words, for the operator.
+    /// A human-readable reason.
     public var reason: String { fields.reason }
 
-    /// The reason as a token, for counters and programs. Tokens stay as they are when the words of `reason` change, and
-    /// no peer can cause new ones.
+    /// A machine-readable reason, for metrics. Labels are stable even if the wording of `reason` changes, and come from
+    /// a fixed set that peers can't extend.
     public var label: String {
         switch self {
         case .candidateRefused(_, let why): why.rawValue

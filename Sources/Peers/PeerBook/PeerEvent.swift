@@ -2,68 +2,69 @@ public import DevP2P
 public import Primitives
 public import SansIO
 
-/// A decision of the peer book with its reason: for logs, metrics and the operator who asks why a node isn't a peer.
+/// A peer management decision and its reason, for logs, metrics and diagnosing why a node isn't connected.
 public enum PeerEvent: Hashable, Sendable {
-    /// A node is worth a dial.
+    /// A node was added as a dial candidate.
     case candidateAdded(NodeID)
-    /// A node isn't worth a dial.
+    /// A node was rejected as a dial candidate.
     case candidateRefused(NodeID, CandidateRefusal)
-    /// A node is no longer a candidate.
+    /// A node was removed from the dial candidates.
     case candidateDropped(NodeID, CandidateLoss)
-    /// A dial has begun.
+    /// An outbound connection attempt started.
     case dialing(NodeID, Endpoint, DialReason)
-    /// A dial has reached nobody: TCP was refused or timed out.
+    /// A dial failed: the TCP connection was refused or timed out.
     case dialFailed(Endpoint, NodeID?)
-    /// A node isn't dialed until the given time.
+    /// A node is in dial backoff until the given time.
     case backedOff(NodeID, DialFailure, until: Instant)
-    /// An accepted connection was closed because of its address: at once, or after the key exchange had shown that it
-    /// wasn't from a trusted or static node.
+    /// An inbound connection was closed because of its address, either immediately or after the key exchange showed
+    /// that it wasn't from a trusted or static node.
     case inboundRefused(Endpoint, InboundRefusal)
-    /// A pending connection gave way to a newcomer, which would have been refused otherwise for the given reason.
+    /// A pending connection was evicted to admit a new one, which would otherwise have been refused for this reason.
     case evicted(Endpoint, NodeID?, for: InboundRefusal)
-    /// A connection has ended before it was a peer.
+    /// A connection closed before it became a peer.
     case handshakeEnded(Endpoint, NodeID?, isInbound: Bool, CloseCause)
     /// A connection was refused after its key exchange.
     case refused(NodeID, PeerRefusal)
-    /// A node is a peer now.
+    /// A node became a peer.
     case connected(NodeID, isInbound: Bool)
-    /// The handshake of a capability has failed, for instance because the node is on another chain. `label` is a token
-    /// for counters, `reason` is for the operator.
+    /// A capability's handshake failed, for example because the node is on another chain. `label` is a token for
+    /// metrics, and `reason` is human-readable.
     case sessionRefused(NodeID, label: String, reason: String)
-    /// A peer is gone.
+    /// A peer disconnected.
     case disconnected(NodeID, CloseCause)
-    /// A node has committed an offence. `score` is its score after it.
+    /// A node committed an offence. `score` is its updated score.
     case offence(NodeID, Offence, score: Int)
-    /// The gossip of a peer is dropped from now on, until its score has fallen.
+    /// A peer's gossip is dropped until its score decays.
     case ignored(NodeID, score: Int)
-    /// A peer's score demands that it is disconnected, but the rule of judgement that has contributed most has used up
-    /// its share of removals.
+    /// A peer reached the disconnect threshold but was kept, because the subjective rule that contributed most to its
+    /// score has exhausted its removal quota.
     case spared(NodeID, Offence, score: Int)
     /// A node is banned.
     case banned(NodeID, for: Offence, until: Instant)
-    /// A subnet gets no slots for new nodes until its score has fallen.
+    /// New nodes from a subnet are refused until its score decays.
     case subnetClosed(Subnet, score: Int)
-    /// The operator wants the node: its offences are forgotten, and a ban ends. `score` was its score.
+    /// A node's offences and any ban were cleared, because it was added as a static or trusted peer. `score` is its
+    /// previous score.
     case pardoned(NodeID, score: Int)
-    /// A peer was disconnected so that others get its slot.
+    /// A peer was disconnected to free its slot for other nodes.
     case rotated(NodeID)
 }
 
-/// Why a node is no longer a candidate.
+/// The reason that a node was removed from the dial candidates.
 public enum CandidateLoss: Hashable, Sendable {
     /// A newer candidate has replaced it.
     case pushedOut
-    /// Too many dials in a row have failed.
+    /// Too many consecutive dials failed.
     case givenUp(failures: Int)
     /// The operator has removed it.
     case removed
 }
 
-/// Why a node is dialed.
+/// The reason that a node is dialed.
 public enum DialReason: String, CaseIterable, Hashable, Sendable {
-    /// The operator wants it as a peer.
+    /// The node is a static peer.
     case staticPeer
-    /// The operator trusts it.
+    /// The node is a trusted peer.
     case trustedPeer
     /// There is a free slot, and the node was one of the best peers of an earlier run.
     case anchor
@@ -71,27 +72,27 @@ public enum DialReason: String, CaseIterable, Hashable, Sendable {
     case discovered
 }
 
-/// Why an accepted connection is closed because of its address. None of these applies to a trusted or static node.
+/// The reason that an inbound connection is refused because of its address. Trusted and static nodes are exempt.
 public enum InboundRefusal: String, CaseIterable, Hashable, Sendable {
-    /// The host has connected less than 30 s ago.
+    /// The same address connected less than 30 seconds ago.
     case throttled
-    /// The maximum number of handshakes is under way.
+    /// The limit on pending inbound handshakes is reached.
     case tooManyPending
-    /// The same for one address.
+    /// The limit on pending inbound connections from one IP address is reached.
     case tooManyPendingFromAddress
     /// The subnet has the maximum number of connections.
     case subnetFull
-    /// Several banned nodes were at the address.
+    /// The IP address is banned, because several banned nodes used it.
     case addressBanned
 }
 
-/// Why a connection is refused after its key exchange.
+/// The reason that a connection is refused after its key exchange.
 public enum PeerRefusal: String, CaseIterable, Hashable, Sendable {
     /// The node has dialed itself.
     case isSelf
     /// The node is banned.
     case banned
-    /// The node was disconnected for its score, which hasn't fallen far enough.
+    /// The node was disconnected for its score, which hasn't yet decayed enough for it to reconnect.
     case excluded
     /// The node's id carries too little proof of work.
     case insufficientWork
@@ -101,16 +102,16 @@ public enum PeerRefusal: String, CaseIterable, Hashable, Sendable {
     case tooManyPeers
     /// All slots for inbound peers are taken.
     case inboundSlotsFull
-    /// The maximum number of sessions is being opened.
+    /// The limit on pending sessions is reached.
     case tooManyPendingSessions
-    /// Another connection to the node stays.
+    /// Another connection to the same node is kept instead.
     case alreadyConnected
-    /// Another node than the dialed one has answered.
+    /// The remote node's identity differs from the one that was dialed.
     case unexpectedIdentity
-    /// The subnet has the maximum number of connections, which is lower for its score.
+    /// The subnet has reached its connection limit, which was lowered because of its score.
     case subnetFull
 
-    /// What the peer is told.
+    /// The disconnect reason that is sent to the peer.
     public var reason: DisconnectReason {
         switch self {
         case .isSelf: .connectedToSelf

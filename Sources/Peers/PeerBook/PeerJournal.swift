@@ -1,6 +1,6 @@
 public import SansIO
 
-/// The newest decisions about peers, for the operator.
+/// A log of recent peer management decisions.
 ///
 /// A fixed number of each kind is kept, so that a flood of one kind doesn't hide another. Added candidates are only
 /// counted, since discovery adds dozens at a time.
@@ -15,7 +15,7 @@ public struct PeerJournal: Sendable {
         public let event: PeerEvent
     }
 
-    /// What decisions are counted by.
+    /// The key under which decisions are counted.
     public struct Reason: Hashable, Comparable, Sendable {
         /// The kind of decision.
         public let kind: PeerEvent.Kind

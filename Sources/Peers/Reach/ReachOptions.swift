@@ -5,5 +5,6 @@ public struct ReachOptions: Hashable, Sendable {
     /// Whether the node relays traffic between peers that can't connect directly.
     public var relays: Bool = false
 
+    /// Creates options with hole punching enabled and relaying for other peers disabled.
     public init() {}
 }

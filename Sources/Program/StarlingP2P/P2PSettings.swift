@@ -31,6 +31,7 @@ public struct P2PSettings: Sendable {
     /// Changes any other setting. It runs last, and its changes aren't checked against the settings above.
     public var customize: @Sendable (inout NodeServiceConfiguration) -> Void
 
+    /// Creates settings. Conflicts between them are reported when the node starts, as `StartError.invalidSettings`.
     public init(
         host: String? = nil, port: UInt16 = 0, key: PrivateKey? = nil, dataDirectory: String? = nil,
         bootnodes: [NodeReference] = [], maxPeers: Int = 50, holePunching: Bool = true, relay: Bool = false,

@@ -7,5 +7,6 @@ public struct PeerSourceOptions: Sendable, Hashable {
     /// Whether the node looks for others on its local network by multicast DNS, and announces itself there.
     public var localNetwork = false
 
+    /// Creates options with no DNS node lists and with multicast DNS disabled.
     public init() {}
 }

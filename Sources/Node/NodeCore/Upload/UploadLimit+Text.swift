@@ -19,9 +19,11 @@ extension UploadLimit {
     }
 }
 
-/// The reason why a text isn't a valid limit. The description follows the option's name.
+/// An error from parsing an upload limit. The description is worded to follow the option's name.
 public enum ByteAmountError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The text isn't a number with an optional known unit. `example` shows a valid value.
     case malformed(String, example: String)
+    /// The amount is outside `least...most`, in bytes per second or per day.
     case outOfRange(String, least: Int64, most: Int64)
 
     public var description: String {

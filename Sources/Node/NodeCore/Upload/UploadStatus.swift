@@ -1,6 +1,6 @@
 public import DevP2P
 
-/// The upload of a node since its start, and the effects of its limits.
+/// A node's upload statistics since it started, including the effects of its upload limits.
 public struct UploadStatus: Sendable, Hashable {
     /// The upload of one class.
     public struct Use: Sendable, Hashable {
@@ -9,6 +9,7 @@ public struct UploadStatus: Sendable, Hashable {
         /// The number of messages of capabilities. Messages of the base protocol and datagrams count only as bytes.
         public var messages: UInt64 = 0
 
+        /// Creates a value with all counters at zero.
         public init() {}
     }
 
@@ -28,12 +29,13 @@ public struct UploadStatus: Sendable, Hashable {
         /// Responses that were empty, because the request had waited too long or too many were waiting.
         public var answersEmptied: UInt64 = 0
 
+        /// Creates a value with all counters at zero.
         public init() {}
     }
 
     /// The upload limits of the node.
     public let limits: [UploadLimit]
-    /// The upload of each class, in the order of `UploadClass.allCases`.
+    /// The upload counters of each traffic class, in the order of `UploadClass.allCases`.
     public internal(set) var used: [Use]
     /// The effects of the limits.
     public internal(set) var heldBack = HeldBack()

@@ -9,6 +9,7 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
     /// The proxy's TCP port.
     public let port: UInt16
 
+    /// Creates the proxy's settings without resolving `host` or connecting to it.
     public init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
 
     public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }

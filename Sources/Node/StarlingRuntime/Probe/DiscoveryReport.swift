@@ -32,7 +32,7 @@ public struct DiscoveryReport: Sendable {
 
 /// The visit of one node in a crawl.
 public struct CrawlStep: Sendable {
-    /// What the node has answered; nil if it hasn't.
+    /// The node's responses; nil if it didn't respond.
     public let report: DiscoveryReport?
     /// The number of known nodes whose visit hasn't ended.
     public let open: Int

@@ -3,7 +3,7 @@ import EthCrypto
 public import NodeCore
 public import Primitives
 
-/// Why a probe has no report.
+/// The reason that a probe failed.
 public enum ProbeError: Error, Sendable, CustomStringConvertible {
     /// The URL has no host.
     case noAddress
@@ -17,7 +17,7 @@ public enum ProbeError: Error, Sendable, CustomStringConvertible {
     case closed(Endpoint, CloseCause)
     /// The node didn't answer in time.
     case noAnswer(Endpoint)
-    /// No node has named the node with this key, or it doesn't answer.
+    /// The lookup didn't find the node with this key, or the node didn't respond.
     case notFound(PublicKey)
     /// The probe's own UDP socket can't be opened.
     case socket(BindError)

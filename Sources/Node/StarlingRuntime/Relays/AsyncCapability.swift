@@ -12,17 +12,17 @@ import Synchronization
 ///         if case .received(let message, let peer) = event { await chat.send(message, to: peer) }
 ///     }
 ///
-/// It is slower than a `Capability`: each event wakes a task on another executor, and each `send` goes to the node's
-/// home loop and back, which takes microseconds instead of nanoseconds. Other messages may arrive between a message and
-/// the response to it. It can't be simulated, because the order of tasks isn't deterministic. So write a consensus as a
-/// `Capability`.
+/// It is slower than a `Capability`: each event wakes a task on another executor, and each `send` hops to the node's
+/// event loop and back, which takes microseconds instead of nanoseconds. Other messages may arrive between a message
+/// and your response. It can't run in the simulator, because task scheduling isn't deterministic, so implement
+/// consensus protocols as a `Capability`.
 ///
-/// One task at a time may read. The unread messages are bounded; further ones are dropped, which the event `lost`
-/// reports.
+/// Only one task may iterate at a time. The buffer of unread messages is bounded; messages that don't fit are dropped,
+/// and reported by a `lost` event.
 public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, Sendable {
-    /// An event: a peer joins or leaves, a message of a peer or of a topic, lost messages.
+    /// An event: a peer joined or left, a peer or topic message arrived, or messages were dropped.
     public typealias Event = RelayQueue<Message>.Item
-    /// As `Event`.
+    /// The sequence's element type, the same as `Event`.
     public typealias Element = Event
 
     let relay: Relay<Message>
@@ -35,7 +35,7 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
         var isFinished = false
     }
 
-    /// A capability that is to be registered with `NodeService.register`.
+    /// Creates a capability. Register it with `NodeService.register`.
     ///
     /// - Parameters:
     ///   - maxQueuedMessages: the maximum number of unread messages.
@@ -51,36 +51,36 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
 
     // MARK: To the node
 
-    /// Sends a message to one peer, and returns when the node has it. The message is dropped if the peer has left.
+    /// Sends a message to one peer, and returns once the node has accepted it. It is dropped if the peer has left.
     public func send(_ message: Message, to peer: Peer) async { await tell(.send(message, to: peer.connection)) }
 
     /// Sends a message to all peers that share the capability.
     public func broadcast(_ message: Message) async { await tell(.broadcast(message)) }
 
-    /// Reports an offence to the peer book, which may end the connection.
+    /// Reports an offence to the peer book, which may disconnect the peer.
     public func report(_ offence: Offence, by peer: Peer) async {
         await tell(.report(offence, by: peer.connection))
     }
 
-    /// Reports a merit to the peer book, so that the peer is less likely to be replaced.
+    /// Credits a peer with a merit, which makes it less likely to be replaced.
     public func credit(_ merit: Merit, to peer: Peer) async { await tell(.credit(merit, to: peer.connection)) }
 
-    /// Ends the connection, for all capabilities.
+    /// Closes the peer's connection, which affects all capabilities.
     public func disconnect(_ peer: Peer, _ reason: DisconnectReason) async {
         await tell(.disconnect(peer.connection, reason))
     }
 
-    /// Subscribes to a topic: its messages, which may come from nodes several hops away, are events from now on.
-    /// Ignored if another capability of this node has subscribed to it, or the node has too many topics.
+    /// Subscribes to a topic. Its messages, which may originate several hops away, are then delivered as events.
+    /// Ignored if another capability on this node subscribes to the topic, or the node has too many topics.
     public func subscribe(to topic: Topic) async { await tell(.subscribe(topic)) }
 
-    /// Ends the subscription to a topic.
+    /// Unsubscribes from a topic.
     public func unsubscribe(from topic: Topic) async { await tell(.unsubscribe(topic)) }
 
     /// Publishes a message on a topic that this capability has subscribed to.
     public func publish(_ bytes: [UInt8], on topic: Topic) async { await tell(.publish(bytes, on: topic)) }
 
-    /// Decides whether a topic's message is relayed. Without a verdict within about ten seconds it isn't.
+    /// Reports a topic message's validation result. Without a verdict in about ten seconds, it isn't forwarded.
     public func judge(_ message: TopicMessage, _ verdict: TopicVerdict) async {
         await tell(.judge(message.id, verdict))
     }
@@ -93,14 +93,14 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
 
     // MARK: From the node
 
-    /// The reader of the events; one task at a time may use it.
+    /// Returns an iterator over the events. Only one task may use it at a time.
     public func makeAsyncIterator() -> Iterator { Iterator(capability: self) }
 
-    /// Reads the events.
+    /// An iterator over the capability's events.
     public struct Iterator: AsyncIteratorProtocol {
         let capability: AsyncCapability
 
-        /// The next event; nil after the node has stopped, or if the task is cancelled.
+        /// Returns the next event, or nil once the node has stopped or the task is cancelled.
         public func next() async -> Event? { await capability.next() }
     }
 

@@ -3,14 +3,15 @@ import Reach
 
 /// The method with which a node requests a port mapping from its router, or learns its external address.
 public enum PortMapping: Hashable, Sendable {
-    /// PCP, NAT-PMP or UPnP, whichever the router answers first.
+    /// The first of PCP, NAT-PMP (IPv4 only) and UPnP that succeeds, tried in that order.
     case any
+    /// UPnP, with a router found by searching the local network.
     case upnp
-    /// NAT-PMP with the router at this address; nil for the one on the route to the internet.
+    /// NAT-PMP with the router at this address; nil uses the default gateway.
     case pmp(gateway: IPAddress?)
-    /// The same with PCP.
+    /// PCP with the router at this address; nil uses the default gateway.
     case pcp(gateway: IPAddress?)
-    /// Only the address, from a STUN server.
+    /// No port mapping: the node only learns its external address from a STUN server.
     case stun(host: String, port: UInt16)
 
     /// The router that the operator has named.

@@ -7,12 +7,11 @@ public import NodeRecord
 import Primitives
 import SansIO
 
-/// A node that only takes part in discovery, such as a bootnode. It has a UDP port and no TCP port, and many of them run in
-/// one process.
+/// A discovery-only node, such as a bootnode. It has a UDP port but no TCP port, and many can run in one process.
 ///
 /// It is `@unchecked Sendable`: all variables are only used on `loop`.
 public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendable {
-    /// Its record. The port is the bound one.
+    /// The node record (ENR), with the port that was bound.
     public let record: NodeRecord
 
     private let loop: any EventLoop
@@ -92,7 +91,8 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
         timer.set(discovery.deadline, on: loop, clock: clock, calling: self)
     }
 
-    /// The present record, whose address may have been learned from others, and the nodes that have answered lately.
+    /// The current node record, whose address may have been learned from other nodes, and the nodes that responded
+    /// recently.
     public var state: (record: NodeRecord, found: [NodeContact]) {
         get async {
             let state = try? await loop.submit { (self.discovery.localRecord, self.discovery.liveContacts) }.get()

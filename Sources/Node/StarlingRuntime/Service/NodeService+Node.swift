@@ -6,12 +6,12 @@ public import Primitives
 
 // What a program reads of a running node: one value, taken in one call of the home loop.
 extension NodeService {
-    /// The node at this moment.
+    /// A snapshot of the node's current state.
     ///
-    /// After `stop` it is the node as it was at its end.
+    /// After `stop`, this is the node's final state.
     ///
     /// - Throws: `notRunning` before `start`.
-    /// - Complexity: as `NodeCore.snapshot(now:)`, on the home loop.
+    /// - Complexity: the same as `NodeCore.snapshot(now:)`. It runs on the node's event loop.
     public var snapshot: NodeSnapshot {
         get throws(NodeServiceError) {
             guard let driver else { throw .notRunning }
@@ -41,15 +41,14 @@ extension NodeService {
 
 // What a program tells a running node.
 extension NodeService {
-    /// Keeps a connection to a node, beyond the maximum number of peers if necessary.
+    /// Adds a static peer, which the node stays connected to even if that exceeds the peer limit.
     ///
     /// - Throws: `notRunning`.
     public func addPeer(_ contact: NodeContact) throws(NodeServiceError) { try addPeer(.contact(contact)) }
 
-    /// Keeps a connection to a node that may be given by host name.
+    /// Adds a static peer by IP address or host name.
     ///
-    /// A name is looked up again while the node isn't connected. As long as it has no address, `NodeEvent.nameNotFound`
-    /// says so.
+    /// A host name is resolved again while the peer is disconnected. `NodeEvent.nameNotFound` reports failed lookups.
     ///
     /// - Throws: `notRunning`; `tooManyNames`.
     public func addPeer(_ node: NodeReference) throws(NodeServiceError) {
@@ -59,7 +58,7 @@ extension NodeService {
         driver.handle(.addPeer(node))
     }
 
-    /// Ends the connection to a node that was added, and no longer dials it for that.
+    /// Removes a static peer, revokes any trust in it, and disconnects it.
     ///
     /// - Throws: `notRunning`.
     public func removePeer(_ id: NodeID) throws(NodeServiceError) {
@@ -76,16 +75,15 @@ extension NodeService {
         acceptor.setTrustedCount(driver.core.trustedCount)
     }
 
-    /// Reports that this process has no file descriptors left, as `NodeEvent.descriptorsLacking`, at most once a
+    /// Reports that the process ran out of file descriptors. Emits `NodeEvent.descriptorsLacking` at most once a
     /// minute.
     ///
-    /// For other listeners of the process, such as an RPC server.
+    /// Call this from other listeners in the process, such as an RPC server.
     public nonisolated func lackedDescriptors() {
         Task { await driver?.lackedDescriptors() }
     }
 
-    /// Sends a command to a capability, which gets it in `commandReceived`. Nothing happens if the node doesn't have
-    /// it.
+    /// Sends a command to a capability's `commandReceived`. Does nothing if the capability isn't registered.
     ///
     /// - Throws: `notRunning`.
     public func send<C: Capability>(_ command: C.Command, to capability: C.Type) throws(NodeServiceError) {
@@ -97,9 +95,9 @@ extension NodeService {
         try running().handle(.command(name, command))
     }
 
-    /// Sends a command that carries the way for its answer (`ReplyTo`), and waits for the answer.
+    /// Sends a command that carries a reply handle (`ReplyTo`), and waits for the reply.
     ///
-    /// The capability must answer every such command, even if it can't do what is asked.
+    /// The capability must reply to every such command, even one that it can't perform.
     ///
     /// - Throws: `notRunning`; `noSuchCapability`.
     public func ask<C: Capability, Answer: Sendable>(

@@ -9,7 +9,7 @@ import Reach
 import SansIO
 public import Sidecar
 
-/// A node on real sockets, for the program that runs it.
+/// Runs a node on real network sockets.
 ///
 ///     let service = NodeService(configuration: NodeServiceConfiguration(node: node), store: store)
 ///     try await service.register(MyConsensus())
@@ -17,13 +17,13 @@ public import Sidecar
 ///     for await decision in service.events(of: MyConsensus.self) { … }
 ///     await service.stop()
 ///
-/// A program reads the node by `snapshot` and by `events`, and changes it by commands (`send`, `ask`) and by the list
-/// of peers.
+/// Observe the node with `snapshot` and `events`. Control it with commands (`send`, `ask`), and by adding and removing
+/// peers.
 ///
-/// Its executor is the node's home loop, so its methods reach the node without a switch of threads. A service that was
-/// started must be stopped; it can't be started again.
+/// The actor's executor is the node's event loop, so its methods access the node without a thread hop. A started
+/// service must be stopped, and can't be restarted.
 public actor NodeService {
-    /// As given to the initialiser. The ports that were bound are in `snapshot`.
+    /// The configuration passed to the initializer. See `snapshot` for the ports that were actually bound.
     public nonisolated let configuration: NodeServiceConfiguration
 
     private nonisolated let home: any EventLoop
@@ -56,12 +56,13 @@ public actor NodeService {
     /// Set by `start`, and kept after `stop`, so that the node can still be read.
     var driver: NodeDriver?
 
+    /// Creates a service. It binds no ports until `start` is called.
+    ///
     /// - Parameters:
-    ///   - configuration: the node, its ports and threads.
-    ///   - store: holds what is known of peers, and the tables of the hosts. It is read by `start`, and closed when the
-    ///     service stops.
-    ///   - hosts: what the node does, such as a chain (`EthConfiguration`). No two may share a capability. `register`
-    ///     adds more.
+    ///   - configuration: the node's settings, ports and threads.
+    ///   - store: the peer database and the hosts' tables. `start` reads it, and it is closed when the service stops.
+    ///   - hosts: the capability hosts to run, such as a chain (`EthConfiguration`). No two may share a capability. Use
+    ///     `register` to add more.
     public init(
         configuration: NodeServiceConfiguration, store: any KeyValueStore, hosts: [any HostConfiguration] = []
     ) {
@@ -76,17 +77,17 @@ public actor NodeService {
         executor = home.executor
     }
 
-    /// The node's home loop.
+    /// The executor of the node's event loop.
     public nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
-    /// Adds a capability, before `start`.
+    /// Registers a capability. Call this before `start`.
     ///
     /// - Throws: `alreadyStarted`; `capabilityExists`.
     public func register(_ capability: some Capability) throws(NodeServiceError) {
         try register(CapabilityConfiguration(capability))
     }
 
-    /// Adds a host that has tables in the node's store, such as a chain, before `start`, which opens it.
+    /// Registers a host with tables in the node's store, such as a chain. Call this before `start`, which opens it.
     ///
     /// - Throws: `alreadyStarted`; `capabilityExists`.
     public func register(_ host: some HostConfiguration) throws(NodeServiceError) {
@@ -96,7 +97,7 @@ public actor NodeService {
         hosts.append(host)
     }
 
-    /// Adds a capability that is written with `for await`, before `start`.
+    /// Registers a capability whose events are consumed with `for await`. Call this before `start`.
     ///
     /// - Throws: `alreadyStarted`; `capabilityExists`.
     public func register<Message>(_ capability: AsyncCapability<Message>) throws(NodeServiceError) {
@@ -104,8 +105,8 @@ public actor NodeService {
         attachments.append(capability)
     }
 
-    /// Adds a capability that a program outside the node serves, before `start`. `NodeEvent.sidecar` says when the
-    /// program comes and goes.
+    /// Registers a capability that an external plugin (sidecar) serves. Call this before `start`. `NodeEvent.sidecar`
+    /// reports when the plugin attaches and detaches.
     ///
     /// - Throws: `alreadyStarted`; `capabilityExists`.
     public func register(_ reservation: SidecarReservation) throws(NodeServiceError) {
@@ -113,10 +114,10 @@ public actor NodeService {
         attachments.append(SidecarSocket(reservation, logger: configuration.logger))
     }
 
-    /// Opens the ports and the hosts, and begins to look for peers.
+    /// Binds the ports, opens the hosts, and starts looking for peers.
     ///
-    /// - Throws: `bind` if a socket can't listen; `node` if a host can't be opened, for example because the store is of
-    ///   another chain; `alreadyStarted`; `notRunning` if `stop` was called meanwhile.
+    /// - Throws: `bind` if a socket can't be bound; `node` if a host can't be opened, for example because the store
+    ///   belongs to another chain; `alreadyStarted`; `notRunning` if `stop` was called during startup.
     public func start() async throws(NodeServiceError) {
         guard case .idle = state else { throw .alreadyStarted }
         state = .starting
@@ -271,8 +272,8 @@ public actor NodeService {
             listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
     }
 
-    /// Disconnects from all peers, writes the node's state, closes the sockets and waits for running jobs, for
-    /// `NodeServiceConfiguration.stopTimeout` at most. Then it closes the store. Later calls wait for the same end.
+    /// Disconnects all peers, persists the node's state, closes the sockets and waits for running jobs, for at most
+    /// `NodeServiceConfiguration.stopTimeout`. Then closes the store. Later calls wait for the same shutdown.
     public func stop() async {
         switch state {
         case .idle, .starting:
@@ -297,20 +298,20 @@ public actor NodeService {
         }
     }
 
-    /// All events of the node from now on, until it has stopped.
+    /// Returns a stream of all subsequent events, which finishes when the node stops.
     ///
-    /// - Parameter count: events that wait for the reader. One that falls further behind loses the oldest.
+    /// - Parameter count: the maximum number of buffered events. When the buffer is full, the oldest are dropped.
     public nonisolated func events(buffering count: Int = 1024) -> AsyncStream<NodeEvent> {
         feed.stream(buffering: count) { $0 }
     }
 
-    /// The events of one capability or host from now on, with their type, until the node has stopped.
+    /// Returns a typed stream of one capability's or host's subsequent events, which finishes when the node stops.
     ///
     ///     for await decision in service.events(of: RoundRobin.self) { print(decision.height) }
     ///
     /// - Parameters:
-    ///   - source: what was registered: the type of a capability, or `EthNode` for the chain.
-    ///   - count: events of it that wait for the reader. One that falls further behind loses the oldest.
+    ///   - source: the type of a registered capability, or `EthNode` for the chain.
+    ///   - count: the maximum number of buffered events from `source`. When the buffer is full, the oldest are dropped.
     public nonisolated func events<Source: EventSource>(
         of source: Source.Type, buffering count: Int = 1024
     ) -> AsyncStream<Source.Event> {

@@ -1,13 +1,13 @@
 public import DevP2P
 public import NodeCore
 
-/// Why a node doesn't start, or doesn't do what it was asked to do.
+/// An error thrown by `NodeService`.
 public enum NodeServiceError: Error, Sendable, CustomStringConvertible {
-    /// A socket can't listen.
+    /// A socket can't be bound.
     case bind(BindError)
     /// The node or one of its hosts can't be opened.
     case node(NodeError)
-    /// `start` was called before: hosts can't be added any more, and the service can't be started again.
+    /// `start` was already called, so hosts can't be added and the service can't be started again.
     case alreadyStarted
     /// The node isn't started yet, or has stopped.
     case notRunning

@@ -17,7 +17,7 @@ public enum ListeningProtocol: String, Sendable, Hashable {
     case tcp = "TCP"
 }
 
-/// Why a socket can't listen. The description says how to solve it.
+/// An error from binding a socket. The description includes the remedy.
 public enum BindError: Error, Sendable, Hashable, CustomStringConvertible {
     /// Another process listens on the port.
     case portInUse(ListeningProtocol, host: String, port: UInt16)

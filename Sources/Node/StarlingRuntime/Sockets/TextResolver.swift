@@ -4,8 +4,8 @@ public import Primitives
 
 /// Looks up TXT records in DNS, by the operating system's resolver or at one name server.
 public struct TextResolver: Sendable {
-    /// The texts at a domain name, each with its strings joined; empty if there are none, nil if no server answered. It may
-    /// take as long as it needs.
+    /// Returns a domain's TXT records, each with its strings concatenated: empty if there are none, nil if no server
+    /// responded. It needs no timeout.
     public var texts: @Sendable (_ name: String) async -> [String]?
 
     /// A resolver with another source of texts, such as a table.

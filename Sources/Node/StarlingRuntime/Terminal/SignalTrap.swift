@@ -9,7 +9,7 @@ import Synchronization
     import Darwin
 #endif
 
-/// Catches SIGINT (Ctrl-C) and SIGTERM, so that the program can shut down in order. A second signal ends it at once.
+/// Catches SIGINT (Ctrl-C) and SIGTERM for a graceful shutdown. A second signal terminates the process immediately.
 public final class SignalTrap: @unchecked Sendable {
     // `isOver` and `signals` are accessed only under `lock`; the sources are created once, and live as long as the
     // process.
@@ -49,10 +49,10 @@ public final class SignalTrap: @unchecked Sendable {
         return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self) == 1
     }
 
-    /// Whether the program should end.
+    /// Whether shutdown was requested.
     public var wasCaught: Bool { lock.withLock { _ in isOver } }
 
-    /// Returns when the program should end.
+    /// Waits until shutdown is requested.
     public func wait() async {
         await withCheckedContinuation { continuation in
             let mayGo = lock.withLock { _ in

@@ -12,10 +12,10 @@ import Primitives
 
 /// Line-based terminal input and output for interactive programs, such as Examples/Chat.
 public enum Terminal {
-    /// The lines that the user types, until the input ends, or Ctrl-C or SIGTERM asks the program to end. A second Ctrl-C
-    /// ends it at once.
+    /// Returns the lines of standard input until end of file, Ctrl-C or SIGTERM. A second Ctrl-C terminates the process
+    /// immediately.
     ///
-    /// Call it once in a program. Lines that nobody has read yet wait in memory.
+    /// Call it once per process. Unread lines are buffered in memory.
     public static func lines() -> AsyncStream<String> {
         let (lines, typed) = AsyncStream.makeStream(of: String.self)
         let signals = SignalTrap()
@@ -31,10 +31,10 @@ public enum Terminal {
         return lines
     }
 
-    /// Writes a line to the standard output at once, also if that is a pipe.
+    /// Writes a line to standard output immediately, even if that is a pipe.
     ///
-    /// Control characters, direction marks and other hidden characters are replaced by their numbers: text from peers could do
-    /// anything to a terminal with them.
+    /// Control characters, bidirectional marks and other invisible characters are replaced by their code points, so
+    /// that text from peers can't inject terminal escape sequences.
     public static func show(_ line: String) { OutputDescriptor.standardOutput.writeLine(line.visible) }
 
     /// Writes an error to the standard error, and exits with status 1. Swift treats an error that top-level code throws as

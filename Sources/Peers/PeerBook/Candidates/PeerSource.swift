@@ -1,11 +1,11 @@
 import DevP2P
 package import Primitives
 
-/// The nodes that a node knows from one source, and what became of them.
+/// Statistics about the nodes learned from one source.
 public struct PeerSource: Hashable, Sendable {
-    /// How a node became known first. What the operator has named always counts as `operator`.
+    /// The source from which a node was first learned. Nodes that the operator configured always count as `operator`.
     public enum Kind: String, CaseIterable, Hashable, Sendable {
-        /// Named by the operator.
+        /// Configured by the operator.
         case `operator`
         /// A good peer of an earlier run.
         case memory
@@ -13,11 +13,11 @@ public struct PeerSource: Hashable, Sendable {
         case discv4
         /// Answered in discv5.
         case discv5
-        /// Named by a node list in DNS.
+        /// Listed in a DNS node list.
         case dns
         /// Has announced itself on the local network.
         case lan
-        /// Named by peers only.
+        /// An unverified address that only peers have reported.
         case hearsay
         /// Has dialed this node and is known from nowhere else.
         case inbound
@@ -43,7 +43,7 @@ public struct PeerSource: Hashable, Sendable {
     public let dialable: Int
     /// The number of these on the right chain, by their records.
     public let onChain: Int
-    /// The number of candidates from it; of `inbound` the number of connected nodes.
+    /// The number of dial candidates from this source; for `inbound`, the number of connected nodes.
     public let known: Int
     /// The number of connected nodes from it.
     public let connected: Int

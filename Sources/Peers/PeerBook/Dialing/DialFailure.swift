@@ -2,7 +2,7 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Why a dial or a connection to a node ended. It decides the delay before the next dial.
+/// The reason that a dial or connection ended, which determines the backoff before the next dial.
 public enum DialFailure: String, CaseIterable, Hashable, Sendable {
     /// TCP was refused or timed out.
     case unreachable
@@ -10,13 +10,13 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
     case badHandshake
     /// The node has no free slot.
     case tooManyPeers
-    /// Both nodes have dialed at once, and another connection stays.
+    /// Both nodes dialed simultaneously, and the other connection was kept.
     case alreadyConnected
     /// No shared capability, or another network. That won't change soon.
     case useless
-    /// Another node has answered at the address.
+    /// A node with a different identity responded at the address.
     case wrongIdentity
-    /// The session ended, and neither node has made a mistake.
+    /// The session ended without a fault on either side.
     case closed
     /// The node has reported a breach of protocol by this node.
     case accused

@@ -1,16 +1,24 @@
-/// A threshold, or another number by which scores are computed.
+/// A threshold or other parameter of peer scoring.
 ///
-/// Points are those of offences in the `ReputationTable`. The raw values are the names in table files, and stay as they
-/// are.
+/// Points are offence points, as in the `ReputationTable`. The raw values are the stable names used in table files.
 public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
+    /// Node score thresholds and cap, the decay rate, and the cap per offence for static and trusted peers.
     case ignoreAt, serveAgainAt, disconnectAt, readmitAt, banAt, maximum, pointSeconds, privilegedPoints
+    /// The first and the longest ban duration, and the number of banned nodes at which their IP address is banned.
     case firstBanSeconds, longestBanSeconds, bannedNodesPerAddress
+    /// The percentage of an offence's points that is also added to the subnet's score.
     case subnetPercent = "rangePercent"
+    /// The subnet score at which new nodes from the subnet get fewer slots.
     case subnetTightenAt = "rangeTightenAt"
+    /// The subnet score at which a closed subnet reopens.
     case subnetReopenAt = "rangeReopenAt"
+    /// The subnet score at which new nodes from the subnet are refused.
     case subnetCloseAt = "rangeCloseAt"
+    /// The cap on a subnet's score.
     case subnetMaximum = "rangeMaximum"
+    /// Limits on the share of peers that are ignored, or removed per time window, for subjective offences.
     case ignorePercent, removalPercent, removalWindowSeconds
+    /// The half-life of merits, and the cap on each usefulness criterion except bytes.
     case meritHalfLifeSeconds, meritMaximum
 
     /// The default value.

@@ -1,19 +1,19 @@
 public import DevP2P
 import SansIO
 
-/// The points of all offences and merits, and the thresholds of scores. The operator can replace any of them by a file.
+/// The peer scoring rules: points for offences and merits, and score thresholds. A file can override any of them.
 ///
-/// A node's score is the sum of its offences' points, and falls by a point every `pointSeconds`. Merits are no part of
-/// it: they only protect the most useful peers from rotation.
+/// A node's score is the sum of its offence points, and decays by one point every `pointSeconds`. Merits don't affect
+/// the score; they only protect the most useful peers from rotation.
 public struct ReputationTable: Hashable, Sendable {
-    /// How an offence is judged.
+    /// The penalty for an offence.
     public struct Rule: Hashable, Sendable {
         /// The points that one offence adds to the score.
         public var points: Int
-        /// Whether the offence is a judgement, not a fact: this node may be wrong, by its clock, its view of the chain,
-        /// its line or its limits. Such a rule may remove only a share of the peers in a time.
+        /// Whether the offence is subjective rather than provable: it depends on this node's clock, view of the chain,
+        /// network link or limits. A subjective rule can remove only a limited share of peers per time window.
         public var isSubjective: Bool
-        /// What the peer is told if it is disconnected for the offence.
+        /// The disconnect reason that is sent if the peer is disconnected for the offence.
         public let reason: DisconnectReason
 
         init(_ points: Int, isSubjective: Bool, _ reason: DisconnectReason) {

@@ -122,12 +122,12 @@ public struct PeerUsefulness: Hashable, Sendable {
     public let blocks: Int
     /// Points for transactions that it delivered first and that blocks have included.
     public let transactions: Int
-    /// Bytes of answers to requests.
+    /// The bytes received in responses to requests.
     public let bytes: Int
-    /// The average time from a request to its answer; nil before the first answer.
+    /// The average response time; nil before the first response.
     public let latency: Duration?
 
-    /// Points, points, bytes and a duration.
+    /// Creates a summary. The defaults describe a peer that has contributed nothing.
     public init(blocks: Int = 0, transactions: Int = 0, bytes: Int = 0, latency: Duration? = nil) {
         self.blocks = blocks
         self.transactions = transactions
