@@ -319,6 +319,7 @@ let examples = [
     example("Stake", "Starling"),
 ]
 
+/// Packages that depend on this one by URL don't get these, because SwiftPM would prefer them to their own executables of the same name.
 let exampleProducts: [Product] = [
     .executable(name: "chat", targets: ["StarlingExampleChat"]),
     .executable(name: "crawler", targets: ["StarlingExampleCrawler"]),
@@ -420,7 +421,8 @@ let package = Package(
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
         .library(name: "EthereumTests", targets: ["EthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),
-    ] + exampleProducts + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
+    ] + (isDependency ? [] : exampleProducts)
+        + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
     // Version ranges, so that other packages can share these dependencies. Tools/versions pins them for this checkout.
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
