@@ -57,7 +57,8 @@ def symbols(product: str, folder: pathlib.Path, exported: list[str]) -> list[dic
         if module in [product, *exported] and not (folder / f"{module}.swiftmodule").exists():
             subprocess.run(
                 ["swiftc", "-emit-module", "-wmo", "-module-name", module, "-parse-as-library", "-swift-version", "6"]
-                + ["-package-name", ROOT.name.lower().replace("-", "_"), "-o", str(WORK / f"{module}.swiftmodule"), *flags]
+                + ["-enable-upcoming-feature", "InternalImportsByDefault"]
+                + ["-package-name", re.sub(r"\W", "_", ROOT.name.lower()), "-o", str(WORK / f"{module}.swiftmodule"), *flags]
                 + [str(file) for file in ROOT.glob(f"Sources/*/{module}/**/*.swift")],
                 check=True,
             )
