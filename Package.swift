@@ -396,17 +396,36 @@ let allTests = [
     tests("VotingTests", "StarlingExampleHotStuff StarlingExampleRotation StarlingExampleStake", publicOnly: true),
 ]
 
+let modules = ground + chain + wire + consensus + peers + node + simulation + program
+
+/// A library product that lists every Swift module that it needs. SwiftPM 6.3 applies a user's module alias to only some
+/// of a product's indirect dependencies.
+@MainActor
+func library(_ name: String) -> Product {
+    var names = [name]
+    var next = 0
+    while next < names.count {
+        for case .targetItem(let dependency, _) in modules.first(where: { $0.name == names[next] })?.dependencies ?? []
+        {
+            let isSwift = modules.contains { $0.name == dependency && $0.swiftSettings != nil }
+            if isSwift, !names.contains(dependency) { names.append(dependency) }
+        }
+        next += 1
+    }
+    return .library(name: name, targets: names)
+}
+
 let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
         // docs/reference/library.md describes these six.
-        .library(name: "StarlingP2P", targets: ["StarlingP2P"]),
-        .library(name: "StarlingChain", targets: ["StarlingChain"]),
-        .library(name: "StarlingRPC", targets: ["StarlingRPC"]),
-        .library(name: "StarlingTesting", targets: ["StarlingTesting"]),
-        .library(name: "Starling", targets: ["Starling"]),
-        .library(name: "StarlingServices", targets: ["StarlingServices"]),
+        library("StarlingP2P"),
+        library("StarlingChain"),
+        library("StarlingRPC"),
+        library("StarlingTesting"),
+        library("Starling"),
+        library("StarlingServices"),
         // The products of earlier releases.
         .library(name: "DevP2P", targets: ["DevP2P"]),
         .library(name: "NodeCore", targets: ["NodeCore"]),
@@ -434,7 +453,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: ground + chain + wire + consensus + peers + node + simulation + program + examples + allTests
+    targets: modules + examples + allTests
 )
 
 // STARLING_TESTS=GossipTests,SyncTests builds these tests only.
