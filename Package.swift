@@ -10,7 +10,7 @@ let isDependency = Context.packageDirectory.contains("/checkouts/")
 /// STARLING_PLAIN=1 restores SwiftPM's defaults for use with a debugger: debug information, and no optimization in debug builds.
 let hasCustomFlags = !isDependency && !isFuzzing && Context.environment["STARLING_PLAIN"] == nil
 
-/// Tools/test sets this. Whole-module compilation halves the CPU time of a clean debug build, but isn't incremental.
+/// Tools/test sets this. Whole-module compilation takes less CPU time in a clean debug build, but isn't incremental.
 let compilesWholeModules = Context.environment["STARLING_WHOLE_MODULES"] != nil
 
 let wholeModuleFlags = ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"]

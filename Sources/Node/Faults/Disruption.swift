@@ -2,7 +2,7 @@
 ///
 /// Scenario files, `starling cluster disrupt`, the dashboard and disruptoor files are all read into this model.
 package struct Disruption: Codable, Hashable, Sendable {
-    /// What a fault does. The case names are the names that users write.
+    /// The kind of a fault. The case names are the names that users write.
     package enum Effect: Codable, Hashable, Sendable {
         /// The groups can't reach each other. A single group is cut off from all other nodes.
         case partition

@@ -106,7 +106,7 @@ struct ProxiedNames {
         return .v4(Self.first + UInt32(names.firstIndex(of: host) ?? 0))
     }
 
-    /// What the proxy is told for an endpoint.
+    /// Returns the destination to request from the proxy for an endpoint.
     func target(_ endpoint: Endpoint) -> SOCKSHandshake.Target {
         guard case .v4(let value) = endpoint.ip, value &- Self.first < names.count else {
             return .address(endpoint)

@@ -7,7 +7,7 @@ package import NodeRecord
 public struct NodeServiceConfiguration: Sendable {
     /// The node's configuration. Its ports are the advertised ones; port 0 is replaced by the bound port.
     public var node: NodeConfiguration
-    /// Keeps what the node is told and what it does, for a replay.
+    /// Records the node's inputs and effects, for a replay.
     package var recorder: (any NodeRecorder)?
     /// The resolver for the host names of bootnodes and static peers.
     public var resolver = HostResolver.system

@@ -1,6 +1,6 @@
 /// One entry of a schedule: an action, the nodes or messages that it affects, and its time range.
 struct Fault: Hashable, Sendable {
-    /// What a fault does. Node faults have the same names as in scenario files and clusters.
+    /// The kind of a fault. Node faults have the same names as in scenario files and clusters.
     enum Action: Hashable, Sendable {
         /// Messages never arrive.
         case lose
