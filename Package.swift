@@ -15,10 +15,13 @@ let compilesWholeModules = Context.environment["STARLING_WHOLE_MODULES"] != nil
 
 let wholeModuleFlags = ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"]
 
+/// The compiler's checks of its own intermediate code, which don't change the output. Debug builds still run them.
+let skipVerifiers = ["-Xfrontend", "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none"]
+
 /// Flags that shorten the build.
 let fastBuild: [SwiftSetting] =
     hasCustomFlags
-    ? [.unsafeFlags(["-Xfrontend", "-gnone"])]
+    ? [.unsafeFlags(["-Xfrontend", "-gnone"]), .unsafeFlags(skipVerifiers, .when(configuration: .release))]
         + (compilesWholeModules ? [.unsafeFlags(wholeModuleFlags, .when(configuration: .debug))] : []) : []
 
 /// The settings of every Swift target, in one place.
@@ -33,6 +36,14 @@ let strict: [SwiftSetting] =
 
 /// Debug builds are optimized too, which makes the tests eight times faster.
 let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
+
+/// Modules that do little of a running program's work. They compile three times faster without optimization.
+let coldModules: Set = ["NodeLists", "Scenarios", "Cluster", "Commands"]
+
+/// With one object file per module, helper functions that several files share are compiled only once.
+let coldFlags = ["-Onone", "-Xfrontend", "-enable-single-module-llvm-emission"]
+
+let unoptimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(coldFlags, .when(configuration: .release))] : []
 
 /// The commit that `starling --version` prints. Tools/build and Tools/package set it.
 let commit: [CSetting] =
@@ -59,6 +70,7 @@ func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
         if name != "Program" { module.swiftSettings?.append(contentsOf: optimized) }
+        if coldModules.contains(module.name) { module.swiftSettings?.append(contentsOf: unoptimized) }
     }
     return modules
 }
