@@ -160,4 +160,20 @@ struct ClaimTests {
         #expect(!stage.jobs.contains("check a header"))
         #expect(stage.sent.contains { $0.message.id == BlocksMessageID.getBlockTransactions.rawValue })
     }
+
+    @Test("after a restart, the first block announced on blocks/1 is requested there")
+    func announcementAfterRestart() throws {
+        let forge = try Forge(Forge.genesis(), blocks: 40)
+        let store = MemoryStore()
+        var stage = try Stage(forge.genesis, store: store)
+        try stage.join(1, sharing: [Stage.eth68])
+        stage.push(forge, by: 1)
+        stage = try Stage(forge.genesis, store: store)
+        #expect(stage.head == 40)
+        try stage.join(1, sharing: [Stage.eth69, Stage.blocks])
+        stage.say(BlocksMessage.newBlockHashes([BlockID(number: 41, hash: .emptyListHash)]), by: 1)
+        stage.run(for: .seconds(1))
+        let ids = stage.sent.filter { $0.message.capability == Stage.blocks }.map(\.message.id)
+        #expect(ids.contains(BlocksMessageID.want.rawValue))
+    }
 }

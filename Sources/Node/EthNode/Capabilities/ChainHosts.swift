@@ -61,6 +61,7 @@ struct ChainHosts: HostGroup {
             EthSessions(
                 chain: view, server: ChainServer(store), withCells: configuration.blobVerifier != nil,
                 newest: configuration.newestEth))
+        blocks.capability.headNumber = head.number
         // Each chain has the state of its genesis block. One that isn't executed may have that of its head from a file.
         let hasState = head.number > 0 ? try store.stateHead()?.block.hash == head.hash : false
         let isServing = configuration.executor != nil || configuration.sync == .snap || hasState
