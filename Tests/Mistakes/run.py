@@ -37,7 +37,7 @@ def build(consensus: list[plant.Consensus], configuration: str) -> Path:
     folder = plant.ROOT / ".build/mistakes"
     plant.write(folder, consensus)
     shutil.copy(plant.ROOT / "Package.resolved", folder)
-    command = ["swift", "build", "-c", configuration, "--package-path", str(folder), "--scratch-path", str(folder.parent)]
+    command = [plant.ROOT / "Tools/swift-build", "-c", configuration, "--package-path", folder, "--scratch-path", folder.parent]
     built = subprocess.run(command, capture_output=True, text=True, check=False)
     if built.returncode != 0:
         sys.exit(built.stdout + built.stderr)
