@@ -96,13 +96,16 @@ struct TwinsCases: Sendable {
             }
         let lonely = all.filter { [1, instances - 1].contains($0.instances.nonzeroBitCount) }
         self.lonely = lonely
-        pairs = (0..<rounds).flatMap { round in
-            zip(steps, steps.dropFirst()).reversed().flatMap { step, next in
-                lonely.filter { $0.round == round && $0.step == step }.flatMap { first in
-                    lonely.filter { $0.round == round && $0.step == next }.map { [first, $0] }
+        var pairs: [[TwinsCase.Loss]] = []
+        for round in 0..<rounds {
+            let losses: [TwinsCase.Loss] = lonely.filter { $0.round == round }
+            for (step, next) in zip(steps, steps.dropFirst()).reversed() {
+                for first in losses where first.step == step {
+                    for second in losses where second.step == next { pairs.append([first, second]) }
                 }
             }
         }
+        self.pairs = pairs
     }
 
     /// A random case with two to six losses.
