@@ -10,10 +10,12 @@ import Testing
 
 @Suite("Nodes whose disks fail")
 struct FaultyDiskTests {
-    private static func run(_ consensus: String, seed: UInt64) throws -> ScenarioRun {
+    /// A node redials a private address within seconds, but waits at least 35 s for a public one, and longer after a failed dial.
+    private static func run(_ consensus: String, seed: UInt64, isPublic: Bool) throws -> ScenarioRun {
         var scenario = try ScenarioFileTests.parse(
             """
-            { nodes: 5, seconds: 42, start_within: 1, heal_at: 25, blocks: { signers: 4, period: 1 },
+            { nodes: 5, seconds: \(isPublic ? 120 : 42), addresses: "\(isPublic ? "public" : "private")",
+              start_within: 1, heal_at: 25, blocks: { signers: 4, period: 1 },
               transactions: { per_second: 1, from: 5, accounts: 4 },
               faults: [{ kind: "writes", at: 3, share: 0.8, failures: 0.1, breakdowns: 0.04, power_cuts: 0.1, away: 3 },
                        { kind: "disk", at: 10, for: 6, share: 0.2, room: 3000 }] }
@@ -26,9 +28,9 @@ struct FaultyDiskTests {
 
     @Test(
         "writes fail, and nodes end in the middle of them: all come back, and there is one chain",
-        arguments: [Clique.title, QBFT.title])
-    func faultyDisks(consensus: String) throws {
-        let run = try Self.run(consensus, seed: 4)
+        arguments: [Clique.title, QBFT.title], [false, true])
+    func faultyDisks(consensus: String, isPublic: Bool) throws {
+        let run = try Self.run(consensus, seed: 4, isPublic: isPublic)
         let report = run.report(realSeconds: 1)
         #expect(report.verdicts.filter { $0.outcome != .holds }.map(\.name) == [])
         // There were faults of each kind.
@@ -41,8 +43,10 @@ struct FaultyDiskTests {
         .enabled(if: isLongRun, "only with --long"),
         arguments: [Clique.title, QBFT.title], 10..<30 as Range<UInt64>)
     func manySeeds(consensus: String, seed: UInt64) throws {
-        let report = try Self.run(consensus, seed: seed).report(realSeconds: 1)
-        #expect(report.verdicts.filter { $0.outcome != .holds }.map(\.name) == [])
+        for isPublic in [false, true] {
+            let report = try Self.run(consensus, seed: seed, isPublic: isPublic).report(realSeconds: 1)
+            #expect(report.verdicts.filter { $0.outcome != .holds }.map(\.name) == [], "public: \(isPublic)")
+        }
     }
 
     @Test("a node with a faulty disk is added in one line, and comes back by itself")
