@@ -184,6 +184,30 @@ struct RelayRuleTests {
         #expect(try response.decodeGroup(0, limit: 6).map(\.first) == [0, 100, 1, 100, 2, 100])
     }
 
+    @Test("blobs are verified once, even if a new head arrives during the check")
+    func blobsAcrossHeads() throws {
+        var genesis = try Forge.genesis()
+        let forge = try Forge(genesis, blocks: 1)
+        let fork = Stage.start.unixSeconds - 100
+        (genesis.config.shanghaiTime, genesis.config.cancunTime) = (fork, fork)
+        let verifier = Blobs.Verifier()
+        var stage = try Stage(genesis) {
+            ($0.chain.executor, $0.chain.blobVerifier, $0.chain.buildsWithBlobs) = (nil, verifier, true)
+        }
+        try stage.join(1, sharing: [Stage.eth68])
+        stage.holdsJobs = true
+        let transaction = try Blobs.transaction(1)
+        stage.handle(.command(EthNode.builtIn[0], EthCommand.submit(transaction, ReplyTo { _ in })))
+        stage.push(forge, by: 1)
+        while stage.head == 0 {
+            try stage.complete(try #require(stage.held.map { "\($0.job.name)" }.first { $0 != "check transactions" }))
+        }
+        try stage.completeAll()
+        #expect(stage.jobs.count { $0 == "check transactions" } >= 2)
+        #expect(stage.node.ethNode.transactionPool.contains(transaction.hash))
+        #expect(verifier.calls.withLock { $0 } == 1)
+    }
+
     @Test("false blobs are kept by nobody, and end the session")
     func falseBlobs() throws {
         let transaction = try Blobs.transaction(1)
@@ -214,8 +238,11 @@ private enum Blobs {
             proofs: [[UInt8]](repeating: [UInt8](repeating: 0, count: 48), count: 128 * Int(count)))
     }
 
-    struct Verifier: BlobVerifier {
+    final class Verifier: BlobVerifier {
+        let calls = Mutex(0)
+
         func verdict(on sidecar: BlobSidecar) throws(BlobVerifierError) -> BlobVerdict {
+            calls.withLock { $0 += 1 }
             let isValid = zip(sidecar.blobs, sidecar.commitments).allSatisfy { blob, commitment in
                 (0..<BlobSidecar.dataCells).allSatisfy {
                     BlobSidecar.cell($0, of: blob).starts(with: [commitment[commitment.startIndex], UInt8($0)])

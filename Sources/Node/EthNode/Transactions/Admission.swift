@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthWire
+import Gossip
 import Primitives
 import SansIO
 
@@ -47,6 +48,9 @@ struct Admission: Sendable {
         /// Nil for the account that has signed it.
         let sender: Address?
         let origin: Origin
+        /// The result of verifying its blobs. A batch is checked again after each new head, and would never finish if that
+        /// took longer than a block interval.
+        var blobCheck: Result<PooledTransaction, PoolError>?
 
         init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
             self.transaction = transaction

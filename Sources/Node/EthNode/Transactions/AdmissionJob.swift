@@ -27,9 +27,9 @@ struct AdmissionJob: Sendable {
         let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
             // Most transactions of a journal are mined, and this saves their recovery.
             if entry.origin.isJournal, let mined = mined(entry.transaction) { return (entry, mined) }
-            var sender: Address? = sender
+            var (entry, sender): (Admission.Entry, Address?) = (entry, sender)
             do throws(PoolError) {
-                let verdict: AdmissionVerdict = try check(entry.transaction, sender: &sender, lookup, &state)
+                let verdict: AdmissionVerdict = try check(&entry, sender: &sender, lookup, &state)
                 guard entry.origin.peer != nil, case .candidate(let candidate) = verdict,
                     candidate.transaction.nonce < candidate.account.nonce
                 else { return (entry, verdict) }
@@ -48,8 +48,10 @@ struct AdmissionJob: Sendable {
 
     /// - Parameter known: the sender, which is recovered if it is nil.
     private func check(
-        _ pooled: PooledTransaction, sender known: inout Address?, _ lookup: AccountLookup?, _ state: inout WorldState
+        _ entry: inout Admission.Entry, sender known: inout Address?, _ lookup: AccountLookup?,
+        _ state: inout WorldState
     ) throws(PoolError) -> AdmissionVerdict {
+        let pooled: PooledTransaction = entry.transaction
         let transaction = pooled.transaction
         let sender: Address
         do throws(ChainError) {
@@ -62,7 +64,7 @@ struct AdmissionJob: Sendable {
         } catch {
             throw .invalid(error)
         }
-        guard let lookup else { return .unchecked(try verified(pooled), sender: sender) }
+        guard let lookup else { return .unchecked(try verified(&entry), sender: sender) }
         let account: PoolAccount
         do throws(ExecutionError) { account = try lookup(sender) } catch { throw .notExecutable(error) }
         // The pool refuses it, by the sender's other transactions too. What costs more to check would be for nothing.
@@ -72,14 +74,22 @@ struct AdmissionJob: Sendable {
         if let error = refusal(of: RecoveredTransaction(transaction, sender: sender), &state) { throw error }
         let authorizations: [PoolAuthorization] = PoolAuthorization.all(of: transaction, chainID: rules.chainID)
         return .candidate(
-            PoolCandidate(try verified(pooled), sender: sender, account: account, authorizations: authorizations))
+            PoolCandidate(try verified(&entry), sender: sender, account: account, authorizations: authorizations))
     }
 
     /// Checks the sidecar of a blob transaction, and returns the transaction with its blobs in the right order.
-    private func verified(_ pooled: PooledTransaction) throws(PoolError) -> PooledTransaction {
+    private func verified(_ entry: inout Admission.Entry) throws(PoolError) -> PooledTransaction {
+        let pooled: PooledTransaction = entry.transaction
         guard pooled.transaction.type == .blob else { return pooled }
         guard let sidecar = pooled.sidecar else { throw .blobsUnverified("the transaction has no blob sidecar") }
         try rules.check(sidecar)
+        let result: Result<PooledTransaction, PoolError> =
+            entry.blobCheck ?? Result { () throws(PoolError) in try verify(sidecar, of: pooled) }
+        entry.blobCheck = result
+        return try result.get()
+    }
+
+    private func verify(_ sidecar: BlobSidecar, of pooled: PooledTransaction) throws(PoolError) -> PooledTransaction {
         do throws(ChainError) {
             try sidecar.check(hashes: pooled.transaction.blobHashes)
         } catch {
