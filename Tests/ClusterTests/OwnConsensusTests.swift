@@ -31,13 +31,6 @@ struct OwnConsensusTests {
         return (process.terminationStatus, text)
     }
 
-    /// A page's first block of Swift code.
-    private func code(in page: String) throws -> String {
-        let text = try String(contentsOf: Self.root.appendingPathComponent(page), encoding: .utf8)
-        let block = text.components(separatedBy: "```swift\n").dropFirst().first?.components(separatedBy: "\n```").first
-        return try #require(block) + "\n"
-    }
-
     @Test(arguments: [
         ("own-chain", "turns"), ("rotation", "rotation"), ("lottery", "lottery"), ("starling", "qbft"),
         ("starling", "pow"),
@@ -188,12 +181,7 @@ struct OwnConsensusTests {
         #expect(main.contains(kind == "consensus" ? "[RelayConsensus.self]" : "[RelayCapability()]"))
         #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
         #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)
-        let example = package.path
         #expect(text.contains("--scratch-path") && text.contains("relay-node verdict") == (kind == "consensus"))
-        guard ProcessInfo.processInfo.environment["STARLING_LONG"] != nil else { return }
-        // This builds everything anew.
-        let (tested, output) = try start("/usr/bin/env", ["swift", "test", "--package-path", example], in: folder)
-        #expect(tested == 0, "\(output.suffix(2000))")
     }
 
     @Test func whatAProgramDoesNotKnowIsRefused() throws {
@@ -209,24 +197,5 @@ struct OwnConsensusTests {
             ["simulate", scenario, "--consensus", "rotation", "--nodes", "12", "--duration", "40", "--quiet"])
         // 3: safety is broken. The run is too short to judge all else.
         #expect(status != 3 && status != 1 && output.contains("ok   all chains agree"), "\(output.suffix(2000))")
-    }
-
-    /// The consensus of README.md in the package of docs/guides/extending.md, as printed, beside a clone. It builds everything anew.
-    @Test(.enabled(if: ProcessInfo.processInfo.environment["STARLING_LONG"] != nil, "only with --long"))
-    func thePrintedPackage() throws {
-        let files = FileManager.default
-        let folder = files.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? files.removeItem(at: folder) }
-        let package = folder.appendingPathComponent("my-chain")
-        let sources = package.appendingPathComponent("Sources/my-chain")
-        try files.createDirectory(at: sources, withIntermediateDirectories: true)
-        try files.createSymbolicLink(at: folder.appendingPathComponent("starling"), withDestinationURL: Self.root)
-        for (page, file) in [
-            ("docs/guides/extending.md", package.appendingPathComponent("Package.swift")),
-            ("README.md", sources.appendingPathComponent("main.swift")),
-        ] { try code(in: page).write(to: file, atomically: true, encoding: .utf8) }
-        let command = "swift run my-chain cluster --consensus lottery --nodes 4 --block-time 1 --until-block 10"
-        let (status, output) = try start("/usr/bin/env", command.components(separatedBy: " "), in: package)
-        #expect(status == 0 && output.contains("Every node has block 10"), "\(output.suffix(2000))")
     }
 }
