@@ -178,6 +178,7 @@ struct OwnConsensusTests {
                 !text.contains("Turns") && !text.contains("TurnRules") && !text.contains("Greeting")
                     && !text.contains("OwnChain"), "\(text)")
         }
+        #expect(try String(contentsOf: tests, encoding: .utf8).contains("@testable import relay_node\n"))
         #expect(main.contains(kind == "consensus" ? "[RelayConsensus.self]" : "[RelayCapability()]"))
         #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
         #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)

@@ -121,7 +121,7 @@ struct PackageTemplate {
         // Longer names first: the others are a part of them.
         let words = [
             ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(name)\""),
-            ("OwnChain", target.replacingOccurrences(of: "-", with: "_")),
+            ("StarlingExampleOwnChain", target.replacingOccurrences(of: "-", with: "_")),
         ]
         func renamed(_ text: String) -> String {
             words.reduce(text) { $0.replacingOccurrences(of: $1.0, with: $1.1) }
