@@ -38,6 +38,28 @@ import Testing
         }
     }
 
+    @Test(arguments: StoreKind.allCases) func scanEndsAfterThePrefix(kind: StoreKind) throws {
+        try kind.with { store in
+            let keys: [[UInt8]] = [
+                [1], [1, 0], [1, 254, 7], [1, 255], [1, 255, 255, 3], [2], [2, 0], [255], [255, 255, 1],
+            ]
+            try store.put(keys.map { ($0, [9]) })
+            for reader in [store, try store.snapshot()] as [any KeyValueReader] {
+                for prefix in [[], [0], [1], [1, 254], [1, 255], [1, 255, 255], [2], [255], [255, 255]] as [[UInt8]] {
+                    for start in [prefix, prefix + [0], prefix + [255]] {
+                        var found: [[UInt8]] = []
+                        try reader.scanInPlace(.texts, from: start, within: prefix, limit: 4) { key, _ in
+                            found.append(Array(key))
+                            return true
+                        }
+                        let expected = keys.filter { $0.starts(with: prefix) && !$0.lexicographicallyPrecedes(start) }
+                        #expect(found == Array(expected.prefix(4)), "from \(start) within \(prefix)")
+                    }
+                }
+            }
+        }
+    }
+
     @Test(arguments: StoreKind.allCases) func tablesAreApart(kind: StoreKind) throws {
         try kind.with { store in
             for (index, column) in Column.all.enumerated() { try store.put([([1], [UInt8(index)])], in: column) }

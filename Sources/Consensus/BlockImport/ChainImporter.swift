@@ -103,8 +103,12 @@ public struct ChainImporter: Sendable {
     /// the head and the blocks with votes.
     ///
     /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain.
-    public func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome {
-        var run = ImportRun(importer: self, known: ImportKnowledge(), now: now)
+    public func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome { setHead(hash, pendingDiff: nil, now: now) }
+
+    func setHead(_ hash: Hash32, pendingDiff: PendingDiff?, now: Instant) -> ImportOutcome {
+        var known: ImportKnowledge = ImportKnowledge()
+        known.pendingDiff = pendingDiff
+        var run = ImportRun(importer: self, known: known, now: now)
         do throws(ImportError.Reason) {
             if hash == ForkChoice.preferred { try run.chooseHead() } else { try run.setHead(hash) }
         } catch {

@@ -19,6 +19,8 @@ package struct ChainTip: Sendable {
     package private(set) var keptState: KeptState?
     /// The state after the last block on a side branch, and the number of updates since that block.
     private(set) var side: (state: KeptState, age: Int)?
+    /// The state changes of the last block that was executed since the head changed.
+    private(set) var pendingDiff: PendingDiff?
 
     package init(head: ChainHead, finality: Finalities) { (self.head, self.finality) = (head, finality) }
 
@@ -34,8 +36,9 @@ package struct ChainTip: Sendable {
             side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
             keptState = invalidatesState ? nil : update.outcome.state ?? keptState
         }
+        pendingDiff = invalidatesState ? nil : update.outcome.pendingDiff ?? pendingDiff
         guard let newHead = update.outcome.newHead else { return }
-        head = newHead
+        (head, pendingDiff) = (newHead, nil)
         discardExecutions()
     }
 

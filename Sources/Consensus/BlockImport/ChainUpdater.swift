@@ -65,7 +65,7 @@ package struct ChainUpdater: Sendable {
             update.response = .committed(block, update.outcome.failure?.error)
         case .insert(let handed): update = insert(handed)
         case .setHead(let hash):
-            update = ChainUpdate(importer.setHead(hash, now: now), in: store)
+            update = ChainUpdate(importer.setHead(hash, pendingDiff: tip.pendingDiff, now: now), in: store)
             update.response = .headSet(hash, update.outcome.failure?.error)
         case .declare(let finality, let hash):
             do throws(ImportError.Reason) {

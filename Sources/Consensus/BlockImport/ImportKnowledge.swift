@@ -18,6 +18,8 @@ public struct ImportKnowledge: Sendable {
     package var state: KeptState?
     /// The state that the last import on a side branch has kept.
     package var sideState: KeptState?
+    /// The state changes of a block that an earlier import didn't make the head.
+    var pendingDiff: PendingDiff?
 
     public init() {}
 

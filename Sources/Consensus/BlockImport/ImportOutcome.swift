@@ -22,6 +22,8 @@ public struct ImportOutcome: Sendable {
     public var failure: ImportFailure?
     /// The state after the last block, for the next import.
     package var state: KeptState?
+    /// The state changes of the last block that was executed and didn't become the head.
+    var pendingDiff: PendingDiff?
     /// The accounts that may differ between the old head and the new one, as they are now. Nil unless the import was of one
     /// executed block on the old head.
     package var changedAccounts: [Address: Account]?

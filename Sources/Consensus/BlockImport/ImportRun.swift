@@ -19,6 +19,8 @@ struct ImportRun {
     /// The last imported block and the state after it. The next block usually builds on it.
     private var last: ChainHead?
     private var state: WorldState?
+    /// The state from an earlier run, until this run executes or stores a block.
+    private var kept: KeptState?
     /// As `KeptState.isPinned`, for `state`.
     private var isPinned: Bool = false
 
@@ -35,7 +37,7 @@ struct ImportRun {
         self.now = now
         // What can't be read here is read again, with its error, where it is needed.
         if let kept = known.state, (try? kept.isRight(in: importer.chain)) ?? false {
-            (last, state) = (kept.block, kept.state)
+            (last, self.kept) = (kept.block, kept)
         }
     }
 
@@ -103,8 +105,15 @@ struct ImportRun {
         let current = try currentHead(for: head.header)
         guard current.hash != hash else { return }
         let body: BlockBody? = try reading { () throws(StorageError) in try chain.body(hash) }
-        try commit(head, body, over: current, WriteBatch(), nil, durable: false)
+        try commit(head, body, over: current, WriteBatch(), try pendingDiff(of: head), durable: false)
         guard outcome.newHead != nil else { throw .finalized }
+    }
+
+    /// The block's state changes, if they are still in memory and apply to the tables as they are.
+    private func pendingDiff(of block: ChainHead) throws(ImportError.Reason) -> StateDiff? {
+        guard let pending: PendingDiff = known.pendingDiff, pending.block == block.hash else { return nil }
+        let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
+        return tables?.hash == block.header.parentHash ? pending.diff : nil
     }
 
     private func storedBlock(_ hash: Hash32) throws(ImportError.Reason) -> (Block, ChainHead)? {
@@ -175,14 +184,15 @@ struct ImportRun {
         _ block: Block, on parent: ChainHead, author: Address
     ) throws(ImportError.Reason) -> BlockExecution? {
         guard let executor = importer.executor else { return nil }
-        let cached = last?.hash == parent.hash ? state : nil
-        state = nil
+        var cached: WorldState? = last?.hash == parent.hash ? state ?? kept?.take() : nil
+        (state, kept) = (nil, nil)
         let context = BlockContext(block, author: author, config: importer.config)
         if let done = known.executions.first(where: { $0.isOf(block.header, context: context) }) {
             try importer.check(done, of: block.header)
             return done
         }
-        guard var next = if let cached { cached } else { try self.state(after: parent) } else { return nil }
+        if cached == nil { cached = try self.state(after: parent) }
+        guard var next = cached.take() else { return nil }
         let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
         if next.cachedCount <= (isPinned ? Self.maxSideState : Self.maxCachedState) { state = next }
         return execution
@@ -197,7 +207,7 @@ struct ImportRun {
         // A consensus client may extend a side branch for a long time, block by block.
         let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
         isPinned = importer.mayLeaveState && !movesHead && tables?.hash != block.hash
-        if isPinned, let side = known.sideState, side.block.hash == block.hash { return side.state }
+        if isPinned, let side = known.sideState, side.block.hash == block.hash, let state = side.take() { return state }
         let reader = try reading { () throws(StorageError) in
             try StateReader(after: block.hash, in: isPinned ? try chain.store.snapshot() : chain.store)
         }
@@ -249,11 +259,13 @@ struct ImportRun {
         if move != nil {
             head = candidate
             outcome.newHead = candidate
+        } else if let diff, !isPinned {
+            outcome.pendingDiff = PendingDiff(block: candidate.hash, diff: diff)
         }
         // A block that the store already had wasn't executed, so the state after it isn't cached. After a reorganization, the
         // cached one would read from tables of another state.
         if diff == nil || move.map({ !$0.dropped.isEmpty || $0.added.count > 1 }) ?? false { state = nil }
-        last = candidate
+        (last, kept) = (candidate, nil)
         outcome.imported.append(candidate)
     }
 

@@ -23,9 +23,29 @@ public protocol KeyValueReader: Sendable {
         _ column: Column, from start: [UInt8], limit: Int,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError)
+
+    /// Like `scanInPlace(_:from:limit:_:)`, but ends after the last key that starts with `prefix`.
+    ///
+    /// Prefer this to checking the prefix in `body`: to find the first key after the prefix, an on-disk store may have to
+    /// skip any number of deleted entries.
+    ///
+    /// - Parameter start: the first key, which need not exist. It must start with `prefix`.
+    func scanInPlace(
+        _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError)
 }
 
 extension KeyValueReader {
+    /// The default implementation compares each key with the prefix.
+    public func scanInPlace(
+        _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        try scanInPlace(column, from: start, limit: limit) { key, value in key.starts(with: prefix) && body(key, value)
+        }
+    }
+
     /// The default implementation calls `scan`, which suits an in-memory store: its entries are already arrays.
     public func scanInPlace(
         _ column: Column, from start: [UInt8], limit: Int,

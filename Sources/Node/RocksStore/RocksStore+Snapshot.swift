@@ -2,27 +2,6 @@ import CRocksDB
 public import KeyValue
 import Synchronization
 
-/// How RocksDB reads: at present, or at a snapshot.
-///
-/// `@unchecked Sendable`: the options are set once, in the initializer.
-final class ReadOptions: @unchecked Sendable {
-    let short: OpaquePointer
-    /// For scans whose blocks aren't cached.
-    let long: OpaquePointer
-
-    init(snapshot: OpaquePointer?) {
-        short = rocksdb_readoptions_create()
-        long = rocksdb_readoptions_create()
-        rocksdb_readoptions_set_fill_cache(long, 0)
-        for options in [short, long] { snapshot.map { rocksdb_readoptions_set_snapshot(options, $0) } }
-    }
-
-    deinit {
-        rocksdb_readoptions_destroy(short)
-        rocksdb_readoptions_destroy(long)
-    }
-}
-
 extension RocksStore {
     public func snapshot() throws(StorageError) -> any KeyValueReader {
         try enter()
@@ -76,6 +55,13 @@ extension RocksStore {
             _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
         ) throws(StorageError) {
             try store.scan(column, from: start, reverse: false, limit: limit, options, body)
+        }
+
+        func scanInPlace(
+            _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,
+            _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+        ) throws(StorageError) {
+            try store.scan(column, from: start, reverse: false, limit: limit, options.limited(to: prefix), body)
         }
     }
 }

@@ -243,6 +243,13 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         try scan(column, from: start, reverse: false, limit: limit, reading, body)
     }
 
+    public func scanInPlace(
+        _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        try scan(column, from: start, reverse: false, limit: limit, reading.limited(to: prefix), body)
+    }
+
     func scan(
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ options: ReadOptions,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
@@ -254,7 +261,8 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         rocksdb_set_perf_level(Int32(rocksdb_disable))
         let chosen = limit <= Self.maxCachedScan ? options.short : options.long
         let iterator = rocksdb_create_iterator_cf(database, chosen, handle(column))
-        defer { rocksdb_iter_destroy(iterator) }
+        // The iterator refers to the options' upper bound.
+        defer { withExtendedLifetime(options) { rocksdb_iter_destroy(iterator) } }
         switch (start, reverse) {
         case (let start?, false): start.withChars { rocksdb_iter_seek(iterator, $0, start.count) }
         case (let start?, true): start.withChars { rocksdb_iter_seek_for_prev(iterator, $0, start.count) }

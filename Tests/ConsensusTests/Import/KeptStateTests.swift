@@ -54,4 +54,53 @@ struct KeptStateTests {
         }
         #expect(usedCount > 20)
     }
+
+    @Test("an import moves the kept state instead of copying it")
+    func stateIsMoved() throws {
+        let blocks = try branch(of: "X", vanity: [])
+        let node = try CliqueFixture(signers: "AB")
+        var known = ImportKnowledge()
+        known.state = node.importer.insert(blocks[0], known: known, now: node.now).state
+        try #require(known.state != nil)
+        #expect(node.importer.insert(blocks[1], known: known, now: node.now).state?.take() != nil)
+        #expect(known.state?.take() == nil)
+    }
+
+    @Test("making the last payload the head doesn't read the state history, and writes the same records as reading it")
+    func headFromPendingDiff() throws {
+        let (own, rival) = (try branch(of: "X", vanity: []), try branch(of: "Y", vanity: [1]))
+        let store = FaultyStore()
+        let (node, plain) = (try CliqueFixture(signers: "AB", store: store), try CliqueFixture(signers: "AB"))
+        var importer = node.importer
+        importer.mayLeaveState = true
+        var tip = ChainTip(head: try node.head(), finality: Finalities())
+        func perform(_ request: ChainRequest) {
+            let update = ChainUpdater(importer: importer, tip: tip, now: node.now).perform(request)
+            #expect(update.outcome.failure == nil)
+            tip.apply(update)
+        }
+        for (block, other) in zip(own, rival) {
+            perform(.insert(HandedBlock(block)))
+            _ = store.takeScans()
+            perform(.setHead(block.hash))
+            #expect(!store.takeScans().contains(.stateHistory))
+            perform(.insert(HandedBlock(other)))
+            #expect(plain.importer.insert(block, known: ImportKnowledge(), now: plain.now).failure == nil)
+            #expect(plain.importer.setHead(block.hash, now: plain.now).failure == nil)
+            #expect(plain.importer.insert(other, known: ImportKnowledge(), now: plain.now).failure == nil)
+        }
+        for column in [Column.accounts, .trieNodes, .stateHistory, .states] {
+            let records = try [node, plain].map { node in
+                var records: [[UInt8]] = []
+                try node.chain.store.scan(column) { key, value in
+                    records += [key, value]
+                    return true
+                }
+                return records
+            }
+            #expect(records[0] == records[1] && !records[0].isEmpty, "\(column.name)")
+        }
+        perform(.setHead(rival[7].hash))
+        #expect(try node.chain.verifyState() != nil)
+    }
 }

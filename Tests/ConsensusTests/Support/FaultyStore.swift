@@ -1,11 +1,12 @@
 import KeyValue
 import Synchronization
 
-/// A store that fails from a given write on, once, and remembers which batches were durable.
+/// A store that fails from a given write on, once, and remembers which batches were durable and which tables were scanned.
 final class FaultyStore: KeyValueStore {
     private struct State {
         var writesLeft: Int?
         var durable: [Bool] = []
+        var scanned: [Column] = []
     }
 
     let memory = MemoryStore()
@@ -15,6 +16,14 @@ final class FaultyStore: KeyValueStore {
     func fail(after count: Int) { state.withLock { $0.writesLeft = count } }
 
     var durableWrites: [Bool] { state.withLock(\.durable) }
+
+    /// Returns the tables that were scanned since the last call.
+    func takeScans() -> [Column] {
+        state.withLock { state in
+            defer { state.scanned = [] }
+            return state.scanned
+        }
+    }
 
     func get(_ key: [UInt8], in column: Column) -> [UInt8]? { memory.get(key, in: column) }
 
@@ -35,6 +44,7 @@ final class FaultyStore: KeyValueStore {
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int,
         _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
     ) {
+        state.withLock { $0.scanned.append(column) }
         memory.scan(column, from: start, reverse: reverse, limit: limit, body)
     }
 }

@@ -80,11 +80,12 @@ extension Schema {
     }
 
     /// The key and the block in a key of the history.
-    static func historyEntry(_ bytes: [UInt8]) -> (key: ArraySlice<UInt8>, block: BlockID)? {
-        guard bytes.count >= 49, let hash = Hash32(bytes[(bytes.count - 32)...]),
-            let number = number(bytes[(bytes.count - 40)..<(bytes.count - 32)])
-        else { return nil }
-        return (bytes[9..<bytes.count - 40], BlockID(number: number, hash: hash))
+    static func historyEntry(_ bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, block: BlockID)? {
+        guard bytes.count >= 49 else { return nil }
+        let end: Int = bytes.count - 40
+        let number: UInt64 = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: end, as: UInt64.self))
+        let hash: Hash32 = bytes.loadUnaligned(fromByteOffset: end + 8, as: Hash32.self)
+        return (UnsafeRawBufferPointer(rebasing: bytes[9..<end]), BlockID(number: number, hash: hash))
     }
 }
 

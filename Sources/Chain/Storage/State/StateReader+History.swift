@@ -7,6 +7,16 @@ extension StateReader {
     /// A bound for scans that end by themselves, so that the store caches what they read.
     private static let maxVersions = 1 << 16
 
+    /// Calls `body` with the history entries that start with `prefix`, from `start` on, until it returns false.
+    private func scanHistory(
+        from start: [UInt8], within prefix: [UInt8], limit: Int,
+        _ body: (_ key: UnsafeRawBufferPointer, _ block: BlockID, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        try store.scanInPlace(.stateHistory, from: start, within: prefix, limit: limit) { entry, value in
+            Schema.historyEntry(entry).map { body($0.key, $0.block, value) } ?? false
+        }
+    }
+
     /// A record as it is after the block; nil if there is none.
     func value(_ key: StateKey) throws(StorageError) -> [UInt8]? {
         if !path.isEmpty, let version = try nearestVersion(key) { return version.isEmpty ? nil : version }
@@ -20,11 +30,10 @@ extension StateReader {
         for window in path.windows {
             let prefix = Schema.historyPrefix(key.table, window: window) + key.key
             let start = prefix + Schema.numberKey(path.ancestor.number + 1)
-            try store.scan(.stateHistory, from: start, limit: Self.maxVersions) { entry, value in
-                guard entry.starts(with: prefix), let version = Schema.historyEntry(entry) else { return false }
+            try scanHistory(from: start, within: prefix, limit: Self.maxVersions) { _, version, value in
                 // Above this block only the head's branch has blocks on the path. They come nearest first.
-                if best != nil, version.block.number > block.number { return false }
-                if let rank = path.ranks[version.block.hash], rank < best?.rank ?? .max { best = (rank, value) }
+                if best != nil, version.number > block.number { return false }
+                if let rank = path.ranks[version.hash], rank < best?.rank ?? .max { best = (rank, Array(value)) }
                 return true
             }
             if best != nil, (window + 1) * Schema.historyWindow > block.number { break }
@@ -38,9 +47,8 @@ extension StateReader {
             let prefix = Schema.historyPrefix(key.table, window: window) + key.key
             var versions: [(block: BlockID, value: [UInt8])] = []
             let start = prefix + Schema.numberKey(block.number + 1)
-            try store.scan(.stateHistory, from: start, limit: Self.maxVersions) { entry, value in
-                guard entry.starts(with: prefix), let version = Schema.historyEntry(entry) else { return false }
-                versions.append((version.block, value))
+            try scanHistory(from: start, within: prefix, limit: Self.maxVersions) { _, version, value in
+                versions.append((version, Array(value)))
                 return true
             }
             guard !versions.isEmpty else { continue }
@@ -62,17 +70,13 @@ extension StateReader {
         for window in path.windows {
             let windowPrefix = Schema.historyPrefix(table, window: window)
             let ranks = try path.ranks(in: window, of: store)
-            try store.scan(.stateHistory, from: windowPrefix + first) { entry, value in
-                guard entry.starts(with: windowPrefix), let version = Schema.historyEntry(entry) else { return false }
-                let key = Array(version.key)
-                guard key.starts(with: prefix), last.map({ !$0.lexicographicallyPrecedes(key) }) ?? true else {
-                    return false
-                }
+            try scanHistory(from: windowPrefix + first, within: windowPrefix + prefix, limit: .max) {
+                key, version, value in
+                let key: [UInt8] = Array(key)
+                guard last.map({ !$0.lexicographicallyPrecedes(key) }) ?? true else { return false }
                 // `first` may lie between a key and its versions.
                 guard !key.lexicographicallyPrecedes(first) else { return true }
-                if let rank = ranks[version.block.hash], rank < found[key]?.rank ?? .max {
-                    found[key] = (rank, value)
-                }
+                if let rank = ranks[version.hash], rank < found[key]?.rank ?? .max { found[key] = (rank, Array(value)) }
                 return true
             }
         }
@@ -88,12 +92,9 @@ extension StateReader {
         for table in [StateTable.accounts, .slots] {
             for window in windows {
                 let prefix = Schema.historyPrefix(table, window: window)
-                try store.scan(.stateHistory, from: prefix) { entry, value in
-                    guard entry.starts(with: prefix), let version = Schema.historyEntry(entry) else { return false }
-                    if wanted.contains(version.block.hash) {
-                        let key = StateKey(table: table, key: Array(version.key))
-                        changes[version.block.hash, default: []].append((key, value))
-                    }
+                try scanHistory(from: prefix, within: prefix, limit: .max) { key, version, value in
+                    guard wanted.contains(version.hash) else { return true }
+                    changes[version.hash, default: []].append((StateKey(table: table, key: Array(key)), Array(value)))
                     return true
                 }
             }
@@ -109,9 +110,7 @@ extension StateReader {
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
         guard !path.isEmpty else {
-            return try store.scanInPlace(table.column, from: start, limit: .max) { key, value in
-                key.starts(with: prefix) && body(key, value)
-            }
+            return try store.scanInPlace(table.column, from: start, within: prefix, limit: .max, body)
         }
         // Piece by piece: the records of the table, and what has changed between the first and the last of them. Pieces grow,
         // because many callers want a single record.
@@ -119,8 +118,7 @@ extension StateReader {
         var size = 8
         while true {
             var piece = PackedEntries()
-            try store.scanInPlace(table.column, from: next, limit: size) { key, value in
-                guard key.starts(with: prefix) else { return false }
+            try store.scanInPlace(table.column, from: next, within: prefix, limit: size) { key, value in
                 piece.append(key, value)
                 return true
             }
