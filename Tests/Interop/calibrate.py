@@ -6,8 +6,8 @@ Both have the same upload, bootnodes, signers and transactions, and the real lin
 peers by discovery, so no two runs have the same topology; the simulated figures are therefore the means of several seeds. Bytes
 are the payloads of TCP and UDP.
 
-The simulator notes a message when a node has it whole. A real node tells its subscribers later: of a block after the import, of a
-transaction at its next look at the pool. The medians of these two times are printed, and subtracted.
+The simulator notes a message when a node has it whole. A real node records that time for blocks. It reports a transaction later, when
+it next polls the pool; the median of that delay is printed, and subtracted.
 
 All real nodes share this machine's cores, and simulated ones share nothing. With the default load and delays, a message waits far
 longer for the network than for a core, if the machine does nothing else. It needs /dev/net/tun and iproute2.
@@ -182,35 +182,33 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
     return zero
 
 
-def spread(kind: str, sent: dict[str, float], told: Arrivals, nodes: range, lags: list[float]) -> Figures:
-    """The times until these nodes had the messages. `lags` are samples of the time that a node takes to tell of one."""
-    lag = statistics.median(lags)
-    print(
-        f"A node told of {kind} {1000 * lag:.1f} ms after it had them (p95: {1000 * statistics.quantiles(lags, n=20)[18]:.1f} ms)."
-    )
+def spread(kind: str, sent: dict[str, float], told: Arrivals, nodes: range, lag: float = 0) -> Figures:
+    """The times until these nodes had the messages. `lag` is the time that a node takes to report one."""
     delays = [
         max(0, moment - lag - start) for name, start in sent.items() for node, moment in told[name].items() if node in nodes
     ]
     assert len(delays) >= 0.99 * len(nodes) * len(sent) > 0, (
-        f"{len(sent)} {kind} have reached {len(nodes)} nodes only {len(delays)} times"
+        f"{len(sent)} {kind} have reached {len(nodes)} nodes only {len(delays)} times. "
+        "On an overloaded machine, discovery requests time out and the last nodes find no peers: try fewer --nodes."
     )
     ranks = statistics.quantiles(delays, n=20)
     return {f"{kind}, p50, ms": 1000 * ranks[9], f"{kind}, p95, ms": 1000 * ranks[18]}
 
 
 def block_figures(watch: Watch, nodes: range, begin: float, end: float) -> Figures:
-    """Of the blocks in the chain that were sealed between two moments."""
-    sealed, lags = {}, []
+    """Of the blocks in the chain that were sealed between two moments. An arrival counts if the block became the node's head."""
+    sealed: dict[str, float] = {}
+    arrived: Arrivals = defaultdict(dict)
     for node in nodes:
         for block in watch.call(node, "starling_blockArrivals", "0x400"):
             name, moment = block["hash"], block["arrivalMs"] / 1000
-            if not begin <= moment <= end or node not in watch.heads[name]:
+            if node not in watch.heads[name]:
                 continue
-            if not block["sealedHere"]:
-                lags.append(watch.heads[name][node] - moment)
-            elif watch.call(0, "eth_getBlockByNumber", block["number"], False)["hash"] == name:
-                sealed[name] = moment
-    return spread("blocks", sealed, watch.heads, nodes, lags)
+            arrived[name][node] = moment
+            if block["sealedHere"] and begin <= moment <= end:
+                if (watch.call(0, "eth_getBlockByNumber", block["number"], False) or {}).get("hash") == name:
+                    sealed[name] = moment
+    return spread("blocks", sealed, arrived, nodes)
 
 
 def transaction_figures(watch: Watch, sent: dict[str, float], gateways: dict[str, int]) -> Figures:
@@ -219,7 +217,9 @@ def transaction_figures(watch: Watch, sent: dict[str, float], gateways: dict[str
     for name, told in list(watch.heads.items()):
         for transaction in (watch.call(0, "eth_getBlockByHash", name, False) or {}).get("transactions", []):
             watch.transactions[transaction] = told | watch.transactions[transaction]
-    return spread("transactions", sent, watch.transactions, watch.pools, lags)
+    lag, late = statistics.median(lags), statistics.quantiles(lags, n=20)[18]
+    print(f"A node reported a transaction {1000 * lag:.1f} ms after it had it (p95: {1000 * late:.1f} ms).")
+    return spread("transactions", sent, watch.transactions, watch.pools, lag)
 
 
 def describe(carried: Carried, cores: float, nodes: int, seconds: float) -> None:
