@@ -38,7 +38,7 @@ let strict: [SwiftSetting] =
 let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
 /// Modules that do little of a running program's work. They compile three times faster without optimization.
-let coldModules: Set = ["NodeLists", "Scenarios", "Cluster", "Commands"]
+let coldModules: Set = ["NodeLists", "StarlingMonitoring", "Scenarios", "Cluster", "Commands"]
 
 /// With one object file per module, helper functions that several files share are compiled only once.
 let coldFlags = ["-Onone", "-Xfrontend", "-enable-single-module-llvm-emission"]
@@ -185,7 +185,7 @@ let peers = layer(
             """),
     ])
 
-/// The node, and its sockets, storage and JSON-RPC.
+/// The node, and its sockets and storage.
 let node = layer(
     "Node",
     [
@@ -241,12 +241,59 @@ let node = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
             NodeLists Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files Networks NodeNIO
             """),
+    ])
+
+/// The JSON-RPC server and its methods.
+let rpc = layer(
+    "RPC",
+    [
+        module(
+            "StarlingHTTP",
+            """
+            Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
+            """),
+        module(
+            "StarlingJSONRPC",
+            """
+            Primitives SansIO JSONText KeyValue EthCrypto Chain Storage Execution Applications NodeRecord Gossip Sync \
+            NodeCore EthNode Files StarlingHTTP NIOPosix
+            """),
+        module(
+            "StarlingEthRPC",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage EVM Execution Applications NodeRecord DevP2P \
+            Consensus Gossip Sync NodeCore EthNode Files NodeNIO EthService StarlingHTTP StarlingJSONRPC Logging \
+            NIOPosix
+            """),
+        module(
+            "StarlingTraceRPC",
+            """
+            Primitives SansIO RLP EthCrypto Chain Storage EVM Execution StarlingJSONRPC StarlingEthRPC
+            """),
+        module(
+            "StarlingEngineAPI",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution NodeRecord Consensus Gossip EthNode \
+            StarlingAssets EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC NIOHTTP1 NIOPosix
+            """),
+        module(
+            "StarlingDevChain",
+            """
+            Primitives KeyValue EthCrypto Chain Storage Execution Consensus Gossip EthNode NodeNIO EthService \
+            StarlingJSONRPC StarlingEthRPC DequeModule
+            """),
+        module(
+            "StarlingMonitoring",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
+            NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule Logging NIOCore \
+            NIOHTTP1
+            """),
         module(
             "NodeRPC",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Trie Storage EVM Execution Applications NodeRecord \
-            DevP2P Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files StarlingAssets NodeNIO EthService \
-            DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
+            Primitives SansIO Consensus Files NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
+            StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOHTTP1
             """),
     ])
 
@@ -408,7 +455,7 @@ let allTests = [
     tests("VotingTests", "StarlingExampleHotStuff StarlingExampleRotation StarlingExampleStake", publicOnly: true),
 ]
 
-let modules = ground + chain + wire + consensus + peers + node + simulation + program
+let modules = ground + chain + wire + consensus + peers + node + rpc + simulation + program
 
 /// A library product that lists every Swift module that it needs. SwiftPM 6.3 applies a user's module alias to only some
 /// of a product's indirect dependencies.

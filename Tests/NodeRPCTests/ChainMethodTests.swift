@@ -9,6 +9,7 @@ import TestVectors
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 @Suite("What go-ethereum's methods show of the chain beyond blocks")
 struct ChainMethodTests {

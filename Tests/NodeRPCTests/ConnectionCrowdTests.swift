@@ -3,6 +3,7 @@ import SansIO
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingHTTP
 
 /// A crowd that `#expect` may change.
 private final class Crowd {

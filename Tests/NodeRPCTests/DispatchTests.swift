@@ -2,6 +2,7 @@ import TestVectors
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 @Suite("JSON-RPC 2.0 over HTTP: requests, batches, errors")
 struct DispatchTests {

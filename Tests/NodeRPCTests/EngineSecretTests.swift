@@ -4,6 +4,8 @@ import SansIO
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingEngineAPI
+@testable import StarlingJSONRPC
 
 @Suite("The tokens of the Engine API")
 struct EngineSecretTests {
@@ -29,9 +31,9 @@ struct EngineSecretTests {
             })
     }
 
-    private func refusal(_ authorization: String?, after seconds: Int = 0) throws -> EngineSecret.Refusal? {
+    private func refusal(_ authorization: String?, after seconds: Int = 0) throws -> JWTRejection? {
         let secret = try #require(EngineSecret(hex: "0x" + Hex.encode(Self.secretBytes)))
-        do throws(EngineSecret.Refusal) {
+        do throws(JWTRejection) {
             try secret.check(authorization, now: issued + .seconds(seconds))
             return nil
         } catch {
@@ -49,7 +51,7 @@ struct EngineSecretTests {
 
     @Test func refusals() throws {
         let good = #"{"iat":1700000000}"#
-        let cases: [(String?, EngineSecret.Refusal?)] = [
+        let cases: [(String?, JWTRejection?)] = [
             (nil, .missingToken), ("", .missingToken), ("Bearer ", .missingToken),
             ("Basic \(Self.known)", .missingToken),
             ("Bearer a.b", .invalidToken), ("Bearer \(Self.known)A", .invalidToken),

@@ -16,6 +16,8 @@ import Testing
 import Trie
 
 @testable import NodeRPC
+@testable import StarlingEngineAPI
+@testable import StarlingEthRPC
 
 /// A consensus client that talks to a node on sockets.
 @Suite("The Engine API")

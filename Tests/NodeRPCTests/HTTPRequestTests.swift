@@ -5,6 +5,7 @@ import SansIO
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingHTTP
 
 @Suite("What the server reads in the head of a request, and the date of a response")
 struct HTTPRequestTests {

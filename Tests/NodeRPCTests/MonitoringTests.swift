@@ -14,6 +14,8 @@ import Sync
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
+@testable import StarlingMonitoring
 
 @Suite("What operators watch: metrics on a port of their own, calls, Testnet/monitoring")
 struct MonitoringTests {

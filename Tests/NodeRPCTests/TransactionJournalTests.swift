@@ -11,6 +11,8 @@ import Primitives
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingEthRPC
+@testable import StarlingJSONRPC
 
 @Suite("The journal of transactions that were handed in here")
 struct TransactionJournalTests {

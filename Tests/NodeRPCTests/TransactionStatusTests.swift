@@ -10,6 +10,8 @@ import Testing
 
 @testable import Gossip
 @testable import NodeRPC
+@testable import StarlingEthRPC
+@testable import StarlingMonitoring
 
 @Suite("What users learn about their transactions")
 struct TransactionStatusTests {

@@ -8,6 +8,7 @@ import Testing
 
 @testable import Commands
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 /// What programs, scripts and dashboards know of earlier releases by name. A name may be added to the files, never removed.
 enum ReleasedNames {

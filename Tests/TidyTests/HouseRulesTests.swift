@@ -8,7 +8,8 @@ struct HouseRulesTests {
         "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios",
         "Trials",
         "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
-        "StarlingP2P", "StarlingPlugins",
+        "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
+        "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring",
     ]
 
     static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.module) }

@@ -2,6 +2,7 @@ import Primitives
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 /// Calls that wait, without threads: names of calls in the order in which they get one.
 @Suite("Whose call is next")

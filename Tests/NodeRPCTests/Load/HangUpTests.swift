@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 /// Clients that leave before the response. A test that finds the fault doesn't end by itself.
 @Suite("Nothing goes on for a client that has hung up", .timeLimit(.minutes(1)))

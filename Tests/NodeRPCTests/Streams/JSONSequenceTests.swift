@@ -1,6 +1,7 @@
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingHTTP
 
 @Suite("JSON values one after another")
 struct JSONSequenceTests {

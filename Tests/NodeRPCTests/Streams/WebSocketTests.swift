@@ -2,6 +2,7 @@ import TestVectors
 import Testing
 
 @testable import NodeRPC
+@testable import StarlingJSONRPC
 
 @Suite("JSON-RPC over WebSocket", .timeLimit(.minutes(1)))
 struct WebSocketTests {

@@ -1,0 +1,114 @@
+import Chain
+import Consensus
+import EthNode
+import EthService
+import Gossip
+import NIOPosix
+import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+
+/// Builds the payloads that a consensus client may ask for, on a thread beside those of the chain, so that nothing waits for them.
+///
+///     begin -> a block without transactions -> one with those of the pool -> a better one, … -> fetched, or too old
+actor PayloadBuilder {
+    private struct Draft {
+        let id: [UInt8]
+        let draft: BlockDraft
+        /// The best payload until now, or why there is none.
+        var result: Result<Payload, BuildError>?
+        /// Whether the pool's transactions were tried.
+        var isFull = false
+        /// Whether the client has it. The same id gets the same block from then on.
+        var isFetched = false
+    }
+
+    /// As in go-ethereum (`maxTrackedPayloads`).
+    private static let maxDrafts = 10
+    /// The time from one improvement to the next.
+    private static let pause = Duration.seconds(1)
+    /// How long a payload is improved: a slot of the beacon chain.
+    private static let lifetime = Duration.seconds(12)
+
+    private let node: RunningNode
+    /// How long the first block with transactions is waited for, if the client asks at once. It gives up after a second.
+    private let patience: Duration
+    private var drafts: [Draft] = []
+
+    init(_ node: RunningNode, patience: Duration = .milliseconds(500)) {
+        self.node = node
+        self.patience = patience
+    }
+
+    /// Begins to build a payload, unless that has been done.
+    ///
+    /// - Parameter targetGasLimit: the consensus client's target, which overrides the operator's.
+    func begin(_ id: [UInt8], _ draft: BlockDraft, targetGasLimit: UInt64?) {
+        guard !drafts.contains(where: { $0.id == id }) else { return }
+        drafts.append(Draft(id: id, draft: draft))
+        if drafts.count > Self.maxDrafts { drafts.removeFirst() }
+        Task { await improve(id, draft, targetGasLimit) }
+    }
+
+    /// Returns whether a build process with this id exists.
+    func contains(_ id: [UInt8]) -> Bool { drafts.contains { $0.id == id } }
+
+    /// The best payload until now.
+    ///
+    /// - Throws: `unknownPayload`, or why none could be built.
+    func payload(_ id: [UInt8]) async throws(RPCError) -> Payload {
+        let end = ContinuousClock.now + patience
+        while true {
+            guard let index = drafts.firstIndex(where: { $0.id == id }) else { throw .unknownPayload }
+            let draft = drafts[index]
+            if let result = draft.result, draft.isFull || draft.isFetched || ContinuousClock.now >= end {
+                drafts[index].isFetched = true
+                do throws(BuildError) { return try result.get() } catch { throw .failed("\(error)") }
+            }
+            guard (try? await Task.sleep(for: .milliseconds(5))) != nil else {
+                throw .internalError("the call was given up")
+            }
+        }
+    }
+
+    private func improve(_ id: [UInt8], _ draft: BlockDraft, _ targetGasLimit: UInt64?) async {
+        let end = ContinuousClock.now + Self.lifetime
+        var tried: [Hash32]?
+        // Only the latest payload is improved: who has the client build another one hardly wants those before.
+        while ContinuousClock.now < end, tried == nil || drafts.last?.id == id,
+            drafts.contains(where: { $0.id == id && !$0.isFetched })
+        {
+            let chain = try? await node.service.chain { ($0.configuration, $0.candidates) }
+            guard case (var configuration, let pool)? = chain else { return }
+            if let targetGasLimit { configuration.targetGasLimit = targetGasLimit }
+            if tried == nil { adopt(await build(draft, [], configuration), for: id) }
+            let hashes = pool.map(\.hash)
+            if hashes != tried {
+                tried = hashes
+                if !pool.isEmpty { adopt(await build(draft, pool, configuration), for: id) }
+                if let index = drafts.firstIndex(where: { $0.id == id }) { drafts[index].isFull = true }
+            }
+            try? await Task.sleep(for: Self.pause)
+        }
+    }
+
+    private nonisolated func build(
+        _ draft: BlockDraft, _ pool: [PoolEntry], _ configuration: EthConfiguration
+    ) async -> Result<Payload, BuildError> {
+        let chain = node.chain
+        let result = try? await NIOThreadPool.singleton.runIfActive {
+            Result { () throws(BuildError) in try Payload(draft, of: pool, chain, configuration) }
+        }
+        return result ?? .failure(.queueFull)
+    }
+
+    /// Replaces the payload by a better one. What the client has stays.
+    private func adopt(_ new: Result<Payload, BuildError>, for id: [UInt8]) {
+        guard let index = drafts.firstIndex(where: { $0.id == id }), !drafts[index].isFetched else { return }
+        switch (drafts[index].result, new) {
+        case (.success(let old)?, .success(let payload)) where payload.worth <= old.worth: break
+        case (.success?, .failure): break
+        default: drafts[index].result = new
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package import Chain
+package import Primitives
+package import StarlingJSONRPC
+
+/// The transaction object of eth_call and its like. All members are optional; unknown ones are ignored.
+package struct CallRequest: Sendable {
+    package var from: Address?
+    package var to: Address?
+    package var gas: UInt64?
+    /// In wei, as all fees. Excludes the two of EIP-1559.
+    package var gasPrice: UInt256?
+    package var maxFeePerGas: UInt256?
+    package var maxPriorityFeePerGas: UInt256?
+    var maxFeePerBlobGas: UInt256?
+    package var value = UInt256.zero
+    package var nonce: UInt64?
+    package var chainID: UInt256?
+    package var input: [UInt8] = []
+    package var accessList: [AccessListEntry]?
+    /// The versioned hashes of blobs (EIP-4844).
+    package var blobHashes: [Hash32]?
+    /// Accounts that set their code (EIP-7702).
+    package var authorizations: [Authorization]?
+
+    init(_ json: JSON) throws(ArgumentError) {
+        let object = try ObjectReader(json, "a transaction object")
+        from = try object.optionalAddress("from")
+        to = try object.optionalAddress("to")
+        gas = try object.optionalQuantity("gas")
+        value = try object.optionalBig("value") ?? .zero
+        nonce = try object.optionalQuantity("nonce")
+        chainID = try object.optionalBig("chainId")
+        gasPrice = try object.optionalBig("gasPrice")
+        maxFeePerGas = try object.optionalBig("maxFeePerGas")
+        maxPriorityFeePerGas = try object.optionalBig("maxPriorityFeePerGas")
+        maxFeePerBlobGas = try object.optionalBig("maxFeePerBlobGas")
+        guard gasPrice == nil || maxFeePerGas == nil && maxPriorityFeePerGas == nil else {
+            throw ArgumentError("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
+        }
+        let (data, input) = (try object.optionalBytes("data"), try object.optionalBytes("input"))
+        guard data == nil || input == nil || data == input else {
+            throw ArgumentError(
+                #"both "data" and "input" are set and not equal. Please use "input" to pass transaction call data"#)
+        }
+        self.input = input ?? data ?? []
+        accessList = try object.optional("accessList") { (list) throws(ArgumentError) in
+            try list.list { (entry) throws(ArgumentError) in try AccessListEntry(entry) }
+        }
+        blobHashes = try object.optional("blobVersionedHashes") { (list) throws(ArgumentError) in try list.hashes() }
+        authorizations = try object.optional("authorizationList") { (list) throws(ArgumentError) in
+            try list.list { (entry) throws(ArgumentError) in try Authorization(entry) }
+        }
+        // No type of transaction has both.
+        guard blobHashes == nil || authorizations == nil else {
+            throw ArgumentError("both blobVersionedHashes and authorizationList specified")
+        }
+    }
+
+    /// - Throws: if the client means another chain.
+    package func checkChain(_ config: ChainConfig) throws(RPCError) {
+        guard let chainID, chainID != UInt256(config.chainID) else { return }
+        throw .failed("chainId does not match node's (have=\(chainID), want=\(config.chainID))")
+    }
+
+    package var sender: Address { from ?? .zero }
+    /// The maximum price of a unit of gas; zero if the call pays nothing.
+    package var feeCap: UInt256 { gasPrice ?? maxFeePerGas ?? .zero }
+    package var tipCap: UInt256 { gasPrice ?? maxPriorityFeePerGas ?? .zero }
+
+    /// What a unit of gas costs in a block with this base fee: what the instruction GASPRICE gives.
+    func price(baseFee: UInt256?) -> UInt256 {
+        guard gasPrice == nil, let baseFee, !feeCap.isZero else { return feeCap }
+        return min(tipCap.adding(baseFee) ?? .max, feeCap)
+    }
+}
+
+extension AccessListEntry {
+    fileprivate init(_ json: JSON) throws(ArgumentError) {
+        guard let address = json["address"] else { throw .wrongKind("entries with an address") }
+        let keys = json["storageKeys"] ?? .null
+        self.init(
+            address: try address.fixedBytes("common.Address"), storageKeys: keys == .null ? [] : try keys.hashes())
+    }
+}
+
+extension Authorization {
+    fileprivate init(_ json: JSON) throws(ArgumentError) {
+        let object = try ObjectReader(json, "an authorization")
+        let yParity = try object.quantity("yParity")
+        guard let yParity = UInt8(exactly: yParity) else { throw ArgumentError("yParity: hex number > 8 bits") }
+        self.init(
+            chainID: try object.big("chainId"), address: try object.address("address"),
+            nonce: try object.quantity("nonce"), yParity: yParity, r: try object.big("r"), s: try object.big("s"))
+    }
+}

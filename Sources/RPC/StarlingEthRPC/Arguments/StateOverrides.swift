@@ -1,0 +1,111 @@
+package import Chain
+import EVM
+import EthCrypto
+package import Execution
+package import Primitives
+package import StarlingJSONRPC
+
+/// What a client changes of the state before its calls are executed.
+package struct StateOverrides: Sendable {
+    package struct Account: Sendable {
+        package var nonce: UInt64?
+        package var code: [UInt8]?
+        package var balance: UInt256?
+        /// All slots that the account has then.
+        package var state: [Slot]?
+        /// Slots that it has beside its others.
+        var stateDiff: [Slot]?
+        /// Where its precompiled contract goes.
+        var precompile: Address?
+    }
+
+    package struct Slot: Sendable {
+        package var key: Hash32
+        package var value: UInt256
+    }
+
+    /// By ascending address.
+    private let accounts: [(address: Address, account: Account)]
+
+    package init(_ json: JSON) throws(ArgumentError) {
+        let object = try ObjectReader(json, "an object with an account for each address")
+        var accounts: [Address: Account] = [:]
+        for name in object.names {
+            let address: Address = try JSON.string(name).fixedBytes("common.Address")
+            accounts[address] = try object.member(name) { (value) throws(ArgumentError) in try Account(value) }
+        }
+        self.accounts = accounts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    /// Changes the state as a transaction before the calls would.
+    ///
+    /// - Parameter precompiles: those that are elsewhere (`Environment.movedPrecompiles`). An account that is changed has none.
+    package func apply(
+        to state: inout WorldState, _ precompiles: inout [Address: Address], at fork: Fork
+    ) throws(RPCError) {
+        var destinations: Set<Address> = []
+        for (address, account) in accounts {
+            // Texts of go-ethereum.
+            guard !destinations.contains(address) else {
+                throw .failed("account \(address.checksummed) has already been overridden by a precompile")
+            }
+            let present = precompiles[address] ?? address
+            let hasPrecompile = Precompile.at(present, fork) != nil
+            if let destination = account.precompile {
+                guard hasPrecompile else { throw .failed("account \(address.checksummed) is not a precompile") }
+                guard !accounts.contains(where: { $0.address == destination }) else {
+                    throw .failed("account \(destination.checksummed) is already overridden")
+                }
+                precompiles[destination] = present
+                destinations.insert(destination)
+            }
+            if hasPrecompile { precompiles[address] = .zero }
+            guard account.state == nil || account.stateDiff == nil else {
+                throw .failed("account \(address.checksummed) has both 'state' and 'stateDiff'")
+            }
+            do throws(ExecutionError) {
+                try account.apply(to: &state, at: address)
+            } catch {
+                throw .internalError("\(error)")
+            }
+        }
+        state.finishTransaction(removingEmpty: false)
+    }
+}
+
+extension StateOverrides.Account {
+    fileprivate init(_ json: JSON) throws(ArgumentError) {
+        let object = try ObjectReader(json, "an object of overrides")
+        try object.allow(["nonce", "code", "balance", "state", "stateDiff", "movePrecompileToAddress"])
+        nonce = try object.optionalQuantity("nonce")
+        code = try object.optionalBytes("code")
+        balance = try object.optionalBig("balance")
+        state = try object.optional("state", Self.slots)
+        stateDiff = try object.optional("stateDiff", Self.slots)
+        precompile = try object.optionalAddress("movePrecompileToAddress")
+    }
+
+    private static func slots(_ json: JSON) throws(ArgumentError) -> [StateOverrides.Slot] {
+        let object = try ObjectReader(json, "an object with a value for each slot")
+        var slots: [StateOverrides.Slot] = []
+        for name in object.names {
+            let value = UInt256(bigEndian: try object.hash(name))
+            slots.append(.init(key: try JSON.string(name).fixedBytes("common.Hash"), value: value))
+        }
+        return slots
+    }
+
+    fileprivate func apply(to state: inout WorldState, at address: Address) throws(ExecutionError) {
+        guard nonce != nil || code != nil || balance != nil || self.state != nil || stateDiff != nil else { return }
+        var account = try state.account(address) ?? Chain.Account()
+        if let nonce { account.nonce = nonce }
+        if let balance { account.balance = balance }
+        if self.state != nil {
+            try state.setAccount(nil, at: address)
+            account.storageRoot = .emptyTrieRoot
+        }
+        try state.setAccount(account, at: address)
+        if let code { try state.setCode(code, of: address) }
+        for slot in self.state ?? stateDiff ?? [] { try state.setSlot(slot.key, of: address, to: slot.value) }
+    }
+}

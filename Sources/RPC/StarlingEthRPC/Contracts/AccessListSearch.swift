@@ -1,0 +1,70 @@
+import Chain
+import EVM
+import Execution
+import Primitives
+import StarlingJSONRPC
+
+/// Finds the accounts and slots that a call uses (eth_createAccessList). With the list the call may take another way, so it runs again
+/// until the list stays the same.
+struct AccessListSearch {
+    /// What go-ethereum reckons for an authorization.
+    private static let authorizationGas: UInt64 = 25_000
+
+    private var site: CallSite
+    private var call: CallRequest
+    /// The accounts that are warm anyway.
+    private let excluded: Set<Address>
+
+    init(_ call: CallRequest, on site: CallSite) throws(RPCError) {
+        (self.site, self.call) = (site, call)
+        let authorizations = call.authorizations ?? []
+        guard UInt64(authorizations.count) <= site.limits.gasLimit(of: call) / Self.authorizationGas else {
+            throw .failed("insufficient gas to process all authorizations")
+        }
+        let nonce = try self.site.account(call.sender).nonce
+        self.call.nonce = call.nonce ?? nonce
+        var excluded = Set(Precompile.addresses(at: site.fork))
+        excluded.formUnion([call.sender, call.to ?? Address(ofContractBy: call.sender, nonce: call.nonce ?? nonce)])
+        for authorization in authorizations {
+            guard authorization.chainID.isZero || authorization.chainID == UInt256(site.config.chainID),
+                authorization.nonce < .max, let authority = try? authorization.authority()
+            else { continue }
+            excluded.insert(authority)
+        }
+        self.excluded = excluded
+    }
+
+    mutating func json() throws(RPCError) -> JSON {
+        let gasLimit = site.limits.gasLimit(of: call)
+        var uses = AccessListTracer(call.accessList ?? [], excluded).uses
+        while true {
+            call.accessList = Self.entries(uses)
+            let tracer = AccessListTracer(call.accessList ?? [], excluded)
+            let result: TransactionResult
+            do throws(CallFailure) {
+                result = try site.run(call, gasLimit: gasLimit, tracer)
+            } catch {
+                let transaction = call.transaction(
+                    chainID: site.config.chainID, nonce: call.nonce ?? 0, gasLimit: gasLimit, isShown: true)
+                throw error.answer { "failed to apply transaction: \(transaction.hash) err: \($0)" }
+            }
+            if tracer.uses == uses { return json(result) }
+            uses = tracer.uses
+        }
+    }
+
+    private func json(_ result: TransactionResult) -> JSON {
+        var members = [JSON.Member("accessList", .array((call.accessList ?? []).map(JSON.accessListEntry)))]
+        switch result.ending {
+        case .returned: break
+        case .reverted: members.append("error", "execution reverted")
+        case .halted(let why): members.append("error", .string(why))
+        }
+        members.append("gasUsed", .quantity(result.gasUsed))
+        return .object(members)
+    }
+
+    private static func entries(_ uses: [Address: Set<Hash32>]) -> [AccessListEntry] {
+        uses.sorted { $0.key < $1.key }.map { AccessListEntry(address: $0.key, storageKeys: $0.value.sorted()) }
+    }
+}

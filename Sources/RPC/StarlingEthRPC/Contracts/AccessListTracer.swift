@@ -1,0 +1,54 @@
+package import Chain
+package import EVM
+package import Primitives
+
+/// Notes the accounts and slots that a call uses.
+final class AccessListTracer: QuietTracer {
+    private(set) var uses: [Address: Set<Hash32>] = [:]
+    private let excluded: Set<Address>
+
+    /// - Parameter entries: what counts as used from the beginning.
+    init(_ entries: [AccessListEntry], _ excluded: Set<Address>) {
+        self.excluded = excluded
+        for entry in entries where !excluded.contains(entry.address) {
+            uses[entry.address, default: []].formUnion(entry.storageKeys)
+        }
+    }
+
+    let watchesSteps = true
+
+    func step(_ step: TracedStep) {
+        if let slot = step.usedSlot { uses[step.address, default: []].insert(slot.bigEndian) }
+        if let address = step.usedAccount, !excluded.contains(address) { uses[address, default: []].formUnion([]) }
+    }
+}
+
+/// A tracer that needs only some of the events.
+package protocol QuietTracer: Tracer {}
+
+extension QuietTracer {
+    package func step(_ step: TracedStep) {}
+    package func stepped(cost: UInt64, halt: Halt?) {}
+    package func entered(_ frame: TracedFrame) {}
+    package func left(_ outcome: Outcome, gasUsed: UInt64) {}
+    package func logged(_ log: Log) {}
+}
+
+extension TracedStep {
+    /// The slot that SLOAD or SSTORE uses.
+    package var usedSlot: UInt256? {
+        switch instruction {
+        case 0x54, 0x55: stack.last
+        default: nil
+        }
+    }
+
+    /// The account whose balance or code an instruction uses, or to which it pays: BALANCE, EXTCODE…, SELFDESTRUCT, and all calls.
+    package var usedAccount: Address? {
+        switch instruction {
+        case 0x31, 0x3b, 0x3c, 0x3f, 0xff: stack.last.map { Address(lastBytesOf: $0.bigEndian) }
+        case 0xf1, 0xf2, 0xf4, 0xfa: stack.count >= 5 ? Address(lastBytesOf: stack[stack.count - 2].bigEndian) : nil
+        default: nil
+        }
+    }
+}

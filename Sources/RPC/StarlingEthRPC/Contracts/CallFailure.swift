@@ -1,0 +1,99 @@
+import Chain
+import EthCrypto
+import Primitives
+package import StarlingJSONRPC
+
+/// Why a call wasn't executed at all.
+package enum CallFailure: Error {
+    /// No block could have the transaction.
+    case refused(Refusal)
+    /// The state can't be read, the time is over, or the like.
+    case failed(RPCError)
+
+    /// go-ethereum's words, and the code that eth_simulateV1 has for them.
+    package struct Refusal {
+        package var code: Int
+        package var text: String
+
+        /// More gas might help.
+        var isIntrinsicGas: Bool { code == Self.intrinsicGas }
+
+        private static let intrinsicGas = -38013
+        private static let insufficientFunds = -38014
+
+        static func nonceTooHigh(_ address: Address, _ nonce: UInt64, state: UInt64) -> Refusal {
+            Refusal(
+                code: -38011, text: "nonce too high: address \(address.checksummed), tx: \(nonce) state: \(state)")
+        }
+
+        static func nonceTooLow(_ address: Address, _ nonce: UInt64, state: UInt64) -> Refusal {
+            Refusal(code: -38010, text: "nonce too low: address \(address.checksummed), tx: \(nonce) state: \(state)")
+        }
+
+        static func nonceExhausted(_ address: Address) -> Refusal {
+            other("nonce has max value: address \(address.checksummed), nonce: \(UInt64.max)")
+        }
+
+        static func tipAboveFeeCap(_ call: CallRequest) -> Refusal {
+            Refusal(
+                code: -32602,
+                text: "max priority fee per gas higher than max fee per gas: address \(call.sender.checksummed), "
+                    + "maxPriorityFeePerGas: \(call.tipCap), maxFeePerGas: \(call.feeCap)")
+        }
+
+        static func feeCapTooLow(_ call: CallRequest, baseFee: UInt256) -> Refusal {
+            Refusal(
+                code: -38012,
+                text: "max fee per gas less than block base fee: address \(call.sender.checksummed), "
+                    + "maxFeePerGas: \(call.feeCap), baseFee: \(baseFee)")
+        }
+
+        static func blobFeeCapTooLow(_ call: CallRequest, _ cap: UInt256, blobBaseFee: UInt256) -> Refusal {
+            other(
+                "max fee per blob gas less than block blob gas fee: address \(call.sender.checksummed) "
+                    + "blobGasFeeCap: \(cap), blobBaseFee: \(blobBaseFee)")
+        }
+
+        static func initCodeTooLarge(_ count: Int, limit: Int) -> Refusal {
+            Refusal(code: -38025, text: "max initcode size exceeded: code size \(count) limit \(limit)")
+        }
+
+        static func gasTooLow(_ gas: UInt64, intrinsic: UInt64) -> Refusal {
+            Refusal(code: intrinsicGas, text: "intrinsic gas too low: have \(gas), want \(intrinsic)")
+        }
+
+        static func gasTooLow(_ gas: UInt64, floor: UInt64) -> Refusal {
+            other("insufficient gas for floor data gas cost: have \(gas), want \(floor)")
+        }
+
+        /// - Parameter cost: nil if it needs more than 256 bits.
+        static func funds(of address: Address, _ balance: UInt256, cost: UInt256?) -> Refusal {
+            let text = "insufficient funds for gas * price + value: address \(address.checksummed)"
+            guard let cost else {
+                return Refusal(code: insufficientFunds, text: text + " required balance exceeds 256 bits")
+            }
+            return Refusal(code: insufficientFunds, text: text + " have \(balance) want \(cost)")
+        }
+
+        static func other(_ text: String) -> Refusal { Refusal(code: -32603, text: text) }
+    }
+
+    /// What the client gets.
+    ///
+    /// - Parameter words: what the method says about a refusal.
+    package func answer(_ words: (String) -> String) -> RPCError {
+        switch self {
+        case .refused(let refusal): .failed(words(refusal.text))
+        case .failed(let error): error
+        }
+    }
+
+    /// What eth_simulateV1 says, with a code for each reason.
+    func simulated(gasLimit: UInt64) -> RPCError {
+        switch self {
+        case .refused(let refusal):
+            RPCError(code: refusal.code, message: "err: \(refusal.text) (supplied gas \(gasLimit))")
+        case .failed(let error): error
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package import Execution
+import Primitives
+package import StarlingJSONRPC
+
+/// How much a call may take of the node's own EVM.
+package struct CallLimits: Sendable {
+    /// Maximum gas of a call; 0 for no limit.
+    let gasCap: UInt64
+    /// Maximum time of a call; zero for no limit.
+    package let time: Duration
+    /// Whether nobody waits for the result any more.
+    private let isAbandoned: @Sendable () -> Bool
+    private let start = ContinuousClock.now
+
+    init(_ options: RPCOptions, isAbandoned: @escaping @Sendable () -> Bool) {
+        (gasCap, time, self.isAbandoned) = (options.gasCap, options.callTime, isAbandoned)
+    }
+
+    private init(_ limits: CallLimits, time: Duration) {
+        (gasCap, self.time, isAbandoned) = (limits.gasCap, time, limits.isAbandoned)
+    }
+
+    /// The same limits for a call that begins now, perhaps with a time of its own.
+    package func renewed(time: Duration? = nil) -> CallLimits { CallLimits(self, time: time ?? self.time) }
+
+    /// The gas limit of a call: what the client wants, up to `gasCap`.
+    package func gasLimit(of call: CallRequest) -> UInt64 {
+        // go-ethereum's default without a cap.
+        gasCap == 0 ? call.gas ?? .max / 2 : min(call.gas ?? gasCap, gasCap)
+    }
+
+    private var isLate: Bool { time > .zero && start.duration(to: .now) > time }
+
+    /// Throws if the time is over, or if nobody waits any more.
+    package func check() throws(RPCError) {
+        if isAbandoned() { throw .stopping }
+        if isLate { throw .failed("execution aborted (timeout = \(time.goText))") }
+    }
+
+    /// Runs `body`, which ends when the function that it gets returns true.
+    ///
+    /// - Parameter isEnough: another reason to end it.
+    package func run<Value>(
+        until isEnough: @escaping () -> Bool, _ body: (_ isOver: @escaping () -> Bool) throws(ExecutionError) -> Value
+    ) throws(CallFailure) -> Value {
+        do throws(RPCError) { try check() } catch { throw .failed(error) }
+        do throws(ExecutionError) {
+            return try body { isAbandoned() || isLate || isEnough() }
+        } catch {
+            do throws(RPCError) { try check() } catch { throw .failed(error) }
+            throw CallFailure(error)
+        }
+    }
+}
+
+extension CallFailure {
+    /// An error of the executor, which the checks before haven't foreseen.
+    package init(_ error: ExecutionError) {
+        self =
+            switch error {
+            case .state, .storage, .identity, .malformedState, .notExecuting, .executorFailed, .stateNotKept:
+                .failed(.internalError(error.description))
+            default: .refused(.other(error.description))
+            }
+    }
+}
+
+extension Duration {
+    /// As Go writes it: `5s`, `1.5s`, `250ms`.
+    var goText: String {
+        let milliseconds = components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
+        guard milliseconds >= 1000 else { return "\(milliseconds)ms" }
+        let text = "\(Double(milliseconds) / 1000)"
+        return (text.hasSuffix(".0") ? String(text.dropLast(2)) : text) + "s"
+    }
+}

@@ -1,0 +1,87 @@
+import Chain
+import EVM
+import Execution
+import Primitives
+package import StarlingJSONRPC
+
+/// Searches the gas limit that a call needs, with go-ethereum's steps (`gasestimator`), so that the results are the same.
+package struct GasEstimate {
+    /// How much too high the estimate may be. Wallets add more than that.
+    private static let tolerance = 0.015
+    private static let transferGas: UInt64 = 21_000
+    /// What a call with a value gives to the called contract.
+    private static let stipend: UInt64 = 2_300
+
+    private var site: CallSite
+    private let call: CallRequest
+
+    package init(_ call: CallRequest, on site: CallSite) { (self.site, self.call) = (site, call) }
+
+    /// - Throws: why the call fails with any gas limit.
+    package mutating func gasNeeded() throws(RPCError) -> UInt64 {
+        var high = try maximum()
+        if try isTransfer(), try suffices(Self.transferGas) { return Self.transferGas }
+        guard let result = try run(high) else { throw Self.tooExpensive(high) }
+        switch result.ending {
+        case .returned: break
+        case .reverted(let output): throw .reverted(output)
+        case .halted(let why) where why == Halt.outOfGas.description: throw Self.tooExpensive(high)
+        case .halted(let why): throw .failed(why)
+        }
+        var low = result.gasUsed - min(result.gasUsed, 1)
+        // Most calls need no more than they use before refunds, and what a called contract can't get (EIP-150).
+        let likely = (result.gasBeforeRefunds + Self.stipend) * 64 / 63
+        if likely < high { if try suffices(likely) { high = likely } else { low = likely } }
+        while low + 1 < high, Double(high - low) / Double(high) >= Self.tolerance {
+            let middle = min(low + (high - low) / 2, 2 * max(low, 1))
+            if try suffices(middle) { high = middle } else { low = middle }
+        }
+        return high
+    }
+
+    /// The highest gas limit that the client, the block, the balance and the operator allow.
+    private mutating func maximum() throws(RPCError) -> UInt64 {
+        var most = call.gas.flatMap { $0 >= Self.transferGas ? $0 : nil } ?? site.context.gasLimit
+        if site.fork == .osaka { most = min(most, Transaction.maxGasLimit) }
+        if !call.feeCap.isZero {
+            let balance = try site.account(call.sender).balance
+            guard var left = balance.subtracting(call.value), !left.isZero else {
+                throw .failed("insufficient funds for transfer")
+            }
+            if let blobs = call.blobHashes, site.fork >= .cancun {
+                let gas = UInt256(UInt64(blobs.count) * GasRules.gasPerBlob)
+                let price = (call.maxFeePerBlobGas ?? .zero).multiplied(by: gas)
+                guard let rest = price.flatMap({ left.subtracting($0) }), !rest.isZero else {
+                    throw .failed("insufficient funds for gas * price + value")
+                }
+                left = rest
+            }
+            if let affordable = left.dividedBy(call.feeCap)?.quotient.uint64 { most = min(most, affordable) }
+        }
+        // Also without a cap, or with a huge one, the search reckons with 64 bits.
+        return min(most, site.limits.gasCap == 0 ? .max : site.limits.gasCap, 1 << 48)
+    }
+
+    private mutating func isTransfer() throws(RPCError) -> Bool {
+        guard call.input.isEmpty, let recipient = call.to else { return false }
+        return try !site.account(recipient).hasCode
+    }
+
+    private mutating func suffices(_ limit: UInt64) throws(RPCError) -> Bool {
+        if case .returned = try run(limit)?.ending { true } else { false }
+    }
+
+    /// Nil if a transaction with this gas limit can't begin.
+    private mutating func run(_ limit: UInt64) throws(RPCError) -> TransactionResult? {
+        do throws(CallFailure) {
+            return try site.run(call, gasLimit: limit)
+        } catch {
+            if case .refused(let refusal) = error, refusal.isIntrinsicGas { return nil }
+            throw error.answer { "failed with \(limit) gas: \($0)" }
+        }
+    }
+
+    private static func tooExpensive(_ limit: UInt64) -> RPCError {
+        .failed("gas required exceeds allowance (\(limit))")
+    }
+}

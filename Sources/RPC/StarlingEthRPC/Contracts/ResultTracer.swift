@@ -1,0 +1,32 @@
+import EVM
+package import Execution
+
+/// A tracer that makes a JSON value of a transaction.
+package protocol ResultTracer: QuietTracer {
+    /// The memory of what it has collected, in bytes, roughly.
+    var heldBytes: Int { get }
+
+    /// Called before the transaction, with the state as it is then.
+    func begin(
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+    ) throws(ExecutionError)
+
+    /// The text of the JSON value, after the transaction.
+    func text(of result: TransactionResult) -> [UInt8]
+}
+
+extension ResultTracer {
+    package func begin(
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+    ) throws(ExecutionError) {}
+}
+
+extension Halt {
+    /// Whether an instruction fails before it is executed, as go-ethereum has it. Only then traces show the error with the instruction.
+    package var isBeforeExecution: Bool {
+        switch self {
+        case .outOfGas, .stackUnderflow, .stackOverflow, .writeProtection: true
+        default: false
+        }
+    }
+}

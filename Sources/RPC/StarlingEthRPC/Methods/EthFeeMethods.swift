@@ -1,0 +1,50 @@
+import Chain
+import Primitives
+package import StarlingJSONRPC
+import Storage
+
+extension RPCMethod {
+    package static let ethFees: [RPCMethod] = [
+        RPCMethod("eth_baseFee", [], "Returns the next block's base fee in wei, or null before London.") {
+            (chain, _) throws(RPCError) in
+            let head = try chain.head().header
+            guard chain.config.isLondon(head.number + 1) else { return nil }
+            return .optional(GasRules.nextBaseFee(parent: head, config: chain.config)) { .quantity($0) }
+        },
+        RPCMethod("eth_blobBaseFee", [], "Returns the latest block's blob base fee in wei, or null before Cancun.") {
+            (chain, _) throws(RPCError) in
+            .optional(BlobGas.price(of: try chain.head().header, config: chain.config)) { .quantity($0) }
+        },
+        RPCMethod(
+            "eth_gasPrice", [], "Returns a suggested gas price in wei: the base fee plus a priority fee."
+        ) { (context, _) async throws(RPCError) in
+            let tips = context.tips
+            return .quantity(
+                try await context.read { (chain) throws(RPCError) in
+                    let head = try chain.head()
+                    return try tips.suggestion(for: head, chain) &+ (head.header.baseFeePerGas ?? .zero)
+                })
+        },
+        RPCMethod(
+            "eth_maxPriorityFeePerGas", [], "Returns a suggested priority fee in wei."
+        ) { (context, _) async throws(RPCError) in
+            let tips = context.tips
+            return .quantity(
+                try await context.read { (chain) throws(RPCError) in
+                    try tips.suggestion(for: try chain.head(), chain)
+                })
+        },
+        RPCMethod(
+            "eth_feeHistory", ["count", "newest", "percentiles?"],
+            "Returns base fees, gas used ratios and priority fees for up to 1,024 blocks, "
+                + "their blob equivalents, and the next block's base fees."
+        ) { (context, arguments) async throws(RPCError) in
+            let percentiles = try arguments.percentiles(2)
+            let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))
+            let scan = try await context.read { (chain) throws(RPCError) in
+                try FeeHistory(chain, percentiles: percentiles, count: count, newest: newest)
+            }
+            return try await context.complete(scan).json
+        },
+    ]
+}

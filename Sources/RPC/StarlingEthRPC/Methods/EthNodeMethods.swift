@@ -1,0 +1,60 @@
+import Chain
+import EthNode
+import SansIO
+package import StarlingJSONRPC
+import Storage
+import Sync
+
+extension JSON {
+    /// What is downloaded, as a stage in the manner of erigon's and reth's. A rate or time that isn't known is left out.
+    fileprivate static func phase(_ phase: SyncPhase) -> JSON {
+        var members = [
+            Member("name", .string(phase.kind.rawValue)), Member("block", .quantity(phase.done)),
+            Member("total", .quantity(phase.total)),
+        ]
+        if let rate = phase.rate { members.append(Member("blocksPerSecond", .double(rate))) }
+        if let left = phase.remaining { members.append(Member("secondsLeft", .double(left.inSeconds.rounded()))) }
+        return .object(members)
+    }
+}
+
+extension ChainSnapshot {
+    /// The result of `eth_syncing`.
+    fileprivate func syncing(_ progress: DownloadProgress, start: UInt64) -> JSON {
+        var members: [JSON.Member] = [
+            JSON.Member("startingBlock", .quantity(start)), JSON.Member("currentBlock", .quantity(progress.current)),
+            JSON.Member("highestBlock", .quantity(progress.target)),
+        ]
+        if let stage = sync.stage { members.append("stage", .string(stage.rawValue)) }
+        if let pivot = sync.pivot { members.append("pivotBlock", .quantity(pivot)) }
+        if let warning = sync.warning { members.append("waitingFor", .string(warning)) }
+        if !phases.isEmpty { members.append("stages", .array(phases.map(JSON.phase))) }
+        return .object(members)
+    }
+}
+
+extension RPCMethod {
+    package static let ethNode: [RPCMethod] = [
+        RPCMethod("eth_chainId", [], "Returns the chain id used to sign transactions.") {
+            (context, _) async throws(RPCError) in
+            .quantity(context.node.profile.config.chainID)
+        },
+        RPCMethod("eth_blockNumber", [], "Returns the number of the latest block.") { (chain, _) throws(RPCError) in
+            .quantity(try chain.head().number)
+        },
+        RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
+            (context, _) async throws(RPCError) in
+            let chain = try await context.snapshot().chain
+            guard let sync = chain.status.sync ?? chain.bodies ?? chain.behind else { return false }
+            let start = context.syncStart.note(sync.current) ?? sync.current
+            return chain.syncing(sync, start: start)
+        },
+        RPCMethod("eth_mining", [], "Returns whether the node produces blocks.") {
+            (context, _) async throws(RPCError) in
+            .bool(context.node.profile.isSealing)
+        },
+        RPCMethod("eth_hashrate", [], "Always returns zero, because blocks are sealed with signatures.") {
+            (_, _) async throws(RPCError) in .quantity(0)
+        },
+    ]
+}

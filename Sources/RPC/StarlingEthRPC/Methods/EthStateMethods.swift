@@ -1,0 +1,93 @@
+import Chain
+import Execution
+import Primitives
+package import StarlingJSONRPC
+import Storage
+
+extension RPCMethod {
+    package static let ethState: [RPCMethod] = [
+        RPCMethod(
+            "eth_getBalance", ["address", "block?"], "Returns an account's balance at a block, in wei."
+        ) { (chain, arguments) throws(RPCError) in
+            .quantity(try chain.account(try arguments.address(0), at: try arguments.block(1)).balance)
+        },
+        RPCMethod(
+            "eth_getTransactionCount", ["address", "block?"],
+            "Returns an account's nonce at a block. With `pending`, it counts the account's transactions in the pool."
+        ) { (context, arguments) async throws(RPCError) in
+            let (address, selector) = (try arguments.address(0), try arguments.block(1))
+            let pooled = selector == .pending ? await context.node.nextNonce(of: address) : nil
+            let mined = try await context.read { (chain) throws(RPCError) in
+                try chain.account(address, at: selector).nonce
+            }
+            return .quantity(max(mined, pooled ?? 0))
+        },
+        RPCMethod(
+            "eth_getCode", ["address", "block?"], "Returns an account's code at a block, or `0x` if it has none."
+        ) { (chain, arguments) throws(RPCError) in
+            let address = try arguments.address(0)
+            return try chain.state(at: try arguments.block(1)) { (state) throws(ExecutionError) in
+                .data(try state.code(of: address))
+            }
+        },
+        RPCMethod(
+            "eth_getStorageAt", ["address", "slot", "block?"], "Returns the 32-byte value of a storage slot at a block."
+        ) { (chain, arguments) throws(RPCError) in
+            let (address, key) = (try arguments.address(0), try arguments.storageKey(1))
+            return try chain.state(at: try arguments.block(2)) { (state) throws(ExecutionError) in
+                .data(try state.slot(key, of: address).bigEndian)
+            }
+        },
+        RPCMethod(
+            "eth_getStorageValues", ["slots", "block?"],
+            "Returns up to 1,024 storage slots of several contracts at a block. `slots` maps each address to an array of slots."
+        ) { (chain, arguments) throws(RPCError) in
+            let requests = try arguments.slotsByAddress(0)
+            return try chain.state(at: try arguments.block(1)) { (state) throws(ExecutionError) in
+                var members: [JSON.Member] = []
+                for (address, slots) in requests {
+                    var values: [JSON] = []
+                    for slot in slots { values.append(.data(try state.slot(slot, of: address).bigEndian)) }
+                    members.append(address.description, .array(values))
+                }
+                return .object(members)
+            }
+        },
+        RPCMethod(
+            "eth_getProof", ["address", "slots", "block?"],
+            "Returns an account and storage slots with their Merkle proofs (EIP-1186), for one of the last 128 blocks.",
+            work: .scan
+        ) { (chain, arguments) throws(RPCError) in
+            let (address, keys) = (try arguments.address(0), try arguments.storageKeys(1))
+            return try chain.reader(at: try arguments.block(2)) { (reader) throws(StateError) in
+                try .proof(of: address, keys, in: reader)
+            }
+        },
+    ]
+}
+
+extension RPCArguments {
+    fileprivate func slotsByAddress(_ index: Int) throws(RPCError) -> [(address: Address, slots: [Hash32])] {
+        let texts = try value(index) { (value) throws(ArgumentError) in
+            let object = try ObjectReader(value, "an object with an array of slots for each address")
+            var texts: [(address: Address, slots: [String])] = []
+            for name in object.names {
+                let slots = try object.member(name) { (list) throws(ArgumentError) in
+                    try list.list { (slot) throws(ArgumentError) in try slot.text() }
+                }
+                texts.append((try JSON.string(name).fixedBytes("common.Address"), slots))
+            }
+            return texts
+        }
+        let count = texts.reduce(0) { $0 + $1.slots.count }
+        guard count > 0 else { throw .invalidParameters("empty request") }
+        guard count <= 1024 else { throw .tooLargeSimulation("too many slots (max 1024)") }
+        var requests: [(address: Address, slots: [Hash32])] = []
+        for (address, slots) in texts {
+            var keys: [Hash32] = []
+            for slot in slots { keys.append(try StorageKey(slot).slot) }
+            requests.append((address, keys))
+        }
+        return requests
+    }
+}

@@ -1,0 +1,178 @@
+package import Chain
+import Consensus
+import DevP2P
+package import EthNode
+import EthService
+package import Execution
+package import Gossip
+package import NodeCore
+public import NodeNIO
+package import NodeRecord
+package import Primitives
+package import StarlingJSONRPC
+package import Storage
+
+/// A node on sockets with a chain, as the RPC server uses it.
+public struct RunningNode: Sendable {
+    package let profile: NodeProfile
+    package let chain: ChainStore
+    package private(set) var development: (any DevelopmentControl)?
+    package let clients = ClientActivity()
+    package let service: NodeService
+    private let journal: TransactionJournal?
+
+    /// - Parameters:
+    ///   - service: has been started.
+    ///   - databaseFolder: the folder of the database, whose size is a metric; nil if the chain is in memory.
+    ///   - journal: keeps the transactions that clients send over a restart. Those in it are added to the pool again
+    ///     now. Those that the pool refuses for now are parked.
+    /// - Throws: `NodeServiceError.notRunning`; `noSuchCapability` if the node has no chain; a `StorageError` if the
+    ///   chain can't be read.
+    public init(_ service: NodeService, databaseFolder: String? = nil, journal: TransactionJournal? = nil) async throws
+    {
+        self.journal = journal
+        self.service = service
+        let (store, configuration) = try await service.chain { ($0.chainStore, $0.configuration) }
+        chain = store
+        var profile = NodeProfile(
+            clientID: service.configuration.node.clientID, config: configuration.genesis.config,
+            networkID: configuration.networkID, genesisHash: try store.canonicalHash(0) ?? .zero,
+            executor: configuration.executor, isSealing: configuration.producer != nil,
+            period: configuration.rules.period)
+        profile.databaseFolder = databaseFolder
+        profile.accounts = KnownAccounts(in: configuration.genesis)
+        (profile.producer, profile.history) = (configuration.producer, configuration.history)
+        let rules = configuration.rules
+        profile.author = { (try? rules.author(of: $0)) ?? $0.beneficiary }
+        self.profile = profile
+        guard let journal else { return }
+        let reports: AsyncStream<LocalTransactionReport> = service.events(of: LocalTransactionReport.self)
+        Task { [pooled] in
+            for await report in reports { await journal.append(report, pooled: pooled) }
+        }
+        try await service.restore(await journal.transactions())
+        await journal.rotate(pooled)
+    }
+
+    /// The node of a development chain.
+    package init(_ service: NodeService, developing chain: any DevelopmentControl) async throws {
+        try await self.init(service)
+        development = chain
+    }
+
+    private var pooled: TransactionJournal.Pooled {
+        let service = service
+        return { hashes in
+            // If the node can't be asked, all of them count as pooled, so that none is lost.
+            let kept = try? await service.chain { hashes.filter(PoolView(of: $0).keeps) }
+            return Set(kept ?? hashes)
+        }
+    }
+}
+
+extension RunningNode: NodeAccess {
+    package func snapshot() async throws(RPCError) -> NodeSnapshot {
+        do throws(NodeServiceError) { return try await service.snapshot } catch { throw .internalError("\(error)") }
+    }
+
+    package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {
+        if let development { return try await development.submit(transaction, from: nil) }
+        return try await submit(all: [transaction])[0].get()
+    }
+
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+        // A development chain may seal a block for each.
+        guard development == nil else { return await submit(each: transactions) }
+        let results = await service.submit(all: transactions)
+        var (accepted, known): ([PooledTransaction], [Hash32]) = ([], [])
+        for (transaction, result) in zip(transactions, results) {
+            switch result {
+            case .success: accepted.append(transaction)
+            case .failure(.rejected(.alreadyKnown)): known.append(transaction.hash)
+            case .failure: break
+            }
+        }
+        // These may have come from peers. The pool's copy is taken, because its blobs are verified.
+        if !known.isEmpty {
+            accepted +=
+                (try? await service.chain { [known] chain in known.compactMap { chain.transactionPool[$0]?.pooled } })
+                ?? []
+        }
+        // Before the client gets the hashes: from then on it relies on the transactions.
+        await journal?.append(accepted, pooled: pooled)
+        // The pool's texts are go-ethereum's.
+        return results.map { $0.mapError { .failed("\($0)") } }
+    }
+
+    package func pooledTransaction(_ hash: Hash32) async -> Transaction? {
+        (try? await service.chain { PoolView(of: $0).transaction(hash) }) ?? nil
+    }
+
+    package func status(of hash: Hash32) async -> TransactionStatus? {
+        if let status = try? await service.chain({ PoolView(of: $0).status(of: hash) }) { return status }
+        return await journal?.outcome(of: hash)
+    }
+
+    package func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {
+        (try? await service.chain { $0.transactionPool.blobs(hashes, version: version) }) ?? [:]
+    }
+
+    package func nextNonce(of address: Address) async -> UInt64? {
+        (try? await service.chain { PoolView(of: $0).nextNonce(of: address) }) ?? nil
+    }
+
+    package func pool(limit: Int) async -> PoolContent {
+        let content = try? await service.chain { PoolContent(PoolView(of: $0), limit: limit) }
+        return content ?? PoolContent(pending: [], queued: [])
+    }
+
+    package func followChain(_ changed: @Sendable () -> Void) async {
+        for await _ in service.events(of: EthNode.self, buffering: 1) { changed() }
+    }
+
+    package func readyTransactions(after count: UInt64?) async -> ReadyTransactions {
+        (try? await service.chain { ReadyTransactions(of: $0, after: count) }) ?? ReadyTransactions(count: count ?? 0)
+    }
+
+    package func pooledTransactions(_ hashes: [Hash32]) async -> [RecoveredTransaction] {
+        let found = try? await service.chain { chain in
+            hashes.compactMap { hash in
+                chain.transactionPool[hash].map { RecoveredTransaction($0.transaction, sender: $0.sender) }
+            }
+        }
+        return found ?? []
+    }
+
+    package func pool(of sender: Address) async -> PoolContent {
+        let content = try? await service.chain { PoolContent(PoolView(of: $0), of: sender) }
+        return content ?? PoolContent(pending: [], queued: [])
+    }
+
+    package func candidates() async -> [Transaction] {
+        (try? await service.chain { $0.candidates.map(\.transaction) }) ?? []
+    }
+
+    package func badBlocks() async -> [Block] { (try? await service.chain { $0.badBlocks }) ?? [] }
+
+    package func setHead(_ hash: Hash32) async throws(RPCError) {
+        if let development { return try await development.rewind(to: hash) }
+        let response: ChainResponse?
+        do throws(NodeServiceError) { response = try await service.request(.setHead(hash)) } catch {
+            throw .failed("\(error)")
+        }
+        guard case .headSet(_, let error)? = response else { throw .stopping }
+        if let error { throw .failed("\(error)") }
+    }
+
+    package func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.trust(node, isTrusted) } catch { throw .failed("\(error)") }
+    }
+
+    package func addPeer(_ node: NodeReference) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.addPeer(node) } catch { throw .failed("\(error)") }
+    }
+
+    package func removePeer(_ id: NodeID) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.removePeer(id) } catch { throw .failed("\(error)") }
+    }
+}

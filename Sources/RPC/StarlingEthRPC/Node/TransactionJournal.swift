@@ -1,0 +1,238 @@
+package import Chain
+import Files
+import Foundation
+package import Gossip
+public import Logging
+import NIOPosix
+package import Primitives
+import StarlingJSONRPC
+
+/// A file with the local transactions, which clients of JSON-RPC have sent. They are added to the pool again when the
+/// node starts: peers may have dropped them, and the client relies on them.
+///
+/// The file is append-only (`JournalFormat`). The lines of a batch are written with one system call, so a node that is
+/// killed leaves complete lines; an incomplete one is ignored. The file is rewritten without the transactions that the
+/// node no longer keeps: after the start, and each time that it has doubled and grown by 8 MiB.
+///
+/// The file is synced to the disk once a second at most, and clients don't wait for that. So a power cut loses the
+/// transactions of about the last second.
+public actor TransactionJournal {
+    /// Returns those of the hashes whose transactions the node keeps.
+    package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
+
+    private let path: String
+    private let maxBytes: Int
+    private let logger: Logger
+    /// The lines of transactions, so that a rewrite needn't decode them; nil until the file was read.
+    private var lines: [JournalFormat.Line]?
+    private var outcomes: OutcomeHistory = OutcomeHistory()
+    private var bytes = 0
+    /// The size after the last rewrite.
+    private var bytesKept = 0
+    /// Whether the last write or sync has failed, so that it is logged only once.
+    private var hasFailed = false
+    /// Whether lines were written since the last sync.
+    private var isUnsynced = false
+    private var isSyncing = false
+    /// The number of rewrites in progress.
+    private var rotations: Int = 0
+    private let sync: Sync
+    private let pause: @Sendable () async -> Void
+
+    /// Returns the free space of the file's disk in bytes; nil if it is unknown.
+    private let freeSpace: @Sendable (_ path: String) -> Int?
+    /// The free space that a large file leaves to the database, which needs some even to open.
+    private static let reserve: Int = 32 << 20
+
+    /// Syncs a file to the disk.
+    typealias Sync = @Sendable (_ path: String) async throws -> Void
+
+    /// - Parameters:
+    ///   - path: the file, which is created when the first transaction is written.
+    ///   - maxBytes: maximum size of the file. The default exceeds what a node with the default pool can accept.
+    ///   - logger: gets a warning if a transaction can't be written.
+    public init(path: String, maxBytes: Int = 1 << 30, logger: Logger) {
+        self.init(path: path, maxBytes: maxBytes, logger: logger, sync: Self.syncOnThread) {
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// - Parameter pause: waits for the minimum time between two syncs.
+    init(
+        path: String, maxBytes: Int = 1 << 30, logger: Logger, sync: @escaping Sync,
+        freeSpace: @escaping @Sendable (_ path: String) -> Int? = TransactionJournal.freeSpace(at:),
+        pause: @escaping @Sendable () async -> Void
+    ) {
+        self.freeSpace = freeSpace
+        self.path = path
+        self.maxBytes = maxBytes
+        self.logger = logger
+        self.sync = sync
+        self.pause = pause
+    }
+
+    static func freeSpace(at path: String) -> Int? {
+        var status: statvfs = statvfs()
+        return statvfs(path, &status) == 0 ? Int(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)) : nil
+    }
+
+    /// On a thread of its own, which a slow disk may block.
+    private static func syncOnThread(_ path: String) async throws {
+        try await NIOThreadPool.singleton.runIfActive { try AtomicFile.sync(path) }
+    }
+
+    /// The transactions in the file that were neither replaced nor dropped, in the order in which they were written.
+    package func transactions() -> [PooledTransaction] { read().map(\.transaction) }
+
+    /// The status of a transaction that was replaced or dropped, even before the last restart.
+    package func outcome(of hash: Hash32) -> TransactionStatus? { outcomes[hash] }
+
+    /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
+    package func append(_ report: LocalTransactionReport, pooled: Pooled) async {
+        await append(report.revived.map { PooledTransaction($0) }, pooled: pooled)
+        // A client may have sent one of them again since.
+        let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
+        var text: [UInt8] = []
+        for outcome in report.outcomes where !kept.contains(outcome.hash) {
+            outcomes[outcome.hash] = outcome.status
+            text += JournalFormat.line(of: outcome.hash, outcome.status)
+        }
+        if bytes + text.count <= maxBytes { append(text, lines: []) }
+    }
+
+    /// Writes transactions to the file. If that fails, or as far as the file is full, a warning is logged; the transactions stay
+    /// in the pool.
+    ///
+    /// - Parameter pooled: called if the file has to be rewritten first.
+    package func append(_ transactions: [PooledTransaction], pooled: Pooled) async {
+        guard !transactions.isEmpty else { return }
+        await makeRoom(for: transactions.reduce(0) { $0 + 2 * $1.size + 1 }, pooled)
+        var (text, added): ([UInt8], [JournalFormat.Line]) = ([], [])
+        for transaction in transactions {
+            let start = bytes + text.count
+            guard start + 2 * transaction.size < maxBytes else {
+                fail("\(path) is full (\(maxBytes) bytes)")
+                continue
+            }
+            text += Hex.encode(transaction.encoded).utf8
+            added.append(JournalFormat.Line(hash: transaction.hash, range: start..<bytes + text.count))
+            text.append(JournalFormat.lineFeed)
+            if !outcomes.isEmpty { outcomes[transaction.hash] = nil }
+        }
+        append(text, lines: added)
+    }
+
+    private func append(_ text: [UInt8], lines added: [JournalFormat.Line]) {
+        guard !text.isEmpty else { return }
+        guard hasSpace(for: text.count) else {
+            return fail("the disk of \(path) has less than \(Self.reserve >> 20) MiB free; free some space")
+        }
+        do {
+            let expected = bytes + text.count
+            try write(Data(text))
+            if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
+        } catch {
+            return fail("\(path) can't be written: \(error.localizedDescription)")
+        }
+        isUnsynced = true
+        guard !isSyncing else { return }
+        isSyncing = true
+        Task { await syncWhileNeeded() }
+    }
+
+    /// Lines that are written during a sync or a pause are synced in the next round.
+    private func syncWhileNeeded() async {
+        while isUnsynced {
+            isUnsynced = false
+            do {
+                try await sync(path)
+                hasFailed = false
+            } catch {
+                fail("\(error)")
+            }
+            await pause()
+        }
+        isSyncing = false
+    }
+
+    private func hasSpace(for size: Int) -> Bool {
+        bytes <= Self.reserve / 4 || freeSpace(path).map { $0 - size >= Self.reserve } ?? true
+    }
+
+    private func makeRoom(for size: Int, _ pooled: Pooled) async {
+        let isFull: Bool = bytes + size > maxBytes || !hasSpace(for: size)
+        guard isFull || bytes + size > bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20)) else { return }
+        // Concurrent requests reach the threshold together, and one rewrite serves them all.
+        guard rotations == 0 || bytes + size > maxBytes else { return }
+        if isFull, let lines, !lines.isEmpty {
+            // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
+            let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
+            guard await !pooled(sample).isSuperset(of: sample) else { return }
+        }
+        await rotate(pooled)
+    }
+
+    /// Rewrites the file without the transactions that the node no longer keeps.
+    package func rotate(_ pooled: Pooled) async {
+        rotations += 1
+        defer { rotations -= 1 }
+        let before: [JournalFormat.Line] = currentLines()
+        var omitted: Set<Hash32> = []
+        // In batches, so that the node isn't blocked meanwhile.
+        for start in stride(from: 0, to: before.count, by: 4_096) {
+            let hashes: [Hash32] = before[start...].prefix(4_096).map(\.hash)
+            omitted.formUnion(Set(hashes).subtracting(await pooled(hashes)))
+        }
+        // Others may have been written while `pooled` ran.
+        var kept: [JournalFormat.Line] = JournalFormat.latest(
+            of: currentLines().lazy.filter { [outcomes] in !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
+        let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
+        do throws(FileError) {
+            var size: Int = 0
+            if !start.isEmpty || FileManager.default.fileExists(atPath: path) {
+                size = try JournalFormat.rewrite(path, start: start, lines: &kept)
+            }
+            (lines, bytes) = (kept, size)
+        } catch {
+            fail("\(error)")
+        }
+        bytesKept = bytes
+    }
+
+    /// The lines of transactions. The file is decoded only if it differs from what this journal has written.
+    private func currentLines() -> [JournalFormat.Line] {
+        let size: UInt64 = (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) ?? 0
+        return (size == bytes ? lines : nil) ?? read().map(\.line)
+    }
+
+    private func content() -> [UInt8] {
+        guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else { return [] }
+        try? file.seek(toOffset: 0)
+        return (try? file.read(upToCount: min(Int(clamping: size), maxBytes))).map { [UInt8]($0) } ?? []
+    }
+
+    /// Reads the transactions of the file, and adds its outcomes to `outcomes`.
+    private func read() -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
+        JournalFormat.decode(content(), outcomes: &outcomes)
+    }
+
+    /// Appends all of the text, or nothing.
+    private func write(_ text: Data) throws {
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
+        guard descriptor >= 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+        let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        let end = try file.seekToEnd()
+        do {
+            try file.write(contentsOf: text)
+            bytes = Int(end) + text.count
+        } catch {
+            try? file.truncate(atOffset: end)
+            throw error
+        }
+    }
+
+    private func fail(_ why: String) {
+        if !hasFailed { logger.warning("transactions from JSON-RPC won't survive a restart: \(why)") }
+        hasFailed = true
+    }
+}

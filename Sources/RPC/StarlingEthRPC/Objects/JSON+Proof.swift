@@ -1,0 +1,73 @@
+import Chain
+import EthCrypto
+import KeyValue
+package import Primitives
+import RLP
+package import StarlingJSONRPC
+package import Storage
+import Trie
+
+/// A storage slot as a client has written it. Clients use both forms, and expect the same one back.
+package struct StorageKey {
+    /// The slot.
+    package let slot: Hash32
+    /// 32 bytes if the client gave as many, else a quantity, as in go-ethereum.
+    package let json: JSON
+
+    /// Up to 64 hexadecimal digits, with or without `0x`.
+    init(_ text: String) throws(RPCError) {
+        let digits = text.hasPrefix("0x") || text.hasPrefix("0X") ? text.dropFirst(2) : text[...]
+        let count = 2 * Hash32.byteCount
+        guard digits.utf8.count <= count else {
+            throw .invalidParameters("storage key too long (want at most 32 bytes): \"\(text)\"")
+        }
+        guard let slot = Hash32(hex: String(repeating: "0", count: count - digits.utf8.count) + digits) else {
+            throw .invalidParameters("invalid hex in storage key: \"\(text)\"")
+        }
+        self.slot = slot
+        json = digits.utf8.count >= count - 1 ? .data(slot) : .quantity(UInt256(bigEndian: slot))
+    }
+}
+
+extension JSON {
+    /// The result of eth_getProof: an account and some of its slots, each with the nodes that prove it (EIP-1186).
+    package static func proof(of address: Address, _ keys: [StorageKey], in reader: StateReader) throws(StateError)
+        -> JSON
+    {
+        let hash = Keccak256.hash(address)
+        var tries = try StateTries(reader)
+        func proof(of key: Hash32, in account: Hash32?) throws(StateError) -> JSON {
+            let nodes = try tries.withTrie(of: account) { (trie) throws(TrieError) in try trie.proof(of: key.bytes) }
+            return .array(nodes.map { .data($0) })
+        }
+        let account: Account
+        // go-ethereum's answer for an account that isn't there.
+        do throws(StorageError) {
+            account = try reader.account(hash) ?? Account(storageRoot: .zero, codeHash: .zero)
+        } catch {
+            throw .storage(error)
+        }
+        var slots: [JSON] = []
+        for key in keys {
+            let slot = Keccak256.hash(key.slot)
+            var value = UInt256.zero
+            do throws(StorageError) {
+                if let bytes = try reader.slot(slot, of: hash) {
+                    var reader = RLPReader(bytes)
+                    do throws(RLPError) { value = try reader.read() } catch {
+                        throw .malformedRecord(.slots, key: hash.bytes + slot.bytes, error)
+                    }
+                }
+            } catch {
+                throw .storage(error)
+            }
+            slots.append(["key": key.json, "value": .quantity(value), "proof": try proof(of: slot, in: hash)])
+        }
+        return [
+            "address": .data(address), "accountProof": try proof(of: hash, in: nil),
+            "balance": .quantity(account.balance), "codeHash": .data(account.codeHash),
+            "nonce": .quantity(account.nonce), "storageHash": .data(account.storageRoot),
+            "storageProof": .array(slots),
+        ]
+    }
+}

@@ -1,0 +1,172 @@
+import Chain
+import EthCrypto
+import Execution
+import Primitives
+import RLP
+import StarlingJSONRPC
+import Trie
+
+/// One block of a simulation.
+struct SimulatedBlock {
+    /// What a call has done.
+    private struct Call {
+        var transaction: Transaction
+        var result: TransactionResult
+        /// Whether less gas was left for it than it wanted.
+        var isCapped: Bool
+        var logs: [TransferTracer.Entry]
+    }
+
+    private let plan: SimulationRequest.Block
+    private let request: SimulationRequest
+    private let config: ChainConfig
+    private var header: Header
+    private var calls: [Call] = []
+    private var outcome = ExecutionOutcome()
+
+    init(_ plan: SimulationRequest.Block, after parent: Header, _ request: SimulationRequest, _ config: ChainConfig) {
+        (self.plan, self.request, self.config) = (plan, request, config)
+        let overrides = plan.overrides
+        var header = Header()
+        header.parentHash = parent.hash
+        header.number = overrides.number ?? parent.number + 1
+        header.timestamp = overrides.time ?? parent.timestamp
+        header.gasLimit = overrides.gasLimit ?? parent.gasLimit
+        header.beneficiary = overrides.feeRecipient ?? parent.beneficiary
+        header.difficulty = overrides.difficulty ?? parent.difficulty
+        header.mixHash = overrides.randomness ?? .zero
+        let fork = config.fork(number: header.number, time: header.timestamp)
+        if fork >= .london {
+            let next = request.isValidating ? GasRules.nextBaseFee(parent: parent, config: config) : nil
+            header.baseFeePerGas = overrides.baseFee ?? next ?? .zero
+        }
+        // The merge was before Shanghai.
+        if fork >= .shanghai {
+            header.difficulty = overrides.difficulty ?? .zero
+            header.withdrawalsRoot = OrderedTrie.root(of: (overrides.withdrawals ?? []).map(\.rlp))
+        }
+        if fork >= .cancun {
+            header.excessBlobGas =
+                parent.excessBlobGas == nil
+                ? 0 : BlobGas.nextExcess(parent: parent, time: header.timestamp, config: config) ?? 0
+            header.blobGasUsed = 0
+            header.parentBeaconBlockRoot = overrides.beaconRoot ?? .zero
+        }
+        if fork >= .amsterdam { header.slotNumber = 0 }
+        self.header = header
+    }
+
+    /// Changes the state as the client wants it, and executes the calls.
+    mutating func execute(on site: inout CallSite, gasLeft: inout UInt64, maxBytes: Int) throws(RPCError) {
+        // With the reward that its author has where blocks have a proof of work.
+        let draft = Block(header: header, body: BlockBody())
+        site.context = BlockContext(draft, author: header.beneficiary, config: config)
+        site.blobBaseFee = plan.overrides.blobBaseFee
+        site.precompiles = [:]
+        try plan.accounts?.apply(to: &site.state, &site.precompiles, at: site.fork)
+        try system { (executor) throws(ExecutionError) in
+            try executor.begin(on: &site.state, in: site.context, config: config)
+        }
+        var (logIndex, heldBytes) = (0, 0)
+        for call in plan.calls {
+            try call.checkChain(config)
+            let available = header.gasLimit - min(outcome.gasUsed, header.gasLimit)
+            let wanted = call.gas ?? available
+            guard wanted <= available else {
+                throw RPCError(
+                    code: -38015, message: "block gas limit reached: remaining: \(available), required: \(wanted)")
+            }
+            let nonce = if let nonce = call.nonce { nonce } else { try site.account(call.sender).nonce }
+            let gasLimit = min(wanted, gasLeft)
+            let tracer = TransferTracer(tracesTransfers: request.tracesTransfers, firstIndex: logIndex)
+            let result: TransactionResult
+            do throws(CallFailure) {
+                result = try site.append(call, nonce: nonce, gasLimit: gasLimit, tracer)
+            } catch {
+                throw error.simulated(gasLimit: gasLimit)
+            }
+            guard result.gasUsed <= gasLeft else {
+                throw .failed("RPC gas cap exhausted: need \(result.gasUsed), remaining \(gasLeft)")
+            }
+            gasLeft -= result.gasUsed
+            logIndex = tracer.nextIndex
+            let transaction = call.transaction(
+                chainID: config.chainID, nonce: nonce, gasLimit: gasLimit, isShown: true)
+            calls.append(
+                Call(transaction: transaction, result: result, isCapped: gasLimit < wanted, logs: tracer.logs))
+            outcome.add(transaction, try receipt(result, transaction, &site.state))
+            heldBytes += 2 * (result.output.count + transaction.size + tracer.logs.reduce(0) { $0 + $1.log.data.count })
+            guard heldBytes <= maxBytes else { throw .responseTooLarge }
+        }
+    }
+
+    private func receipt(
+        _ result: TransactionResult, _ transaction: Transaction, _ state: inout WorldState
+    ) throws(RPCError) -> Receipt {
+        var status: Receipt.Status = result.hasReturned ? .succeeded : .failed
+        if config.fork(number: header.number, time: header.timestamp) < .byzantium {
+            do throws(ExecutionError) { status = .root(try state.root()) } catch { throw .internalError("\(error)") }
+        }
+        return Receipt(
+            type: transaction.type.rawValue, status: status, cumulativeGasUsed: outcome.gasUsed + result.gasUsed,
+            logs: result.logs)
+    }
+
+    private func system<Value>(
+        _ body: (EVMExecutor) throws(ExecutionError) -> Value
+    ) throws(RPCError) -> Value {
+        do throws(ExecutionError) { return try body(EVMExecutor()) } catch { throw .failed(error.description) }
+    }
+
+    /// Ends the block, and computes its roots.
+    mutating func finish(on site: inout CallSite) throws(RPCError) -> (block: Block, json: JSON) {
+        let withdrawals = header.withdrawalsRoot.map { _ in plan.overrides.withdrawals ?? [] }
+        header.stateRoot = try system { (executor) throws(ExecutionError) in
+            try executor.end(
+                &outcome, withdrawals: withdrawals ?? [], on: &site.state, in: site.context, config: config)
+            return try site.state.root()
+        }
+        header.gasUsed = outcome.gasUsed
+        if header.blobGasUsed != nil { header.blobGasUsed = outcome.blobGasUsed }
+        header.logsBloom = outcome.bloom
+        header.receiptsRoot = outcome.receiptsRoot
+        header.transactionsRoot = OrderedTrie.root(of: calls.map(\.transaction.encoded))
+        header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
+        header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
+        let block = Block(
+            header: header, body: BlockBody(transactions: calls.map(\.transaction), withdrawals: withdrawals))
+        let json = JSON.block(
+            block, isFull: request.showsFullTransactions, totalDifficulty: nil, senders: plan.calls.map(\.sender),
+            config: config)
+        guard case .object(var members) = json else { return (block, json) }
+        members.append("calls", .array(calls.indices.map { self.json(of: $0, in: block) }))
+        return (block, .object(members))
+    }
+
+    private func json(of index: Int, in block: Block) -> JSON {
+        let (call, position) = (calls[index], TransactionPosition(block: block, index: index))
+        let result = call.result
+        var members = [
+            JSON.Member("returnData", .data(result.output)),
+            JSON.Member("logs", .array(call.logs.map { JSON.log($0.log, $0.index, in: position) })),
+            JSON.Member("gasUsed", .quantity(result.gasUsed)),
+            JSON.Member("maxUsedGas", .quantity(result.gasBeforeRefunds)),
+            JSON.Member("status", result.hasReturned ? "0x1" : "0x0"),
+        ]
+        switch result.ending {
+        case .returned: break
+        case .reverted(let output): members.append("error", RPCError.reverted(output).json)
+        case .halted(let why):
+            let cap = call.isCapped ? " (gas limit was capped by the RPC server's global gas cap)" : ""
+            members.append("error", RPCError(code: -32015, message: why + cap).json)
+        }
+        return .object(members)
+    }
+}
+
+extension TransactionResult {
+    fileprivate var hasReturned: Bool { if case .returned = ending { true } else { false } }
+
+    /// What a call has returned; nothing if it has failed.
+    fileprivate var output: [UInt8] { if case .returned(let output) = ending { output } else { [] } }
+}

@@ -1,0 +1,90 @@
+import Chain
+import Execution
+import Primitives
+import StarlingJSONRPC
+import Storage
+
+/// Makes blocks of calls on the state after a block, as eth_simulateV1 of go-ethereum does. They have headers, roots and hashes as if
+/// they were real.
+struct Simulation {
+    /// Seconds between two blocks, unless the client says otherwise.
+    private static let period: UInt64 = 12
+
+    private let request: SimulationRequest
+    private var site: CallSite
+    /// The gas that all calls together may still use.
+    private var gasLeft: UInt64
+    private let maxBytes: Int
+
+    /// - Parameter maxBytes: the size of the result.
+    init(_ request: SimulationRequest, on site: CallSite, maxBytes: Int) throws(RPCError) {
+        try request.checkLimits()
+        (self.request, self.site, self.maxBytes) = (request, site, maxBytes)
+        self.site.isValidating = request.isValidating
+        gasLeft = site.limits.gasCap == 0 ? .max : site.limits.gasCap
+    }
+
+    /// The text of the result.
+    mutating func text() throws(RPCError) -> [UInt8] {
+        let base = site.header
+        let ancestors: StateReader
+        do throws(StateError) {
+            ancestors = try site.chain.store.state(after: base.hash)
+        } catch {
+            throw .internalError(error.description)
+        }
+        var (parent, hashes): (Header, [UInt64: Hash32]) = (base, [base.number: base.hash])
+        var text = [UInt8(ascii: "[")]
+        for plan in try plans() {
+            let current = plan.overrides.number ?? parent.number + 1
+            site.blockHash = { [hashes] (number) throws(ExecutionError) in
+                guard number < current, current - number <= 256 else { return .zero }
+                if let hash = hashes[number] { return hash }
+                do throws(StorageError) {
+                    return try ancestors.blockHash(number, before: base.hash) ?? .zero
+                } catch {
+                    throw .storage(error)
+                }
+            }
+            var block = SimulatedBlock(plan, after: parent, request, site.config)
+            try block.execute(on: &site, gasLeft: &gasLeft, maxBytes: maxBytes - text.count)
+            let result = try block.finish(on: &site)
+            if text.count > 1 { text.append(UInt8(ascii: ",")) }
+            text += result.json.encoded
+            guard text.count <= maxBytes else { throw .responseTooLarge }
+            (parent, hashes[result.block.number]) = (result.block.header, result.block.hash)
+        }
+        text.append(UInt8(ascii: "]"))
+        return text
+    }
+
+    /// The blocks with their numbers and times. Where the client leaves out numbers, there are empty blocks.
+    private func plans() throws(RPCError) -> [SimulationRequest.Block] {
+        var plans: [SimulationRequest.Block] = []
+        let base = site.header
+        var (number, time) = (base.number, base.timestamp)
+        for var block in request.blocks {
+            let next = block.overrides.number ?? number + 1
+            guard next > number else {
+                throw RPCError(code: -38020, message: "block numbers must be in order: \(next) <= \(number)")
+            }
+            guard next - base.number <= SimulationRequest.maxBlocks else {
+                throw .tooLargeSimulation("too many blocks")
+            }
+            while number + 1 < next {
+                (number, time) = (number + 1, time &+ Self.period)
+                var empty = SimulationRequest.Block()
+                (empty.overrides.number, empty.overrides.time) = (number, time)
+                plans.append(empty)
+            }
+            let nextTime = block.overrides.time ?? time &+ Self.period
+            guard nextTime > time else {
+                throw RPCError(code: -38021, message: "block timestamps must be in order: \(nextTime) <= \(time)")
+            }
+            (number, time) = (next, nextTime)
+            (block.overrides.number, block.overrides.time) = (number, time)
+            plans.append(block)
+        }
+        return plans
+    }
+}

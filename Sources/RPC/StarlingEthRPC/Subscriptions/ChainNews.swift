@@ -1,0 +1,78 @@
+import Chain
+import Primitives
+import StarlingJSONRPC
+import Storage
+
+/// What subscribers are told of some blocks.
+struct ChainNews: Sendable {
+    /// Maximum number of blocks that are read in one go.
+    private static let maxBlocks = 64
+    /// About the maximum size of the text.
+    private static let maxBytes = 1 << 20
+    /// When to look again for the receipts of a block.
+    private static let pause = Duration.seconds(1)
+
+    private let chain: ChainReader
+    private let topics: [String: Topic]
+    private var results: [String: [[UInt8]]] = [:]
+    private var bytes = 0
+
+    /// Reads the chain from `trail` on. It may block.
+    ///
+    /// - Parameter topics: all of one feed.
+    static func read(
+        after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader
+    ) throws(RPCError) -> News {
+        var (trail, news) = (trail, ChainNews(chain: chain, topics: topics))
+        try chain.load { () throws(StorageError) in try trail.catchUp(chain.store) }
+        for _ in 0..<maxBlocks where news.bytes < maxBytes {
+            var next = trail
+            let step = try chain.load { () throws(StorageError) in try next.advance(chain.store) }
+            guard let step else { return News(place: .block(trail), results: news.results) }
+            guard try news.add(step) else {
+                return News(place: .block(trail), results: news.results, again: pause)
+            }
+            trail = next
+        }
+        return News(place: .block(trail), results: news.results, again: .zero)
+    }
+
+    private init(chain: ChainReader, topics: [String: Topic]) { (self.chain, self.topics) = (chain, topics) }
+
+    /// - Returns: false if the block isn't complete yet.
+    private mutating func add(_ step: ChainTrail.Step) throws(RPCError) -> Bool {
+        let header = step.header
+        if case .joined = step {
+            let heads = topics.filter { $0.value.key.subject == .newHeads }
+            let text = heads.isEmpty ? [] : JSON.header(header).encoded
+            for id in heads.keys { add([text], to: id) }
+        }
+        let filters = topics.compactMapValues(\.filter).filter { $0.value.concerns(header) }
+        let receivers = receivers(of: step)
+        guard !filters.isEmpty || !receivers.isEmpty else { return true }
+        do throws(RPCError) {
+            var block = try BlockResults(step, chain)
+            for (id, filter) in filters { add(block.texts(matching: filter), to: id) }
+            for (id, hashes) in receivers {
+                if let receipts = block.text(of: hashes, config: chain.config) { add([receipts], to: id) }
+            }
+            return true
+        } catch {
+            return try !BlockResults.areExpected(of: header, chain)
+        }
+    }
+
+    /// The topics of receipts that the block may have, with the transactions that are wanted.
+    private func receivers(of step: ChainTrail.Step) -> [String: Set<Hash32>] {
+        guard case .joined(let header) = step, header.transactionsRoot != .emptyTrieRoot else { return [:] }
+        return topics.compactMapValues { topic in
+            if case .transactionReceipts(let hashes) = topic.key.subject { hashes } else { nil }
+        }
+    }
+
+    private mutating func add(_ texts: [[UInt8]], to id: String) {
+        guard !texts.isEmpty else { return }
+        results[id, default: []] += texts
+        bytes += texts.reduce(0) { $0 + $1.count }
+    }
+}

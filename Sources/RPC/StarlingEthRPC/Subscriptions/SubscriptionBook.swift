@@ -1,0 +1,111 @@
+import StarlingHTTP
+import StarlingJSONRPC
+
+/// What is told to all who have subscribed to the same. They have the same id too, so that they can be sent the same text: an id
+/// means something only on its own connection.
+struct Topic: Sendable {
+    struct Key: Hashable {
+        let subject: Subject
+        /// How many subscriptions to the subject the connection had before. Two of one connection have different ids.
+        let ordinal: Int
+    }
+
+    let key: Key
+    let filter: LogFilter?
+    fileprivate(set) var subscribers: [UInt64: Subscriber] = [:]
+    /// Those who don't have the id yet.
+    fileprivate var expected: Set<UInt64> = []
+
+    fileprivate var isGone: Bool { subscribers.isEmpty && expected.isEmpty }
+}
+
+/// Who has subscribed to what.
+struct SubscriptionBook {
+    /// The limits of a server.
+    struct Limits {
+        /// Maximum number of subscriptions of one connection.
+        var perConnection = 1024
+        /// Maximum size of the filters of one connection, as text in bytes.
+        var filterBytes = 1 << 20
+        /// Maximum number of subscriptions over all connections.
+        var total = 16_384
+    }
+
+    private struct Member {
+        /// The size of the filter for each topic.
+        var topics: [String: Int] = [:]
+        var filterBytes = 0
+        var counts: [Subject: Int] = [:]
+    }
+
+    let limits: Limits
+    private(set) var topics: [String: Topic] = [:]
+    private var ids: [Topic.Key: String] = [:]
+    private var members: [UInt64: Member] = [:]
+    private var count = 0
+
+    init(limits: Limits = Limits()) { self.limits = limits }
+
+    /// Notes a subscription, which begins when the client has its id.
+    ///
+    /// - Parameters:
+    ///   - bytes: the size of the filter as text.
+    ///   - newID: makes an id that nobody has.
+    /// - Returns: the id.
+    mutating func reserve(
+        _ subject: Subject, _ filter: LogFilter?, bytes: Int, for member: UInt64, _ newID: () -> String
+    ) throws(RPCError) -> String {
+        var own = members[member] ?? Member()
+        guard own.topics.count < limits.perConnection, count < limits.total,
+            own.filterBytes + bytes <= limits.filterBytes
+        else { throw .tooManySubscriptions }
+        let key = Topic.Key(subject: subject, ordinal: own.counts[subject, default: 0])
+        let id = ids[key] ?? newID()
+        own.counts[subject, default: 0] += 1
+        own.topics[id] = bytes
+        own.filterBytes += bytes
+        members[member] = own
+        ids[key] = id
+        topics[id, default: Topic(key: key, filter: filter)].expected.insert(member)
+        count += 1
+        return id
+    }
+
+    /// Called when the client has the id: from now on it is told.
+    mutating func begin(_ id: String, _ subscriber: Subscriber) {
+        if topics[id]?.expected.remove(subscriber.id) != nil { topics[id]?.subscribers[subscriber.id] = subscriber }
+    }
+
+    /// - Returns: whether there was such a subscription.
+    mutating func end(_ id: String, of member: UInt64) -> Bool {
+        guard let bytes = members[member]?.topics.removeValue(forKey: id) else { return false }
+        members[member]?.filterBytes -= bytes
+        remove(member, from: id)
+        return true
+    }
+
+    /// The connection has ended, and its subscriptions with it.
+    mutating func leave(_ member: UInt64) {
+        for id in (members.removeValue(forKey: member)?.topics ?? [:]).keys { remove(member, from: id) }
+    }
+
+    private mutating func remove(_ member: UInt64, from id: String) {
+        count -= 1
+        topics[id]?.subscribers[member] = nil
+        topics[id]?.expected.remove(member)
+        if let topic = topics[id], topic.isGone {
+            topics[id] = nil
+            ids[topic.key] = nil
+        }
+    }
+
+    /// The topics of one feed, also those whose first subscriber doesn't have the id yet.
+    func topics(of feed: Subject.Feed) -> [String: Topic] { topics.filter { $0.value.key.subject.feed == feed } }
+
+    func hasTopics(of feed: Subject.Feed) -> Bool { topics.values.contains { $0.key.subject.feed == feed } }
+}
+
+extension RPCError {
+    static let tooManySubscriptions = RPCError(
+        code: -32005, message: "limit exceeded: too many subscriptions or filters, or too large ones")
+}

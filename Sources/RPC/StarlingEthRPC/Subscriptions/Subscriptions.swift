@@ -1,0 +1,222 @@
+import Chain
+import EthNode
+import Execution
+import Primitives
+package import StarlingHTTP
+import StarlingJSONRPC
+import Synchronization
+
+/// Tells subscribers what happens in the chain and in the pool.
+///
+/// It doesn't hold up the node: what has changed is read from the database, on a thread for that, when the node says that something
+/// has; and the pool is looked at every 50 ms while someone wants to know. The text of each notification is made once for all.
+package final class Subscriptions: SubscriptionSource {
+    private struct State {
+        var book = SubscriptionBook()
+        /// How far each feed has been told; nil if nobody follows it.
+        var places: [Subject.Feed: Place] = [:]
+        var tasks: [Task<Void, Never>] = []
+        /// Looks at the pool, while someone wants to know.
+        var polling: Task<Void, Never>?
+        var isStopped = false
+
+        /// What there is to tell, and to whom.
+        mutating func pending(_ feed: Subject.Feed) -> (place: Place, topics: [String: Topic])? {
+            let topics = book.topics(of: feed)
+            guard topics.isEmpty else { return places[feed].map { ($0, topics) } }
+            places[feed] = nil
+            return nil
+        }
+    }
+
+    /// How often the pool is looked at.
+    private static let poolInterval = Duration.milliseconds(50)
+    /// After this time the chain is looked at again if it couldn't be read.
+    private static let pause = Duration.seconds(1)
+
+    private let node: any NodeAccess
+    private let chain: ChainReader
+    private let threads: CallThreads
+    private let state = Mutex(State())
+    /// One signal stands for any number of changes.
+    private let (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+    init(_ node: any NodeAccess, _ chain: ChainReader, _ workers: Workers) {
+        (self.node, self.chain, threads) = (node, chain, workers[.events])
+    }
+
+    // MARK: Subscribers
+
+    /// Notes a subscription, which begins when the client has its id.
+    ///
+    /// - Parameters:
+    ///   - bytes: the size of the request.
+    ///   - member: the number of the connection.
+    func reserve(_ subject: Subject, bytes: Int, for member: UInt64) async throws(RPCError) -> String {
+        let (feed, filter) = (subject.feed, try subject.filter(argument: 1))
+        let place = try await place(of: feed)
+        return try state.withLock { (state) throws(RPCError) in
+            guard !state.isStopped else { throw .stopping }
+            let id = try state.book.reserve(
+                subject, filter, bytes: subject.isFiltered ? bytes : 0, for: member, SubscriptionID.random)
+            if state.places[feed] == nil { state.places[feed] = place }
+            if state.tasks.isEmpty {
+                state.tasks = [Task { await self.listen() }, Task { await self.tellOfChain() }]
+            }
+            if feed == .transactions, state.polling == nil { state.polling = Task { await self.tellOfPool() } }
+            return id
+        }
+    }
+
+    /// Called when the client has the id.
+    package func begin(_ ids: [String], _ subscriber: Subscriber) {
+        guard !ids.isEmpty else { return }
+        state.withLock { state in
+            for id in ids { state.book.begin(id, subscriber) }
+        }
+        // Something may have happened since.
+        signal.yield()
+    }
+
+    /// - Returns: whether there was such a subscription.
+    func end(_ id: String, of member: UInt64) -> Bool { state.withLock { $0.book.end(id, of: member) } }
+
+    /// The connection has ended.
+    package func leave(_ member: UInt64) { state.withLock { $0.book.leave(member) } }
+
+    package func stop() {
+        let tasks = state.withLock { state in
+            state.isStopped = true
+            defer { (state.tasks, state.polling) = ([], nil) }
+            return state.tasks + [state.polling].compactMap { $0 }
+        }
+        for task in tasks { task.cancel() }
+        signal.finish()
+    }
+
+    // MARK: The node
+
+    /// Where a feed is now.
+    func place(of feed: Subject.Feed) async throws(RPCError) -> Place {
+        switch feed {
+        case .heads, .logs:
+            let chain = chain
+            return .block(
+                ChainTrail(try await threads.run(for: Caller()) { (_) throws(RPCError) in try chain.head() }))
+        case .transactions: return .transaction(await node.readyTransactions(after: nil).count)
+        case .sync: return .sync(isSyncing: try await node.snapshot().chain?.status.sync != nil)
+        }
+    }
+
+    private func listen() async {
+        await node.followChain { signal.yield() }
+    }
+
+    private func tellOfChain() async {
+        for await _ in signals {
+            for feed in [Subject.Feed.heads, .logs, .sync] {
+                guard let delay = await tellAll(feed) else { continue }
+                // Meanwhile the others are told.
+                Task {
+                    try? await Task.sleep(for: delay)
+                    signal.yield()
+                }
+            }
+        }
+    }
+
+    private func tellOfPool() async {
+        while isFollowingPool() {
+            _ = await tellAll(.transactions)
+            try? await Task.sleep(for: Self.poolInterval)
+        }
+    }
+
+    private func isFollowingPool() -> Bool {
+        state.withLock { state in
+            guard !state.isStopped, state.book.hasTopics(of: .transactions) else {
+                state.polling = nil
+                return false
+            }
+            return true
+        }
+    }
+
+    /// Tells all that there is to tell of a feed.
+    ///
+    /// - Returns: when to look again; nil for when something has changed.
+    private func tellAll(_ feed: Subject.Feed) async -> Duration? {
+        while !Task.isCancelled, let (place, topics) = state.withLock({ $0.pending(feed) }) {
+            do throws(RPCError) {
+                let news = try await news(after: place, for: topics)
+                state.withLock { state in
+                    // Otherwise all have gone meanwhile.
+                    if state.places[feed] == place { state.places[feed] = news.place }
+                }
+                for (id, results) in news.results { tell(Notices(results, for: id), to: id) }
+                guard news.again == .zero else { return news.again }
+            } catch {
+                return Self.pause
+            }
+        }
+        return nil
+    }
+
+    private func tell(_ notices: Notices, to id: String) {
+        let subscribers = state.withLock { $0.book.topics[id].map { Array($0.subscribers.values) } ?? [] }
+        for subscriber in subscribers { subscriber.deliver(notices) }
+    }
+
+    private func news(after place: Place, for topics: [String: Topic]) async throws(RPCError) -> News {
+        switch place {
+        case .block(let trail):
+            let chain = chain
+            return try await threads.run(for: Caller()) { (_) throws(RPCError) in
+                try ChainNews.read(after: trail, for: topics, chain)
+            }
+        case .transaction(let count): return try await poolNews(after: count, for: topics)
+        case .sync(let wasSyncing):
+            let sync = try await node.snapshot().chain?.status.sync
+            var news = News(place: .sync(isSyncing: sync != nil))
+            guard wasSyncing != (sync != nil) else { return news }
+            news.results = topics.mapValues { _ in [JSON.syncing(sync).encoded] }
+            return news
+        }
+    }
+
+    private func poolNews(after count: UInt64, for topics: [String: Topic]) async throws(RPCError) -> News {
+        let ready = await node.readyTransactions(after: count)
+        var news = News(place: .transaction(ready.count))
+        guard !ready.hashes.isEmpty else { return news }
+        for (id, topic) in topics where topic.key.subject == .newPendingTransactions(isFull: false) {
+            news.results[id] = ready.hashes.map { JSON.data($0).encoded }
+        }
+        let full = topics.filter { $0.value.key.subject == .newPendingTransactions(isFull: true) }.keys
+        guard !full.isEmpty else { return news }
+        let texts = try await wholeTransactions(ready.hashes)
+        for id in full { news.results[id] = texts }
+        return news
+    }
+
+    /// The text of the transactions that are still in the pool. On a development chain they may be in a block at once, and count too.
+    func wholeTransactions(_ hashes: [Hash32]) async throws(RPCError) -> [[UInt8]] {
+        let (transactions, chain) = (await node.pooledTransactions(hashes), chain)
+        let pooled = Set(transactions.map(\.transaction.hash))
+        let mined = node.development == nil ? [] : hashes.filter { !pooled.contains($0) }
+        return try await threads.run(for: Caller()) { (_) throws(RPCError) in
+            var texts: [[UInt8]] = []
+            for hash in mined {
+                guard let (block, index) = try chain.transaction(hash) else { continue }
+                texts.append(JSON.transaction(block.transactions[index], in: nil, config: chain.config).encoded)
+            }
+            return texts
+                + transactions.map {
+                    JSON.transaction($0.transaction, in: nil, sender: $0.sender, config: chain.config).encoded
+                }
+        }
+    }
+}
+
+extension RPCContext {
+    package var subscriptions: Subscriptions { shared.object { Subscriptions(node, chain, workers) } }
+}

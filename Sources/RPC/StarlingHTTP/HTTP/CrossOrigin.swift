@@ -1,0 +1,41 @@
+package import NIOHTTP1
+
+/// Tells browsers which origins may read the responses (Fetch standard, CORS protocol): those that the operator allows.
+package struct CrossOrigin: Sendable {
+    private let allowedOrigins: [String]
+
+    package init(allowedOrigins: [String]) { self.allowedOrigins = allowedOrigins }
+
+    /// What the response to a request has beside its own headers.
+    package func headers(for request: HTTPRequest) -> HTTPHeaders {
+        var headers: HTTPHeaders = [:]
+        if let allowed = allowedOrigin(request["Origin"]) {
+            headers.add(name: "Access-Control-Allow-Origin", value: allowed)
+            if request.method == .OPTIONS {
+                headers.add(name: "Access-Control-Allow-Methods", value: "POST, GET")
+                headers.add(name: "Access-Control-Allow-Headers", value: "Content-Type")
+                headers.add(name: "Access-Control-Max-Age", value: "600")
+            }
+        }
+        // A cache must not reuse the response for another origin.
+        if !allowedOrigins.isEmpty { headers.add(name: "Vary", value: "Origin") }
+        return headers
+    }
+
+    /// The response to a WebSocket's handshake that isn't served; nil if it is. Browsers let any page open one, and say only
+    /// which origin it has (RFC 6455, section 10.2). The page of this server has the origin that the request is addressed to;
+    /// `HostCheck` has looked at that. Other programs have no origin.
+    package func refusal(of request: HTTPRequest) -> HTTPResponse? {
+        guard let origin = request["Origin"], allowedOrigin(origin) == nil else { return nil }
+        let own = request.hosts.first?.lowercased() ?? ""
+        guard !["http://", "https://"].contains(where: { $0 + own == origin.lowercased() }) else { return nil }
+        return HTTPResponse(.forbidden, text: "origin not allowed\n")
+    }
+
+    /// The value of Access-Control-Allow-Origin; nil if the origin isn't allowed.
+    private func allowedOrigin(_ origin: String?) -> String? {
+        if allowedOrigins.contains("*") { return "*" }
+        guard let origin else { return nil }
+        return allowedOrigins.contains { $0.lowercased() == origin.lowercased() } ? origin : nil
+    }
+}

@@ -1,0 +1,78 @@
+package import Logging
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import StarlingRuntime
+
+/// An open port, and the connections that were accepted there.
+package struct HTTPListener: Sendable {
+    private let channel: any Channel
+    package let connections: OpenConnections
+
+    /// The limits for clients.
+    package struct Limits: Sendable {
+        package let maxConnections: Int
+        /// For requests and responses in transit, over all connections.
+        package let maxHeldBytes: Int
+        let progress: RequestProgress.Limits
+
+        package init(maxConnections: Int, maxHeldBytes: Int, progress: RequestProgress.Limits) {
+            (self.maxConnections, self.maxHeldBytes, self.progress) = (maxConnections, maxHeldBytes, progress)
+        }
+    }
+
+    /// - Parameters:
+    ///   - onPause: called when the process has no file descriptors left.
+    ///   - onFull: called when a connection is closed for a new one.
+    package static func open(
+        host: String, port: Int, _ service: HTTPService, _ limits: Limits, _ logger: Logger,
+        onPause: @escaping @Sendable () -> Void, onFull: @escaping @Sendable () -> Void
+    ) async throws -> HTTPListener {
+        let connections = OpenConnections(
+            maxConnections: max(1, limits.maxConnections), maxHeldBytes: limits.maxHeldBytes, onFull: onFull)
+        let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .serverChannelOption(.backlog, value: 1024)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(AcceptPause(onPause: onPause))
+                }
+            }
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    let watch = RequestWatch(channel, limits: limits.progress, in: connections)
+                    try channel.pipeline.syncOperations.add(watch, HTTPConnection(channel, service, logger))
+                }
+            }
+            .bind(host: host, port: port).get()
+        return HTTPListener(channel: channel, connections: connections)
+    }
+
+    /// Returns the URL of a server.
+    package static func url(host: String, port: Int) -> String {
+        "http://" + (host.contains(":") ? "[\(host)]" : host) + ":\(port)"
+    }
+
+    package var port: Int { channel.localAddress?.port ?? 0 }
+
+    /// Closes the port, and the connections when the requests that have arrived are answered.
+    package func close() async {
+        try? await channel.close()
+        await connections.end()
+    }
+}
+
+extension ChannelPipeline.SynchronousOperations {
+    /// The handlers of one connection, in the order in which a request passes them: `ArrivalWatch`, the decoder, `watch`, NIO's
+    /// handlers for pipelined and malformed requests, `connection`.
+    fileprivate func add(_ watch: RequestWatch, _ connection: HTTPConnection) throws {
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderListSize = 80 * 1024
+        limits.maxHeaderFieldCount = 1000
+        try configureHTTPServerPipeline(withEncoderConfiguration: .init(), withDecoderLimitConfiguration: limits)
+        try addHandler(watch, position: .after(handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)))
+        try addHandler(ArrivalWatch(watch), position: .first)
+        try addHandler(connection)
+    }
+}

@@ -1,0 +1,66 @@
+import Foundation
+import NIOCore
+package import NIOHTTP1
+package import Primitives
+
+/// A request without its body.
+package struct HTTPRequest: Sendable {
+    package let method: HTTPMethod
+    /// The path of the target, without empty parts: `/health` for `//health/`.
+    package let path: String
+    /// The part of the target after the question mark.
+    package let query: String
+    /// The hosts that the request is addressed to. A valid request has exactly one (RFC 9112, section 3.2).
+    package let hosts: [String]
+    /// The address that counts as one client.
+    package let client: IPAddress
+    private let headers: HTTPHeaders
+
+    /// A target in absolute form overrides `Host`. A request of HTTP/1.0 may have no `Host`; it is addressed to the local end
+    /// of its connection.
+    ///
+    /// - Parameter local: that end.
+    init(_ head: HTTPRequestHead, from client: IPAddress, to local: SocketAddress?) {
+        var target = Substring(head.uri)
+        var hosts = head.headers["Host"]
+        if !target.hasPrefix("/"), let start = target.firstRange(of: "://")?.upperBound {
+            let end = target[start...].firstIndex { "/?#".contains($0) } ?? target.endIndex
+            if hosts.count <= 1 { hosts = [String(target[start..<end])] }
+            target = target[end...]
+        } else if hosts.isEmpty, head.version == .http1_0, let ip = local?.ipAddress {
+            hosts = [ip.contains(":") ? "[\(ip)]" : ip]
+        }
+        target = target.prefix { $0 != "#" }
+        let end = target.firstIndex(of: "?") ?? target.endIndex
+        method = head.method
+        path = "/" + target[..<end].split(separator: "/").joined(separator: "/")
+        query = String(target[end...].dropFirst())
+        headers = head.headers
+        self.hosts = hosts
+        self.client = client
+    }
+
+    /// The value of a header; those of several with this name, separated by commas (RFC 9110, section 5.3).
+    package subscript(header: String) -> String? {
+        let values = headers[header]
+        return values.isEmpty ? nil : values.joined(separator: ", ")
+    }
+
+    /// The parameters of the query, in their order.
+    package var parameters: [(name: String, value: String)] {
+        guard !query.isEmpty else { return [] }
+        return query.split(separator: "&", omittingEmptySubsequences: false).map { parameter in
+            let name = parameter.prefix { $0 != "=" }
+            let value = String(parameter.dropFirst(name.count + 1))
+            return (String(name), value.removingPercentEncoding ?? value)
+        }
+    }
+}
+
+extension HTTPRequest {
+    /// Whether the content type is one of JSON's.
+    package var isJSON: Bool {
+        let type: String? = self["Content-Type"]?.split(separator: ";").first?.lowercased().filter { $0 != " " }
+        return ["application/json", "application/json-rpc", "application/jsonrequest"].contains(type)
+    }
+}

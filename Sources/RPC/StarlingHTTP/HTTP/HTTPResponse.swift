@@ -1,0 +1,27 @@
+package import NIOCore
+package import NIOHTTP1
+
+/// A whole response. `HTTPConnection` adds what is the same for all: the length, the date, and whether the connection ends.
+package struct HTTPResponse: Sendable {
+    package let status: HTTPResponseStatus
+    package private(set) var headers: HTTPHeaders
+    package let body: ByteBuffer
+
+    package init(_ status: HTTPResponseStatus, _ headers: HTTPHeaders = [:], body: ByteBuffer = ByteBuffer()) {
+        (self.status, self.headers, self.body) = (status, headers, body)
+    }
+
+    package init(_ status: HTTPResponseStatus, text: String, type: String = "text/plain; charset=utf-8") {
+        self.init(status, ["Content-Type": type], body: ByteBuffer(string: text))
+    }
+
+    package init(_ status: HTTPResponseStatus = .ok, json: [UInt8]) {
+        self.init(status, ["Content-Type": "application/json"], body: ByteBuffer(bytes: json))
+    }
+
+    package func adding(_ more: HTTPHeaders) -> HTTPResponse {
+        var response = self
+        response.headers.add(contentsOf: more)
+        return response
+    }
+}

@@ -1,0 +1,28 @@
+import NIOCore
+import NIOWebSocket
+
+/// Notifications of one topic as text. It is made once, and all subscribers are sent the same memory.
+package struct Notices: Sendable {
+    /// For a WebSocket, each in a frame.
+    private(set) var frames = ByteBuffer()
+    /// For the Unix socket, each in a line.
+    private(set) var lines = ByteBuffer()
+
+    /// - Parameters:
+    ///   - results: the text of each notification's result.
+    ///   - id: of the subscription.
+    package init(_ results: [[UInt8]], for id: String) {
+        let head = Array(
+            #"{"jsonrpc":"2.0","method":"eth_subscription","params":{"subscription":"\#(id)","result":"#.utf8)
+        for result in results {
+            let start = lines.writerIndex
+            lines.writeBytes(head)
+            lines.writeBytes(result)
+            lines.writeStaticString("}}")
+            if let text = lines.viewBytes(at: start, length: lines.writerIndex - start) {
+                frames.writeFrame(.text, text)
+            }
+            lines.writeStaticString("\n")
+        }
+    }
+}

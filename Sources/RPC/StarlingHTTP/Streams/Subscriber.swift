@@ -1,0 +1,16 @@
+/// A connection that receives notifications.
+package struct Subscriber: Sendable {
+    /// The connection's ID.
+    package let id: UInt64
+    /// Called on any thread; returns at once.
+    package let deliver: @Sendable (Notices) -> Void
+}
+
+/// The source of the notifications that persistent connections subscribe to.
+package protocol SubscriptionSource: Sendable {
+    /// Starts the subscriptions whose IDs the client has received.
+    func begin(_ ids: [String], _ subscriber: Subscriber)
+
+    /// Ends all subscriptions of a connection.
+    func leave(_ member: UInt64)
+}

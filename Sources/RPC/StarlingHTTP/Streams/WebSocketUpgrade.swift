@@ -1,0 +1,115 @@
+package import NIOCore
+package import NIOHTTP1
+import NIOWebSocket
+package import Primitives
+
+/// Makes a WebSocket of an HTTP connection (RFC 6455, section 4.2).
+package enum WebSocketUpgrade {
+    /// Whether a request wants it.
+    package static func isWanted(by request: HTTPRequest) -> Bool {
+        request.method == .GET && request.has("websocket", in: "Upgrade")
+    }
+
+    /// The response to a request that breaks the rules; nil if it is right.
+    package static func refusal(of request: HTTPRequest) -> HTTPResponse? {
+        guard request["Sec-WebSocket-Version"] == "13" else {
+            return HTTPResponse(.upgradeRequired, text: "the WebSocket version must be 13\n")
+                .adding(["Sec-WebSocket-Version": "13"])
+        }
+        guard request.has("upgrade", in: "Connection"), request["Sec-WebSocket-Key"]?.utf8.count == 24 else {
+            return HTTPResponse(.badRequest, text: "invalid WebSocket handshake\n")
+        }
+        return nil
+    }
+
+    /// Replaces the handlers of HTTP when the whole request has arrived. `HTTPConnection` has its last turn here.
+    package static func perform(
+        _ head: HTTPRequestHead, from client: IPAddress, _ service: StreamService, _ context: ChannelHandlerContext
+    ) {
+        let channel = context.channel
+        let handshake = NIOWebSocketServerUpgrader(
+            shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
+            upgradePipelineHandler: { channel, _ in channel.eventLoop.makeSucceededVoidFuture() })
+        handshake.buildUpgradeResponse(channel: channel, upgradeRequest: head, initialResponseHeaders: [:])
+            .assumeIsolated().whenComplete { result in
+                guard let headers = try? result.get(), let watch = try? handler(RequestWatch.self, channel) else {
+                    return channel.close(promise: nil)
+                }
+                let load = StreamLoad(channel, watch.id, in: watch.connections)
+                let response = HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: headers)
+                // Only when it is flushed, the client may send frames.
+                context.write(HTTPConnection.wrapOutboundOut(.head(response)), promise: nil)
+                do {
+                    try removeHTTP(from: channel).assumeIsolated().whenSuccess {
+                        begin(channel, for: client, service, load)
+                    }
+                } catch {
+                    channel.close(promise: nil)
+                }
+            }
+    }
+
+    private static func begin(
+        _ channel: any Channel, for client: IPAddress, _ service: StreamService, _ load: StreamLoad
+    ) {
+        do {
+            let pipeline = channel.pipeline.syncOperations
+            try pipeline.addHandler(ArrivalCount(load))
+            let decoder = WebSocketFrameDecoder(maxFrameSize: min(service.maxMessageBytes, Int(UInt32.max)))
+            try pipeline.addHandler(ByteToMessageHandler(decoder))
+            try pipeline.addHandler(WebSocketConnection(maxMessageBytes: service.maxMessageBytes, load))
+            try pipeline.addHandler(CallStream(service, for: client, load))
+            channel.flush()
+            // The handlers of HTTP have held reads back.
+            channel.read()
+        } catch {
+            channel.close(promise: nil)
+        }
+    }
+
+    private static func handler<Handler: ChannelHandler>(
+        _ type: Handler.Type, _ channel: any Channel
+    ) throws -> Handler {
+        try channel.pipeline.syncOperations.handler(type: type)
+    }
+
+    /// - Returns: completed when the decoder, which takes a turn of the loop for that, is removed as the last one.
+    private static func removeHTTP(from channel: any Channel) throws -> EventLoopFuture<Void> {
+        let handlers: [any RemovableChannelHandler] = [
+            try handler(HTTPConnection.self, channel), try handler(HTTPServerProtocolErrorHandler.self, channel),
+            try handler(NIOHTTPResponseHeadersValidator.self, channel),
+            try handler(HTTPServerPipelineHandler.self, channel), try handler(RequestWatch.self, channel),
+            try handler(ArrivalWatch.self, channel), try handler(HTTPResponseEncoder.self, channel),
+        ]
+        for handler in handlers { channel.pipeline.syncOperations.removeHandler(handler, promise: nil) }
+        return channel.pipeline.syncOperations.removeHandler(
+            try handler(ByteToMessageHandler<HTTPRequestDecoder>.self, channel))
+    }
+}
+
+extension HTTPRequest {
+    /// Whether a header that is a list of words has this one, in any case.
+    fileprivate func has(_ word: String, in header: String) -> Bool {
+        let words = self[header]?.split(separator: ",") ?? []
+        return words.contains { $0.filter { $0 != " " && $0 != "\t" }.lowercased() == word }
+    }
+}
+
+/// Counts the bytes that arrive, before the decoder has a whole frame of them.
+private final class ArrivalCount: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+    typealias InboundOut = ByteBuffer
+
+    private let load: StreamLoad
+
+    init(_ load: StreamLoad) { self.load = load }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        load.arrivingBytes += unwrapInboundIn(data).readableBytes
+        context.fireChannelRead(data)
+        load.report()
+    }
+}
+
+@available(*, unavailable)
+extension ArrivalCount: Sendable {}

@@ -1,0 +1,65 @@
+package import Chain
+package import Execution
+package import Primitives
+
+/// What a client changes of the block in which its calls are executed.
+package struct BlockOverrides: Sendable {
+    package var number: UInt64?
+    package var time: UInt64?
+    package var gasLimit: UInt64?
+    package var feeRecipient: Address?
+    /// Without effect after the merge.
+    package var difficulty: UInt256?
+    package var randomness: Hash32?
+    package var baseFee: UInt256?
+    package var blobBaseFee: UInt256?
+    /// Only a simulated block has these two.
+    package var beaconRoot: Hash32?
+    package var withdrawals: [Withdrawal]?
+
+    package init() {}
+
+    package init(_ json: JSON) throws(ArgumentError) {
+        let object = try ObjectReader(json, "an object of block overrides")
+        try object.allow([
+            "number", "time", "gasLimit", "feeRecipient", "difficulty", "prevRandao", "baseFeePerGas", "blobBaseFee",
+            "beaconRoot", "withdrawals",
+        ])
+        number = try object.optionalQuantity("number")
+        time = try object.optionalQuantity("time")
+        gasLimit = try object.optionalQuantity("gasLimit")
+        feeRecipient = try object.optionalAddress("feeRecipient")
+        difficulty = try object.optionalBig("difficulty")
+        randomness = try object.optionalHash("prevRandao")
+        baseFee = try object.optionalBig("baseFeePerGas")
+        blobBaseFee = try object.optionalBig("blobBaseFee")
+        beaconRoot = try object.optionalHash("beaconRoot")
+        withdrawals = try object.optional("withdrawals") { (list) throws(ArgumentError) in
+            try list.list { (entry) throws(ArgumentError) in try Withdrawal(entry) }
+        }
+    }
+
+    /// Changes the context of a call that isn't in a simulated block.
+    package func apply(to context: inout BlockContext) throws(RPCError) {
+        for (name, isGiven) in [("beaconRoot", beaconRoot != nil), ("withdrawals", withdrawals != nil)] where isGiven {
+            throw .failed("block override \"\(name)\" is not supported for this RPC method")
+        }
+        if let number { context.number = number }
+        if let time { context.timestamp = time }
+        if let gasLimit { context.gasLimit = gasLimit }
+        if let feeRecipient { context.author = feeRecipient }
+        if let difficulty { context.difficulty = difficulty }
+        if let randomness { context.randomness = randomness }
+        if let baseFee { context.baseFee = baseFee }
+    }
+}
+
+extension Withdrawal {
+    /// Reads `WithdrawalV1`.
+    package init(_ json: JSON) throws(ArgumentError) {
+        let fields = try ObjectReader(json, "a withdrawal")
+        self.init(
+            index: try fields.quantity("index"), validatorIndex: try fields.quantity("validatorIndex"),
+            address: try fields.address("address"), amount: try fields.quantity("amount"))
+    }
+}

@@ -1,0 +1,107 @@
+package import Primitives
+
+/// Reads the members of an object by name. An error says which member is wrong.
+package struct ObjectReader {
+    private let json: JSON
+
+    /// - Parameter what: what is expected, for the error if it isn't an object.
+    package init(_ json: JSON, _ what: String) throws(ArgumentError) {
+        guard case .object = json else { throw .wrongKind(what) }
+        self.json = json
+    }
+
+    /// As the other one; null is an object without members.
+    package init(_ json: JSON, orEmpty what: String) throws(ArgumentError) {
+        try self.init(json == .null ? .object([]) : json, what)
+    }
+
+    /// The names of the members, in their order.
+    package var names: [String] {
+        if case .object(let members) = json { members.map(\.name) } else { [] }
+    }
+
+    /// Refuses members that aren't known, for objects in which a wrong name would change the result.
+    package func allow(_ known: Set<String>) throws(ArgumentError) {
+        if let unknown = names.first(where: { !known.contains($0) }) {
+            throw ArgumentError("unknown field '\(unknown)'")
+        }
+    }
+
+    /// Reads a member; nil if it is missing or null.
+    package func optional<Value>(
+        _ name: String, _ read: (JSON) throws(ArgumentError) -> Value
+    ) throws(ArgumentError) -> Value? {
+        guard let value = json[name], value != .null else { return nil }
+        do throws(ArgumentError) {
+            return try read(value)
+        } catch {
+            throw ArgumentError("\(name): \(error.description)")
+        }
+    }
+
+    /// Reads a member that must be there.
+    package func member<Value>(
+        _ name: String, _ read: (JSON) throws(ArgumentError) -> Value
+    ) throws(ArgumentError) -> Value {
+        guard let value = try optional(name, read) else { throw ArgumentError("missing required field '\(name)'") }
+        return value
+    }
+
+    package func quantity(_ name: String) throws(ArgumentError) -> UInt64 {
+        try member(name) { (value) throws(ArgumentError) in try value.quantity() }
+    }
+
+    package func optionalQuantity(_ name: String) throws(ArgumentError) -> UInt64? {
+        try optional(name) { (value) throws(ArgumentError) in try value.quantity() }
+    }
+
+    package func big(_ name: String) throws(ArgumentError) -> UInt256 {
+        try member(name) { (value) throws(ArgumentError) in try value.bigQuantity() }
+    }
+
+    package func optionalBig(_ name: String) throws(ArgumentError) -> UInt256? {
+        try optional(name) { (value) throws(ArgumentError) in try value.bigQuantity() }
+    }
+
+    package func flag(_ name: String) throws(ArgumentError) -> Bool {
+        try optional(name) { (value) throws(ArgumentError) in try value.flag() } ?? false
+    }
+
+    package func hash(_ name: String) throws(ArgumentError) -> Hash32 {
+        try member(name) { (value) throws(ArgumentError) in try value.fixedBytes("common.Hash") }
+    }
+
+    package func optionalHash(_ name: String) throws(ArgumentError) -> Hash32? {
+        try optional(name) { (value) throws(ArgumentError) in try value.fixedBytes("common.Hash") }
+    }
+
+    package func address(_ name: String) throws(ArgumentError) -> Address {
+        try member(name) { (value) throws(ArgumentError) in try value.fixedBytes("common.Address") }
+    }
+
+    package func optionalAddress(_ name: String) throws(ArgumentError) -> Address? {
+        try optional(name) { (value) throws(ArgumentError) in try value.fixedBytes("common.Address") }
+    }
+
+    package func bytes(_ name: String) throws(ArgumentError) -> [UInt8] {
+        try member(name) { (value) throws(ArgumentError) in try value.bytes() }
+    }
+
+    package func optionalBytes(_ name: String) throws(ArgumentError) -> [UInt8]? {
+        try optional(name) { (value) throws(ArgumentError) in try value.bytes() }
+    }
+}
+
+extension JSON {
+    /// The elements of an array, each read by `read`.
+    package func list<Value>(_ read: (JSON) throws(ArgumentError) -> Value) throws(ArgumentError) -> [Value] {
+        guard case .array(let elements) = self else { throw .wrongKind("an array") }
+        var values: [Value] = []
+        for element in elements { values.append(try read(element)) }
+        return values
+    }
+
+    package func hashes() throws(ArgumentError) -> [Hash32] {
+        try list { (value) throws(ArgumentError) in try value.fixedBytes("common.Hash") }
+    }
+}

@@ -1,0 +1,85 @@
+import Applications
+import Chain
+package import EthNode
+import Execution
+package import NodeCore
+import Primitives
+package import SansIO
+package import StarlingHTTP
+import Sync
+
+/// What the built-in methods work with: the node, and threads for each kind of work.
+package struct RPCContext: Sendable {
+    package let node: any NodeAccess
+    package let workers: Workers
+    package let now: @Sendable () -> Instant
+    /// The enabled methods.
+    package var methods: [RPCMethod]
+    package let options: RPCOptions
+    /// Whether this is the Engine API's server, whose clients are authenticated.
+    let isEnginePort: Bool
+    /// Who makes the call.
+    package var caller = Caller()
+    /// What the call belongs to on a connection that stays open; nil for HTTP.
+    package var stream: StreamCall?
+    package let chain: ChainReader
+    package let syncStart = SyncStart()
+    package let shared: ServerState = ServerState()
+
+    package init(
+        node: any NodeAccess, workers: Workers, now: @escaping @Sendable () -> Instant, methods: [RPCMethod],
+        options: RPCOptions = RPCOptions(), isEnginePort: Bool = false
+    ) {
+        (self.node, self.workers, self.now, self.methods) = (node, workers, now, methods)
+        (self.options, self.isEnginePort) = (options, isEnginePort)
+        chain = ChainReader(
+            store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
+            author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
+    }
+
+    /// The node and its chain at this moment.
+    package func snapshot() async throws(RPCError) -> (node: NodeSnapshot, chain: ChainSnapshot) {
+        let node = try await node.snapshot()
+        guard let chain = node.chain else { throw .internalError("the node has no chain") }
+        syncStart.note(chain.status.sync?.current)
+        return (node, chain)
+    }
+
+    /// How long a call waits for the state after a new block. Without an executor it comes a moment after the block, and clients
+    /// ask for it at once.
+    private static let stateDelay = Duration.seconds(2)
+
+    /// Runs `body` on a thread for this kind of work: never on an event loop or on a thread of the tasks' pool, which it would
+    /// block.
+    package func read<Value: Sendable>(
+        _ work: Work = .lookup, _ body: @escaping @Sendable (ChainReader) throws(RPCError) -> Value
+    ) async throws(RPCError) -> Value {
+        let chain = chain
+        return try await withState { () async throws(RPCError) in
+            try await workers[work].run(for: caller) { (_) throws(RPCError) in try body(chain) }
+        }
+    }
+
+    /// Runs `body` again while the state of a new block is on its way.
+    package func withState<Value>(_ body: () async throws(RPCError) -> Value) async throws(RPCError) -> Value {
+        let end = ContinuousClock.now + Self.stateDelay
+        while true {
+            do throws(RPCError) {
+                return try await body()
+            } catch {
+                guard error.isPassing, ContinuousClock.now < end, !Task.isCancelled else { throw error }
+            }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+    }
+
+    /// Runs `body` to its end, even if the client hangs up meanwhile: half of a decision is worse than one without a reader.
+    package func decide<Value: Sendable>(
+        _ body: @escaping @Sendable () async throws(RPCError) -> Value
+    ) async throws(RPCError) -> Value {
+        let task = Task { () async -> Result<Value, RPCError> in
+            do throws(RPCError) { return .success(try await body()) } catch { return .failure(error) }
+        }
+        return try await task.value.get()
+    }
+}

@@ -1,0 +1,95 @@
+/// What a client gets instead of a result (JSON-RPC 2.0, section 5.1). Texts that wallets look for are go-ethereum's.
+public struct RPCError: Error, Hashable, Sendable {
+    /// -32768 to -32000 are reserved for the errors that JSON-RPC and Ethereum define.
+    public var code: Int
+    /// One sentence for people.
+    public var message: String
+    /// More about the error, for programs, such as what a contract has returned; nil for most.
+    public var data: [UInt8]?
+    /// Whether the same call may succeed a moment later.
+    var isPassing = false
+    /// The range of stored blocks, which is sent as `data` because clients match the message exactly.
+    var storedBlocks: ClosedRange<UInt64>?
+
+    /// An error with a code of the method's own.
+    public init(code: Int, message: String) {
+        self.code = code
+        self.message = message
+    }
+
+    /// The body is not JSON.
+    static let parseError = RPCError(code: -32700, message: "parse error")
+
+    /// JSON, but not a request.
+    static func invalidRequest(_ why: String) -> RPCError { RPCError(code: -32600, message: why) }
+
+    static func unknownMethod(_ name: String) -> RPCError {
+        RPCError(code: -32601, message: "the method \(name) does not exist/is not available")
+    }
+
+    /// Only development chains have the method.
+    package static func developmentMethod(_ name: String) -> RPCError {
+        var error: RPCError = unknownMethod(name)
+        error.message += ": it is only available on development chains (starling dev)"
+        return error
+    }
+
+    /// The node has the method, but it isn't enabled.
+    package static func disabledMethod(_ name: String) -> RPCError {
+        var error = unknownMethod(name)
+        error.message += ": to enable it, add \(name.prefix { $0 != "_" }) to --http.api"
+        return error
+    }
+
+    /// Error -32602: the parameters aren't what the method expects.
+    public static func invalidParameters(_ why: String) -> RPCError { RPCError(code: -32602, message: why) }
+
+    package static func invalidArgument(_ index: Int, _ why: String) -> RPCError {
+        invalidParameters("invalid argument \(index): \(why)")
+    }
+
+    /// Error -32603: the node itself has failed, for example its disk.
+    public static func internalError(_ why: String) -> RPCError { RPCError(code: -32603, message: why) }
+
+    /// Error -32000: the request is valid and can't be fulfilled.
+    public static func failed(_ why: String) -> RPCError { RPCError(code: -32000, message: why) }
+
+    /// The responses to a batch are larger than `RPCOptions.maxResponseBytes`.
+    package static let responseTooLarge = RPCError(code: -32003, message: "response too large")
+
+    /// The time for the call is over; the words are go-ethereum's.
+    static let timedOut = RPCError(code: -32002, message: "request timed out")
+
+    /// Too many calls wait (EIP-1474, "limit exceeded").
+    static let busy = RPCError(
+        code: -32005, message: "limit exceeded: too many calls are queued, try again later")
+
+    /// The server ends, or the client has hung up.
+    package static let stopping = internalError("the server is stopping")
+
+    /// The node has dropped the block's body and receipts (EIP-4444).
+    ///
+    /// - Parameter stored: the blocks whose history is complete; nil if there are none, or if they don't explain the error.
+    static func prunedHistory(stored: ClosedRange<UInt64>?) -> RPCError {
+        var error: RPCError = RPCError(code: 4444, message: "pruned history unavailable")
+        error.storedBlocks = stored
+        return error
+    }
+
+    /// What is asked for doesn't exist (EIP-1474, "resource not found").
+    package static func notFound(_ why: String) -> RPCError { RPCError(code: -32001, message: why) }
+
+    /// There is no block for a tag (ethereum/execution-apis, "unknown block").
+    static func unknownBlock(_ tag: String) -> RPCError { RPCError(code: -39001, message: "\(tag) block not found") }
+
+    package var json: JSON {
+        if let storedBlocks {
+            let range: JSON = [
+                "oldestBlock": .quantity(storedBlocks.lowerBound), "newestBlock": .quantity(storedBlocks.upperBound),
+            ]
+            return ["code": .number(String(code)), "message": .string(message), "data": range]
+        }
+        guard let data else { return ["code": .number(String(code)), "message": .string(message)] }
+        return ["code": .number(String(code)), "message": .string(message), "data": .data(data)]
+    }
+}

@@ -1,0 +1,102 @@
+/// A method of the JSON-RPC server: its name, its parameters, a sentence for the reference, and what computes the
+/// result.
+///
+/// A program adds methods of its own to an ``RPCServer``. They are dispatched, limited and enabled like the built-in
+/// ones:
+///
+///     let height = RPCMethod("toy_height", "The height that is being decided.") { _ in
+///         .quantity(try await service.ask(RoundRobin.self) { .height($0) })
+///     }
+///     let server = RPCServer(access: try await RunningNode(service), methods: [height])
+public struct RPCMethod: Sendable {
+    /// Namespace and name, for example `eth_getBalance`.
+    public let name: String
+    /// The names of the parameters in order; an optional one ends with `?`.
+    public let parameters: [String]
+    /// One sentence.
+    public let summary: String
+    /// Whether a call changes what the node does, beyond adding a transaction. Such a method is only enabled if its
+    /// namespace is in ``RPCOptions/namespaces``.
+    public let changesNode: Bool
+    package let body: Body
+
+    /// How a method computes its result.
+    package enum Body: Sendable {
+        /// From the chain on disk, on a thread for this kind of work.
+        case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON)
+        /// From the running node, or from both.
+        case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
+        /// As the text of a large value, which is written on the thread that has read it.
+        case write(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
+        /// For several calls that follow each other in a batch at once, with a result for each. Results and errors are short.
+        case together(Together)
+    }
+
+    package typealias Together = @Sendable (RPCContext, [RPCArguments]) async -> [Result<JSON, RPCError>]
+
+    /// A method of a program's own.
+    ///
+    /// - Parameters:
+    ///   - name: namespace, underscore, name, as in `toy_height`. The namespace is what ``RPCOptions/namespaces``
+    ///     enables.
+    ///   - summary: one sentence for the reference.
+    ///   - parameters: the names of the parameters in order. Optional ones end with `?` and come last. A call with
+    ///     fewer or more parameters is refused before `handler` is called.
+    ///   - changesNode: whether a call changes what the node does.
+    ///   - handler: computes the result; any number of calls run at once. An `RPCError` that it throws is the client's
+    ///     answer. Any other error becomes an `RPCError` with code -32000 and the error's description.
+    public init(
+        _ name: String, _ summary: String, parameters: [String] = [], changesNode: Bool = false,
+        handler: @escaping @Sendable (RPCArguments) async throws -> JSON
+    ) {
+        self.init(name, parameters, summary, changesNode: changesNode) { (_, arguments) async throws(RPCError) in
+            do {
+                return try await handler(arguments)
+            } catch let error as RPCError {
+                throw error
+            } catch {
+                throw .failed("\(error)")
+            }
+        }
+    }
+
+    package init(
+        _ name: String, _ parameters: [String] = [], _ summary: String, work: Work = .lookup,
+        read: @escaping @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON
+    ) {
+        self.init(name, parameters, summary, changesNode: false, .read(work, read))
+    }
+
+    package init(
+        _ name: String, _ parameters: [String] = [], _ summary: String, changesNode: Bool = false,
+        ask: @escaping @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON
+    ) {
+        self.init(name, parameters, summary, changesNode: changesNode, .ask(ask))
+    }
+
+    package init(_ name: String, _ parameters: [String], _ summary: String, changesNode: Bool = false, _ body: Body) {
+        self.name = name
+        self.parameters = parameters
+        self.summary = summary
+        self.changesNode = changesNode
+        self.body = body
+    }
+
+    /// The part of the name before the underscore.
+    public var namespace: Substring { name.prefix { $0 != "_" } }
+
+    /// The number of parameters that aren't optional.
+    var requiredCount: Int { parameters.prefix { !$0.hasSuffix("?") }.count }
+
+    /// - Returns: the text of the result.
+    package func call(_ parameters: [JSON], _ context: RPCContext) async throws(RPCError) -> [UInt8] {
+        let arguments = try RPCArguments(parameters, of: self)
+        switch body {
+        case .read(let work, let body):
+            return try await context.read(work) { (chain) throws(RPCError) in try body(chain, arguments).encoded }
+        case .ask(let body): return try await body(context, arguments).encoded
+        case .write(let body): return try await body(context, arguments)
+        case .together(let body): return try await body(context, [arguments])[0].get().encoded
+        }
+    }
+}

@@ -1,0 +1,76 @@
+import Files
+package import StarlingHTTP
+
+/// What an RPC server enables, and its limits for clients.
+public struct RPCOptions: Sendable {
+    /// The enabled namespaces, each with all of its methods.
+    ///
+    /// Nil for the default: if the server listens on a loopback address, all methods that don't change the node;
+    /// otherwise those of ``RPCMethod/openNamespaces``.
+    public var namespaces: [String]?
+    /// Host names that requests may be addressed to; `*` allows all. Addresses are always allowed.
+    ///
+    /// This keeps out web pages whose host name resolves to this machine (DNS rebinding).
+    public var allowedHosts = ["localhost"]
+    /// Allowed CORS origins, for example `https://example.org`; `*` allows all.
+    public var allowedOrigins: [String] = []
+    /// Whether `GET /metrics` is answered.
+    public var servesMetrics = false
+    /// Maximum size of a request's body in bytes.
+    public var maxBodyBytes = 5 * 1024 * 1024
+    /// Maximum number of calls in a batch.
+    public var maxBatchCount = 1000
+    /// Maximum size of the responses to a batch in bytes. The last response may exceed it; the calls after that one get
+    /// an error.
+    public var maxResponseBytes = 25_000_000
+    /// Maximum number of open connections. When a client connects beyond it, the connection that has been idle or
+    /// without a whole request for longest is closed, among those of the address with the most connections.
+    ///
+    /// By default 1,024, or a quarter of the process's limit of file descriptors if that is less: peers and the
+    /// database need the others.
+    public var maxConnections = max(1, min(1024, FileDescriptors.limit / 4))
+    /// Maximum memory for requests that aren't answered yet and responses that aren't received yet, over all
+    /// connections, in bytes. At least the sum of `maxBodyBytes` and `maxResponseBytes`.
+    public var maxHeldBytes = 128 * 1024 * 1024
+    /// Maximum time without a request, after which a connection is closed.
+    public var idleTimeout = Duration.seconds(120)
+    /// Maximum time from the first byte of a request to the end of its head.
+    public var headTimeout = Duration.seconds(5)
+    /// Maximum time from the end of a request's head to the end of its body.
+    public var bodyTimeout = Duration.seconds(10)
+    /// Time that a client has to receive a response, beside the time that `minResponseRate` adds for its size.
+    public var responseTimeout = Duration.seconds(10)
+    /// Minimum rate in bytes per second at which a client must receive a response.
+    public var minResponseRate = 64 * 1024
+    /// Maximum size of what a subscriber hasn't received when there is more to tell, in bytes. A slower reader loses its connection.
+    package var maxBacklogBytes = 4 << 20
+    /// Maximum gas of a call of eth_call and its like, which nobody pays for; 0 for no limit.
+    package var gasCap: UInt64 = 50_000_000
+    /// Maximum time that the node's own EVM works on a call; zero for no limit.
+    package var callTime = Duration.seconds(5)
+    /// The threads and the time for each kind of work.
+    package var work = WorkLimits()
+    /// Number of threads for calls that read little. Searches and calls of contracts have threads of their own.
+    public var workerThreads: Int {
+        get { work.lookups.threads }
+        set { work.lookups.threads = newValue }
+    }
+
+    /// The defaults.
+    public init() {}
+
+    /// The limits of work, with time for the longest call that `callTime` allows.
+    package var workLimits: WorkLimits {
+        var limits = work
+        limits.contracts.time = max(limits.contracts.time, callTime > .zero ? callTime * 2 : .seconds(86_400))
+        return limits
+    }
+
+    /// The limits of the HTTP server.
+    package var httpLimits: HTTPListener.Limits {
+        let progress: RequestProgress.Limits = RequestProgress.Limits(
+            idle: idleTimeout, head: headTimeout, body: bodyTimeout, writing: responseTimeout,
+            bytesPerSecond: max(1, minResponseRate))
+        return HTTPListener.Limits(maxConnections: maxConnections, maxHeldBytes: maxHeldBytes, progress: progress)
+    }
+}

@@ -1,0 +1,15 @@
+import StarlingHTTP
+
+extension StreamEnd {
+    /// The error response that tells a client why its connection ends; nil if the server is stopping.
+    package var response: [UInt8]? {
+        let error: RPCError? =
+            switch self {
+            case .stopping: nil
+            case .broken: .parseError
+            case .messageTooLarge: .invalidRequest(text)
+            case .slowReader: RPCError(code: -32005, message: "limit exceeded: \(text)")
+            }
+        return error.map { Dispatcher.failure($0, id: .null).encoded }
+    }
+}

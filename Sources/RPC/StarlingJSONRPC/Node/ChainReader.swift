@@ -1,0 +1,220 @@
+package import Applications
+package import Chain
+package import Execution
+import KeyValue
+package import Primitives
+package import Storage
+
+/// Reads the chain on disk for the methods. Each call may block, so all belong on a worker thread.
+package struct ChainReader: Sendable {
+    package let store: ChainStore
+    package let config: ChainConfig
+    /// Whether blocks are executed, so that there is a state.
+    package let isExecuted: Bool
+    /// The account that has the fees of a block.
+    package let author: @Sendable (Header) -> Address
+    /// Nil if the chain has none.
+    package var applications: ApplicationExecutor?
+
+    /// - Throws: an internal error if the store fails.
+    package func load<Value>(_ body: () throws(StorageError) -> Value) throws(RPCError) -> Value {
+        do throws(StorageError) {
+            return try body()
+        } catch {
+            throw .internalError("\(error)")
+        }
+    }
+
+    package func head() throws(RPCError) -> ChainHead {
+        guard let head = try load({ () throws(StorageError) in try store.head() }) else {
+            throw .internalError("the database holds no chain")
+        }
+        return head
+    }
+
+    /// The hash of the block that a client asks for; nil if there is none.
+    ///
+    /// - Throws: for `safe` and `finalized`, if the consensus has declared no block so, as go-ethereum does.
+    package func hash(_ selector: BlockSelector) throws(RPCError) -> Hash32? {
+        switch selector {
+        case .latest, .pending: return try head().hash
+        // The first block that is there as a whole, as in go-ethereum.
+        case .earliest:
+            let number: UInt64 = min(try firstCompleteBlock(), try head().number)
+            return try load { () throws(StorageError) in try store.canonicalHash(number) }
+        case .number(let number): return try load { () throws(StorageError) in try store.canonicalHash(number) }
+        case .safe: return try newest(.safe)
+        case .finalized: return try newest(.finalized)
+        case .hash(let hash, let mustBeCanonical):
+            if mustBeCanonical, try load({ () throws(StorageError) in try store.contains(hash) }) {
+                guard try load({ () throws(StorageError) in try store.isCanonical(hash) }) else {
+                    throw .failed("hash is not currently canonical")
+                }
+            }
+            return hash
+        }
+    }
+
+    private func firstCompleteBlock() throws(RPCError) -> UInt64 {
+        try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
+    }
+
+    private func checkStored(_ number: UInt64) throws(RPCError) {
+        let first: UInt64 = try firstCompleteBlock()
+        guard number < first else { return }
+        let head: UInt64 = try head().number
+        throw .prunedHistory(stored: first <= head ? first...head : nil)
+    }
+
+    private func newest(_ finality: Finality) throws(RPCError) -> Hash32 {
+        guard let head = try load({ () throws(StorageError) in try store.newest(finality) }) else {
+            throw .unknownBlock(finality.rawValue)
+        }
+        return head.hash
+    }
+
+    /// The block that a client names; nil if it is unknown.
+    ///
+    /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
+    package func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
+        guard let hash = try hash(selector),
+            let header = try load({ () throws(StorageError) in try store.header(hash) })
+        else { return nil }
+        guard let body = try load({ () throws(StorageError) in try store.body(hash) }) else {
+            try checkStored(header.number)
+            throw .failed("header found, but block body is missing")
+        }
+        return Block(header: header, body: body)
+    }
+
+    /// The header that a client asks for.
+    ///
+    /// - Throws: go-ethereum's errors if it is unknown.
+    package func header(_ selector: BlockSelector) throws(RPCError) -> Header {
+        guard let hash = try hash(selector) else { throw .failed("header not found") }
+        guard let header = try load({ () throws(StorageError) in try store.header(hash) }) else {
+            if case .hash = selector { throw .failed("header for hash not found") }
+            throw .failed("header not found")
+        }
+        return header
+    }
+
+    /// The header that a client asks for; nil if it is unknown.
+    package func knownHeader(_ selector: BlockSelector) throws(RPCError) -> Header? {
+        guard let hash = try hash(selector) else { return nil }
+        return try load { () throws(StorageError) in try store.header(hash) }
+    }
+
+    /// The encoded access list of a block.
+    ///
+    /// - Throws: if the block has none, or if it was dropped.
+    package func accessList(of header: Header) throws(RPCError) -> [UInt8] {
+        guard header.blockAccessListHash != nil else {
+            throw .notFound("block \(header.number) has no access list, because it is before Amsterdam")
+        }
+        guard let list = try load({ () throws(StorageError) in try store.encodedAccessList(header.hash) }) else {
+            try checkStored(header.number)
+            // Backfill doesn't download access lists.
+            throw .prunedHistory(stored: nil)
+        }
+        return list
+    }
+
+    package func totalDifficulty(_ hash: Hash32) throws(RPCError) -> UInt256? {
+        try load { () throws(StorageError) in try store.totalDifficulty(hash) }
+    }
+
+    /// The receipts of a block.
+    ///
+    /// - Throws: an internal error if the store doesn't have them.
+    package func receipts(of block: Block) throws(RPCError) -> [Receipt] {
+        guard let receipts = try load({ () throws(StorageError) in try store.receipts(block.hash) }),
+            receipts.count == block.transactions.count
+        else {
+            // The genesis block is stored without receipts.
+            if block.transactions.isEmpty { return [] }
+            try checkStored(block.number)
+            throw .failed("the receipts of block \(block.number) are not in the database yet")
+        }
+        return receipts
+    }
+
+    /// A transaction of the canonical chain with its block; nil if it isn't there.
+    package func transaction(_ hash: Hash32) throws(RPCError) -> (block: Block, index: Int)? {
+        guard let location = try load({ () throws(StorageError) in try store.transactionLocation(hash) }),
+            let block = try load({ () throws(StorageError) in try store.block(location.blockHash) }),
+            // After a reorganisation between the two reads, another transaction may be there.
+            block.transactions.indices.contains(location.index), block.transactions[location.index].hash == hash
+        else { return nil }
+        return (block, location.index)
+    }
+
+    /// Reads the state after the block that a client asks for.
+    package func state<Value>(
+        at selector: BlockSelector, _ body: (inout WorldState) throws(ExecutionError) -> Value
+    ) throws(RPCError) -> Value {
+        var state = try state(after: try header(selector))
+        do throws(ExecutionError) { return try body(&state) } catch { throw .failed(error.description) }
+    }
+
+    /// The state after a block, to be read or changed.
+    ///
+    /// - Throws: which blocks have a state if this one's isn't kept.
+    package func state(after header: Header) throws(RPCError) -> WorldState {
+        do throws(ExecutionError) {
+            return try WorldState(after: header.hash, in: store)
+        } catch .stateNotKept {
+            throw try stateNotKept(header)
+        } catch {
+            throw .failed(error.description)
+        }
+    }
+
+    /// Reads the tables of the state after the block that a client asks for.
+    package func reader<Value>(
+        at selector: BlockSelector, _ body: (StateReader) throws(StateError) -> Value
+    ) throws(RPCError) -> Value {
+        let header = try header(selector)
+        do throws(StateError) {
+            return try body(try store.state(after: header.hash))
+        } catch .notKept {
+            throw try stateNotKept(header)
+        } catch {
+            throw .internalError(error.description)
+        }
+    }
+
+    /// go-ethereum's words, which clients look for, and what this node can do instead.
+    package func stateNotKept(_ header: Header) throws(RPCError) -> RPCError {
+        guard let head = try load({ () throws(StorageError) in try store.stateHead() }) else {
+            return .failed(
+                isExecuted ? "this node has no state yet: it is still being loaded" : "\(ExecutionError.notExecuting)")
+        }
+        let missing = "historical state \(header.stateRoot.hex) is not available: this node has the state"
+        guard header.number > head.block.number else {
+            let option = header.number < head.rowsFrom ? " (--state-history keeps more)" : ""
+            return .failed(
+                "\(missing) from block \(head.rowsFrom) on\(option), and proofs from block \(head.triesFrom) on")
+        }
+        // Without an executor, the state follows the chain by access lists.
+        let next = try load { () throws(StorageError) in try store.header(number: head.block.number + 1) }
+        let isFollowing = isExecuted || next?.blockAccessListHash != nil
+        let number = head.block.number
+        let kept = head.rowsFrom == number ? "block \(number)" : "blocks \(head.rowsFrom) to \(number)"
+        var error = RPCError.failed(
+            "\(missing) of \(kept), and "
+                + (isFollowing
+                    ? "is catching up to block \(header.number)" : "stores later blocks without executing them"))
+        error.isPassing = isFollowing && header.number == head.block.number + 1
+        return error
+    }
+
+    /// Whether this node has executed a block, and not only stored it.
+    package func hasExecuted(_ hash: Hash32) throws(RPCError) -> Bool {
+        isExecuted ? try load { () throws(StorageError) in try store.hasReachedState(after: hash) } : false
+    }
+
+    package func account(_ address: Address, at selector: BlockSelector) throws(RPCError) -> Account {
+        try state(at: selector) { (state) throws(ExecutionError) in try state.account(address) ?? Account() }
+    }
+}

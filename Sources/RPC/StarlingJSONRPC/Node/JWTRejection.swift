@@ -1,0 +1,9 @@
+/// Why the Engine API refuses a request. The descriptions are go-ethereum's.
+package enum JWTRejection: String, Error {
+    case missingToken = "missing token"
+    case invalidToken = "invalid token"
+    case expired = "token is expired"
+    case missingIssuedAt = "missing issued-at"
+    case stale = "stale token"
+    case future = "future token"
+}

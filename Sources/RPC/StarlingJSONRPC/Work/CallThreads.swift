@@ -1,0 +1,183 @@
+import NIOPosix
+package import Primitives
+import Synchronization
+
+/// Who makes a call, and what it holds in memory while it waits.
+package struct Caller: Sendable {
+    /// The address that counts as one client.
+    package var client: IPAddress
+    /// The size of the request, in bytes.
+    package var bytes: Int
+
+    /// What a call takes beside its request, roughly: its task, and its place in the queue.
+    static let overhead = 4096
+
+    package init(client: IPAddress = .unspecified, bytes: Int = 0) { (self.client, self.bytes) = (client, bytes) }
+}
+
+/// The threads for one kind of work. A call gets a result within its time, or an error: when too many wait, when its time is over,
+/// and at once when its client has hung up.
+package final class CallThreads: Sendable {
+    private typealias Ticket = CallQueue<Job>.Ticket
+
+    private struct Job: Sendable {
+        let deadline: ContinuousClock.Instant
+        let run: @Sendable () -> Void
+        let refuse: @Sendable (RPCError) -> Void
+    }
+
+    private struct State {
+        var queue: CallQueue<Job>
+        /// The calls without a result.
+        var open: [UInt64: (ticket: Ticket, job: Job)] = [:]
+        var nextID: UInt64 = 0
+        /// Started with the first call.
+        var pool: NIOThreadPool?
+        var isWatching = false
+        var isStopped = false
+
+        mutating func startedPool() -> NIOThreadPool {
+            if let pool { return pool }
+            let pool = NIOThreadPool(numberOfThreads: queue.threads)
+            pool.start()
+            self.pool = pool
+            return pool
+        }
+    }
+
+    private let time: Duration
+    /// Whether the threads compute only when nobody else in the node wants to.
+    private let isPolite: Bool
+    private let state: Mutex<State>
+
+    package init(_ share: WorkLimits.Share, maxWaitingBytes: Int, isPolite: Bool = false) {
+        (time, self.isPolite) = (share.time, isPolite)
+        state = Mutex(State(queue: CallQueue(threads: share.threads, maxBytes: maxWaitingBytes)))
+    }
+
+    /// When the time of a call is over that begins now.
+    var deadline: ContinuousClock.Instant { .now + time }
+
+    /// Runs `body` on a thread, and waits for its result.
+    ///
+    /// - Parameters:
+    ///   - contract: the contract that is called, if that decides how long it takes.
+    ///   - heldBytes: what the call holds in memory beside its request.
+    ///   - deadline: the end of its time, if it has begun before.
+    ///   - body: gets a function that says whether nobody waits for the result any more.
+    package func run<Value: Sendable>(
+        for caller: Caller, contract: Address? = nil, holding heldBytes: Int = 0,
+        until deadline: ContinuousClock.Instant? = nil,
+        _ body: @escaping @Sendable (_ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> Value
+    ) async throws(RPCError) -> Value {
+        let result = FirstResult<Value>()
+        let job = Job(deadline: deadline ?? self.deadline) {
+            guard !result.isGiven else { return }
+            do throws(RPCError) {
+                result.give(.success(try body { result.isGiven }))
+            } catch {
+                result.give(.failure(error))
+            }
+        } refuse: {
+            result.give(.failure($0))
+        }
+        let id = state.withLock { state in
+            state.nextID += 1
+            return state.nextID
+        }
+        let ticket = Ticket(
+            id: id, client: caller.client, contract: contract, bytes: Caller.overhead + caller.bytes + heldBytes)
+        return try await withTaskCancellationHandler {
+            enter(ticket, job)
+            // Its client may have hung up before it was in the queue.
+            if result.isGiven { leave(ticket) }
+            return await result.value
+        } onCancel: {
+            result.give(.failure(.stopping))
+            leave(ticket)
+        }.get()
+    }
+
+    /// Refuses the calls that wait, and returns when no thread works any more.
+    package func stop() async {
+        let (pool, open) = state.withLock { state in
+            defer { state.open = [:] }
+            state.isStopped = true
+            return (state.pool, state.open.values.map(\.job))
+        }
+        for job in open { job.refuse(.stopping) }
+        try? await pool?.shutdownGracefully()
+    }
+
+    private func enter(_ ticket: Ticket, _ job: Job) {
+        let (pool, starting, refused, mustWatch) = state.withLock { state in
+            guard !state.isStopped else {
+                return (NIOThreadPool?.none, [(Ticket, Job)](), [(job, RPCError.stopping)], false)
+            }
+            state.open[ticket.id] = (ticket, job)
+            state.queue.add(ticket, job)
+            var starting: [(Ticket, Job)] = []
+            while let next = state.queue.next() { starting.append((next.ticket, next.job)) }
+            var refused: [(Job, RPCError)] = []
+            while let excess = state.queue.removeExcess() {
+                state.open[excess.ticket.id] = nil
+                refused.append((excess.job, .busy))
+            }
+            defer { state.isWatching = true }
+            return (state.startedPool(), starting, refused, !state.isWatching)
+        }
+        for (job, error) in refused { job.refuse(error) }
+        for (ticket, job) in starting { start(ticket, job, on: pool) }
+        if mustWatch { Task { await watch() } }
+    }
+
+    private func start(_ ticket: Ticket, _ job: Job, on pool: NIOThreadPool?) {
+        pool?.submit { [isPolite] activity in
+            if case .cancelled = activity { return job.refuse(.stopping) }
+            if isPolite { ThreadPriority.lower() }
+            var next = Optional((ticket: ticket, job: job))
+            while let current = next {
+                current.job.run()
+                next = self.finished(current.ticket)
+            }
+        }
+    }
+
+    /// - Returns: the next call for the thread.
+    private func finished(_ ticket: Ticket) -> (ticket: Ticket, job: Job)? {
+        state.withLock { state in
+            state.open[ticket.id] = nil
+            state.queue.finished(ticket)
+            return state.isStopped ? nil : state.queue.next()
+        }
+    }
+
+    private func leave(_ ticket: Ticket) {
+        state.withLock { state in
+            state.open[ticket.id] = nil
+            state.queue.remove(ticket)
+        }
+    }
+
+    /// Looks for calls whose time is over, as long as there are any calls.
+    private func watch() async {
+        let interval = min(.milliseconds(250), time / 4)
+        repeat { try? await Task.sleep(for: interval) } while refuseLate()
+    }
+
+    /// - Returns: whether any calls are left.
+    private func refuseLate() -> Bool {
+        let now = ContinuousClock.now
+        let (late, isWatching) = state.withLock { state in
+            let late = state.open.values.filter { $0.job.deadline <= now }
+            for call in late {
+                state.open[call.ticket.id] = nil
+                state.queue.remove(call.ticket)
+            }
+            state.isWatching = !state.open.isEmpty
+            return (late.map(\.job), state.isWatching)
+        }
+        for job in late { job.refuse(.timedOut) }
+        return isWatching
+    }
+}

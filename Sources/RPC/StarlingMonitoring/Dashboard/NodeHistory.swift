@@ -1,0 +1,88 @@
+import DequeModule
+import EthNode
+import Files
+import NodeCore
+import NodeNIO
+import RLP
+import SansIO
+package import StarlingJSONRPC
+import Storage
+import Synchronization
+
+/// Samples of a node over the last hour, which the page plots.
+package final class NodeHistory: Sendable {
+    struct Sample: Sendable {
+        /// Unix time.
+        var time: Instant
+        var head: UInt64
+        var peers: Int
+        var pending: Int
+        var queued: Int
+        /// Transactions in new blocks since the first sample.
+        var transactions: UInt64
+        var traffic: Traffic
+        /// Nil if the chain is in memory.
+        var disk: DiskUsage?
+    }
+
+    private static let interval = Duration.seconds(10)
+    private static let capacity = 360
+    /// Maximum number of new blocks whose transactions are counted. More come only while the node catches up.
+    private static let maxCountedBlocks: UInt64 = 64
+
+    private let samples = Mutex<Deque<Sample>>([])
+
+    /// The newest samples; the newest is last.
+    func newest(_ count: Int) -> [Sample] { samples.withLock { Array($0.suffix(count)) } }
+
+    /// Takes a sample every ten seconds until the task is cancelled.
+    package func record(_ context: RPCContext) async {
+        while !Task.isCancelled {
+            // A node that can't be asked now leaves a gap.
+            if let sample = try? await sample(context) {
+                samples.withLock { samples in
+                    if samples.count >= Self.capacity { samples.removeFirst() }
+                    samples.append(sample)
+                }
+            }
+            try? await Task.sleep(for: Self.interval)
+        }
+    }
+
+    private func sample(_ context: RPCContext) async throws(RPCError) -> Sample {
+        let (node, chain) = try await context.snapshot()
+        let (last, folder) = (newest(1).last, context.node.profile.databaseFolder)
+        let head = chain.status.head.number
+        let (transactions, disk) = try await context.read(.monitoring) { (chain) throws(RPCError) in
+            (
+                try Self.transactions(after: last?.head ?? head, upTo: head, chain),
+                folder.flatMap { DiskUsage(folder: $0) }
+            )
+        }
+        return Sample(
+            time: context.now(), head: head, peers: node.status.peerCount, pending: chain.status.pendingCount,
+            queued: chain.status.queuedCount, transactions: (last?.transactions ?? 0) + transactions,
+            traffic: node.sockets.traffic, disk: disk)
+    }
+
+    private static func transactions(
+        after last: UInt64, upTo head: UInt64, _ chain: ChainReader
+    ) throws(RPCError) -> UInt64 {
+        guard head > last, head - last <= maxCountedBlocks else { return 0 }
+        var count = 0
+        for number in last + 1...head {
+            count += try chain.load { () throws(StorageError) in
+                guard let hash = try chain.store.canonicalHash(number) else { return 0 }
+                // Decoding would hash each transaction.
+                var body = RLPReader(try chain.store.encodedBody(hash) ?? [])
+                guard var parts = try? body.readList() else { return 0 }
+                return (try? parts.readList().countItems()) ?? 0
+            }
+        }
+        return UInt64(count)
+    }
+}
+
+extension RPCContext {
+    package var history: NodeHistory { shared.object { NodeHistory() } }
+}

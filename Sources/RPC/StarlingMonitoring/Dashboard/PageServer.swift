@@ -1,0 +1,110 @@
+import Logging
+import NIOHTTP1
+import SansIO
+package import StarlingHTTP
+import StarlingJSONRPC
+
+/// Serves the page on loopback without a node of its own, for programs that run several.
+///
+/// Requests of other origins are refused, so no other page in a browser can reach the program behind it.
+package actor PageServer {
+    /// A request that isn't for the page itself.
+    package struct Request: Sendable {
+        package let path: String
+        /// The JSON of a POST or PUT; nil for a GET.
+        package let body: [UInt8]?
+        /// The header `If-Match`.
+        package var expectedTag: String?
+    }
+
+    /// What the program answers.
+    package enum Answer: Sendable {
+        case json([UInt8])
+        /// With another status than 200, or an `ETag`.
+        case detailed(status: Int, json: [UInt8], tag: String?)
+        /// It won't be done, for this reason.
+        case refused(String)
+        /// There is nothing at this path.
+        case unknown
+    }
+
+    private let port: Int
+    private let answer: @Sendable (Request) async -> Answer
+    private var listener: HTTPListener?
+
+    /// - Parameter port: the TCP port; 0 for any free one.
+    package init(port: Int, answer: @escaping @Sendable (Request) async -> Answer) {
+        (self.port, self.answer) = (port, answer)
+    }
+
+    /// Opens the port.
+    ///
+    /// - Returns: its number.
+    /// - Throws: why it can't be opened.
+    package func start() async throws(RPCServerError) -> Int {
+        let options = RPCOptions()
+        let hosts = HostCheck(options.allowedHosts)
+        let service = HTTPService(
+            maxBodyBytes: options.maxBodyBytes,
+            now: HTTPService.systemTime,
+            plan: { [answer] request in hosts.refusal(of: request).map { .refuse($0) } ?? Self.plan(request, answer) },
+            streams: nil)
+        do {
+            let listener = try await HTTPListener.open(
+                host: "127.0.0.1", port: port, service, options.httpLimits, Logger(label: "starling.page"), onPause: {},
+                onFull: {}
+            )
+            self.listener = listener
+            return listener.port
+        } catch {
+            throw RPCServerError(error, host: "127.0.0.1", port: port)
+        }
+    }
+
+    /// Closes the port, and answers the requests that have arrived.
+    package func stop() async {
+        await listener?.close()
+        listener = nil
+    }
+
+    private static func plan(
+        _ request: HTTPRequest, _ answer: @escaping @Sendable (Request) async -> Answer
+    ) -> HTTPPlan {
+        switch request.method {
+        case .GET, .HEAD:
+            if request.path == "/" {
+                let text =
+                    "<p>The cluster dashboard needs JavaScript. Each node also has a status page that works without it.</p>"
+                return .refuse(PageFiles.page(servedBy: "cluster", title: "Starling", withoutScripts: text))
+            }
+            if let file = PageFiles.response(for: request.path) { return .refuse(file) }
+            return .answer { _ in response(await answer(Request(path: request.path, body: nil))) }
+        case .POST, .PUT:
+            // Browsers name the origin in each POST, so one without it and without a type is a script's.
+            let isBare = request["Content-Type"] == nil && request["Origin"] == nil
+            // Other origins can't send this type without a preflight (Fetch standard), which is refused below.
+            guard isBare || request.isJSON,
+                CrossOrigin(allowedOrigins: []).refusal(of: request) == nil
+            else {
+                return .refuse(
+                    HTTPResponse(
+                        .forbidden, text: "only this server's dashboard may call this, with application/json\n"))
+            }
+            return .answer { body in
+                guard let body else { return HTTPResponse(.payloadTooLarge, text: "content too large\n") }
+                return response(await answer(Request(path: request.path, body: body, expectedTag: request["If-Match"])))
+            }
+        default: return .refuse(HTTPResponse(.methodNotAllowed, text: "only GET, HEAD, POST and PUT\n"))
+        }
+    }
+
+    private static func response(_ answer: Answer) -> HTTPResponse {
+        switch answer {
+        case .json(let text): HTTPResponse(json: text).adding(["Cache-Control": "no-store"])
+        case .detailed(let status, let text, let tag):
+            HTTPResponse(.init(statusCode: status), json: text).adding(tag.map { ["ETag": $0] } ?? [:])
+        case .refused(let reason): HTTPResponse(.conflict, text: reason + "\n")
+        case .unknown: HTTPResponse(.notFound)
+        }
+    }
+}

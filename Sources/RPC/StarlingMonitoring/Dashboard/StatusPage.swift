@@ -1,0 +1,136 @@
+import Chain
+import DevP2P
+package import EthNode
+package import NodeCore
+import NodeNIO
+import NodeRecord
+import PeerBook
+import Primitives
+package import SansIO
+package import StarlingJSONRPC
+import Storage
+import Sync
+
+/// What `GET /` shows where no scripts run, as in text browsers and curl: the node at a glance.
+package struct StatusPage: Sendable {
+    let profile: NodeProfile
+    let node: NodeSnapshot
+    let chain: ChainSnapshot
+    /// The host and port that the browser has asked for.
+    let authority: String
+    /// The names of the enabled methods. The page shows nothing that they wouldn't answer.
+    let methods: [String]
+    let servesMetrics: Bool
+    /// Unix time.
+    let now: Instant
+
+    /// Maximum number of rows in the table of peers.
+    private static let maxPeers = 200
+
+    package init(
+        profile: NodeProfile, node: NodeSnapshot, chain: ChainSnapshot, authority: String, methods: [String],
+        servesMetrics: Bool, now: Instant
+    ) {
+        (self.profile, self.node, self.chain, self.authority) = (profile, node, chain, authority)
+        (self.methods, self.servesMetrics, self.now) = (methods, servesMetrics, now)
+    }
+
+    private var health: NodeHealth { NodeHealth(node, chain, profile, now: now) }
+
+    package var title: String {
+        let count = node.status.peerCount
+        return "\(chain.status.head.number) · \(count) \(count == 1 ? "peer" : "peers") · Starling"
+    }
+
+    package var html: String {
+        """
+        <h1>\(escape(profile.clientID))</h1>
+        \(verdict)
+        \(facts)
+        \(peerTable)
+        <section><h2>JSON-RPC</h2>
+        <pre>curl -H 'Content-Type: application/json' http://\(escape(authority)) \\
+          -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}'</pre>
+        <p>\(methods.map { "<code>\(escape($0))</code>" }.joined(separator: " "))</p></section>
+        """
+    }
+
+    private var verdict: String {
+        let reasons = health.reasons
+        guard !reasons.isEmpty else { return #"<p class="well">Healthy.</p>"# }
+        let text = reasons.joined(separator: "; ")
+        return
+            "<p class=\"bad\">\(escape(text.prefix(1).uppercased() + text.dropFirst())). See the node's log for details.</p>"
+    }
+
+    private var facts: String {
+        let status = chain.status
+        var rows = [
+            ("network", "chain id \(profile.config.chainID), network id \(profile.networkID)"),
+            ("genesis", profile.genesisHash.description),
+            ("head", "block \(status.head.number), \(status.head.hash), \(Self.time(health.headAge)) old"),
+        ]
+        if let sync = status.sync { rows.append(("sync", "block \(sync.current) of \(sync.target)")) }
+        if let warning = chain.sync.warning { rows.append(("waiting", warning)) }
+        rows += chain.phases.filter { $0.kind != .blocks }.map { ($0.name, $0.description) }
+        rows += [
+            ("peers", "\(node.status.peerCount)"),
+            ("pool", "\(status.pendingCount) pending, \(status.queuedCount) queued"),
+            ("uptime", Self.time(now - node.status.startedAt)), ("sealing", profile.isSealing ? "yes" : "no"),
+        ]
+        if methods.contains("admin_nodeInfo") {
+            let contact = node.contact
+            let discovery = contact.udpPort == 0 ? "no discovery" : "UDP \(contact.udpPort) (discovery)"
+            rows.append(("peers' ports", "TCP \(contact.tcpPort), \(discovery)"))
+            if let address = node.sockets.listening { rows.append(("listening on", address.description)) }
+            rows.append(("enode", contact.enode.description))
+            rows.append(("ENR", node.status.record.description))
+        }
+        rows.append(("JSON-RPC", "http://\(authority)"))
+        let links = ["/health"] + (servesMetrics ? ["/metrics"] : [])
+        let body = rows.map { "<div><dt>\(escape($0.0))</dt><dd>\(escape($0.1))</dd></div>" }
+        return "<dl class=\"facts\">\n\(body.joined(separator: "\n"))\n</dl>\n<p>"
+            + links.map { "<a href=\"\($0)\">\($0)</a>" }.joined(separator: " &nbsp; ") + "</p>"
+    }
+
+    private var peerTable: String {
+        guard methods.contains("admin_peers"), !node.peers.isEmpty else { return "" }
+        let rows = node.peers.prefix(Self.maxPeers).map { status in
+            let peer = status.peer
+            let head = chain.peers[peer.connection]?.head?.number
+            let words = [
+                String(peer.id.hex.prefix(8)), peer.isInbound ? "in" : "out", String(peer.clientID.prefix(64)),
+                peer.endpoint.description, head.map { "\($0)" } ?? "-", status.reputation.map { "\($0.score)" } ?? "-",
+            ]
+            return "<tr>" + words.map { "<td>\(escape($0))</td>" }.joined() + "</tr>"
+        }
+        let more = node.peers.count - rows.count
+        let titles = ["id", "dir", "client", "address", "announced head", "score"].map { "<th>\($0)</th>" }.joined()
+        return "<section><h2>Peers</h2>\n<div class=\"scroll\"><table>\n<tr>\(titles)</tr>\n"
+            + "\(rows.joined(separator: "\n"))\n</table></div>" + (more > 0 ? "<p>and \(more) more</p>" : "")
+            + "</section>"
+    }
+
+    /// Part of the text comes from peers.
+    private func escape(_ text: String) -> String {
+        var escaped = ""
+        for character in text.visible.unicodeScalars {
+            switch character {
+            case "&": escaped += "&amp;"
+            case "<": escaped += "&lt;"
+            case ">": escaped += "&gt;"
+            case "\"": escaped += "&quot;"
+            case "'": escaped += "&#39;"
+            default: escaped.unicodeScalars.append(character)
+            }
+        }
+        return escaped
+    }
+
+    private static func time(_ duration: Duration) -> String {
+        let seconds = Int64(max(0, duration.inSeconds))
+        if seconds < 120 { return "\(seconds) s" }
+        if seconds < 7_200 { return "\(seconds / 60) min" }
+        return seconds < 172_800 ? "\(seconds / 3_600) h" : "\(seconds / 86_400) days"
+    }
+}

@@ -1,0 +1,65 @@
+import DevP2P
+import EthCrypto
+import EthNode
+import Foundation
+import NodeCore
+import NodeNIO
+import NodeRecord
+import Reach
+package import StarlingJSONRPC
+
+extension RPCMethod {
+    package static let admin: [RPCMethod] = [
+        RPCMethod("admin_nodeInfo", [], "Returns the node's identity, addresses and chain.") {
+            (context, _) async throws(RPCError) in
+            let (node, chain) = try await context.snapshot()
+            return .nodeInfo(node, context.node.profile, chain.status.head)
+        },
+        RPCMethod(
+            "admin_peers", [],
+            "Returns the connected peers with their offences and merits. `latency` has the 50th, "
+                + "95th and 99th percentile of recent block request latency, in seconds."
+        ) { (context, _) async throws(RPCError) in
+            let (node, chain) = try await context.snapshot()
+            return .array(
+                node.peers.map { status in
+                    let connection = status.peer.connection
+                    return .peer(
+                        status, chain.peers[connection], local: node.sockets.localEndpoints[connection],
+                        way: node.reach?.ways[connection])
+                })
+        },
+        RPCMethod(
+            "admin_addPeer", ["url"],
+            "Adds a static peer, given as an `enode://` URL or `enr:` record. "
+                + "A host name is resolved again while the peer is disconnected.",
+            changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            try await context.node.addPeer(try NodeReference(peer: try arguments.text(0)))
+            return true
+        },
+        RPCMethod(
+            "admin_removePeer", ["url"], "Removes a static peer and disconnects it.", changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            try await context.node.removePeer(try NodeReference(peer: try arguments.text(0)).publicKey.nodeID)
+            return true
+        },
+        trust(
+            "admin_addTrustedPeer", true,
+            "Adds a trusted peer, which can connect even when all peer slots are full."),
+        trust("admin_removeTrustedPeer", false, "Removes a node from the trusted peers without disconnecting it."),
+        RPCMethod("admin_datadir", [], "Returns the data directory, or null if the chain is in memory.") {
+            (context, _) async throws(RPCError) in
+            .optional(context.node.profile.databaseFolder) { folder in
+                .string(URL(fileURLWithPath: folder).deletingLastPathComponent().path)
+            }
+        },
+    ]
+
+    private static func trust(_ name: String, _ isTrusted: Bool, _ summary: String) -> RPCMethod {
+        RPCMethod(name, ["url"], summary, changesNode: true) { (context, arguments) async throws(RPCError) in
+            try await context.node.trust(try NodeReference(peer: try arguments.text(0)), isTrusted)
+            return true
+        }
+    }
+}

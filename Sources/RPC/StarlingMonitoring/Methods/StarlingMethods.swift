@@ -1,0 +1,104 @@
+import Chain
+import EthNode
+import Gossip
+import NodeCore
+import NodeNIO
+import PeerBook
+import Primitives
+import SansIO
+package import StarlingJSONRPC
+import Storage
+
+extension RPCMethod {
+    /// Maximum number of blocks in a response.
+    private static let maxArrivals: UInt64 = 1024
+    /// Maximum number of decisions in a response.
+    private static let maxDecisions: UInt64 = 2048
+
+    package static let starling: [RPCMethod] = [
+        RPCMethod(
+            "starling_status", [],
+            "Returns a node summary: name, head, peer count, pool size, sync state and uptime in seconds. "
+                + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
+                + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
+                + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
+                + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
+        ) { (context, _) async throws(RPCError) in
+            let (node, chain) = try await context.snapshot()
+            let (status, profile) = (chain.status, context.node.profile)
+            return [
+                "name": .string(profile.clientID), "number": .quantity(status.head.number),
+                "hash": .data(status.head.hash), "timestamp": .quantity(status.head.timestamp),
+                "totalDifficulty": .quantity(status.head.totalDifficulty),
+                "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
+                "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
+                "sealing": .bool(profile.isSealing), "period": .optional(profile.period) { .quantity($0) },
+                "uptime": .double((context.now() - node.status.startedAt).inSeconds),
+                "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
+                "reach": .optional(node.reach) { .reach($0) },
+                "problems": .array(NodeHealth(node, chain, profile, now: context.now()).reasons.map { .string($0) }),
+            ]
+        },
+        RPCMethod(
+            "starling_transactionStatus", ["hash"],
+            "Returns a transaction's `status`: pending, queued, parked, mined, replaced, dropped or unknown. "
+                + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/guides/transactions.md)."
+        ) { (context, arguments) async throws(RPCError) in
+            let hash: Hash32 = try arguments.hash(0)
+            // The pool first: a transaction leaves it when it is already in the chain.
+            let unmined: TransactionStatus? = await context.node.status(of: hash)
+            return try await context.read { (chain) throws(RPCError) in
+                .transactionStatus(try chain.transaction(hash).map { .mined(block: $0.block.number) } ?? unmined)
+            }
+        },
+        RPCMethod(
+            "starling_capabilities", [],
+            "Returns traffic per capability: message counts, uncompressed bytes and malformed messages."
+        ) { (context, _) async throws(RPCError) in
+            .array(try await context.snapshot().node.capabilities.map { .capability($0) })
+        },
+        RPCMethod(
+            "starling_bandwidth", [],
+            "Returns the upload limits, the bytes sent per traffic class including framing, "
+                + "and the traffic that was delayed, was dropped or is queued."
+        ) { (context, _) async throws(RPCError) in
+            let node = try await context.snapshot().node
+            return .bandwidth(node.upload, node.sockets.traffic)
+        },
+        RPCMethod(
+            "starling_blockArrivals", ["count?"],
+            "Returns when recent blocks first arrived (Unix time in milliseconds) and `from` which peer, oldest first."
+        ) { (context, arguments) async throws(RPCError) in
+            let count = min(try arguments.optionalCount(0) ?? 64, maxArrivals)
+            let received = try await context.snapshot().chain.arrivals.filter { $0.received != nil }
+            return .array(received.suffix(Int(count)).map { .arrival($0) })
+        },
+        RPCMethod(
+            "starling_peerEvents", ["count?"],
+            "Returns recent peer events, oldest first: dials, refusals, disconnects and score changes. "
+                + "`reason` is human-readable, and `label` is the identifier used in metrics."
+        ) { (context, arguments) async throws(RPCError) in
+            let count = min(try arguments.optionalCount(0) ?? 256, maxDecisions)
+            return .array(try await context.snapshot().node.journal.newest(Int(count)).map { .decision($0) })
+        },
+        RPCMethod(
+            "starling_peerSources", [],
+            "Returns node counts per discovery source: offered, dialable and on the right chain "
+                + "since startup; current candidates; connected peers; and peers that have been useful."
+        ) { (context, _) async throws(RPCError) in
+            .array(
+                try await context.snapshot().node.sources.map { source in
+                    [
+                        "source": .string(source.kind.rawValue), "offered": .number("\(source.offered)"),
+                        "dialable": .number("\(source.dialable)"), "onChain": .number("\(source.onChain)"),
+                        "known": .number("\(source.known)"), "connected": .number("\(source.connected)"),
+                        "useful": .number("\(source.useful)"),
+                    ]
+                })
+        },
+        RPCMethod(
+            "starling_peerBans", [],
+            "Returns the banned nodes and IP addresses with the offence and expiry, earliest expiry first."
+        ) { (context, _) async throws(RPCError) in .array(try await context.snapshot().node.bans.map { .ban($0) }) },
+    ]
+}

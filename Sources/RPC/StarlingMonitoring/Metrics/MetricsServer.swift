@@ -1,0 +1,50 @@
+package import Logging
+import NIOHTTP1
+import SansIO
+package import StarlingHTTP
+package import StarlingJSONRPC
+
+/// Metrics and the health check on a port of their own, which may be open to others where JSON-RPC isn't.
+///
+/// Any `Host` is accepted: containers reach each other by names that the node doesn't know. A web page whose name resolves to this
+/// machine (DNS rebinding) could read no more than `MonitoringRoutes` tell.
+package struct MetricsServer: Sendable {
+    /// The URL of the metrics.
+    package let url: String
+    private let listener: HTTPListener
+    private let threads: CallThreads
+
+    /// - Parameters:
+    ///   - host: the address to listen on.
+    ///   - port: the TCP port to listen on; 0 for any free one.
+    ///   - onPause: called when the process has no file descriptors left, so that no connection is accepted for a while.
+    package static func open(
+        _ node: any NodeAccess, host: String, port: Int, logger: Logger, onPause: @escaping @Sendable () -> Void = {}
+    ) async throws(RPCServerError) -> MetricsServer {
+        var options = RPCOptions()
+        options.maxConnections = min(options.maxConnections, 64)
+        let threads = CallThreads(options.work.monitoring, maxWaitingBytes: options.work.maxWaitingBytes)
+        let routes = MonitoringRoutes(node: node, threads: threads, now: HTTPService.systemTime, hasMetrics: true)
+        let hosts = HostCheck(["*"])
+        let service = HTTPService(
+            maxBodyBytes: 0, now: HTTPService.systemTime,
+            plan: { request in
+                hosts.refusal(of: request).map(HTTPPlan.refuse) ?? routes.plan(for: request)
+                    ?? .refuse(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
+            }, streams: nil)
+        do {
+            let listener = try await HTTPListener.open(
+                host: host, port: port, service, options.httpLimits, logger, onPause: onPause, onFull: {})
+            let url = HTTPListener.url(host: host, port: listener.port) + "/metrics"
+            return MetricsServer(url: url, listener: listener, threads: threads)
+        } catch {
+            throw RPCServerError(error, host: host, port: port)
+        }
+    }
+
+    /// Closes the port, and answers the requests that have arrived.
+    package func close() async {
+        await listener.close()
+        await threads.stop()
+    }
+}

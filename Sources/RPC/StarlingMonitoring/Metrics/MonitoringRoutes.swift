@@ -1,0 +1,71 @@
+import EthNode
+import Files
+import NIOHTTP1
+package import SansIO
+package import StarlingHTTP
+package import StarlingJSONRPC
+
+/// The HTTP routes for programs that watch a node: `/metrics` and `/health`.
+///
+/// They change nothing, and tell numbers and words of closed lists: no peer's address, no account, no key.
+package struct MonitoringRoutes: Sendable {
+    let node: any NodeAccess
+    /// Reads files, which an event loop may not.
+    let threads: CallThreads
+    /// Unix time.
+    let now: @Sendable () -> Instant
+    let hasMetrics: Bool
+
+    package init(node: any NodeAccess, threads: CallThreads, now: @escaping @Sendable () -> Instant, hasMetrics: Bool) {
+        (self.node, self.threads, self.now, self.hasMetrics) = (node, threads, now, hasMetrics)
+    }
+
+    /// Nil for other paths.
+    package func plan(for request: HTTPRequest) -> HTTPPlan? {
+        switch request.path {
+        case "/health": .view(request) { await health(request) }
+        // The second path is go-ethereum's.
+        case "/metrics" where hasMetrics, "/debug/metrics/prometheus" where hasMetrics:
+            .view(request) {
+                guard let text = await metrics()?.text else { return Self.notRunning }
+                return HTTPResponse(.ok, text: text, type: ExpositionText.contentType)
+            }
+        default: nil
+        }
+    }
+
+    /// Nil unless the node is running.
+    func metrics() async -> ExpositionText? {
+        guard let node = try? await node.snapshot(), let chain = node.chain else { return nil }
+        let (process, disk) = await usage()
+        let metrics = NodeMetrics(
+            profile: self.node.profile, node: node, chain: chain, clients: self.node.clients, process: process,
+            disk: disk, now: now())
+        return metrics.exposition
+    }
+
+    private func usage() async -> (ProcessUsage, DiskUsage?) {
+        let folder = node.profile.databaseFolder
+        let usage = try? await threads.run(for: Caller()) { (_) throws(RPCError) in
+            (ProcessUsage.now(), folder.flatMap { DiskUsage(folder: $0) })
+        }
+        return usage ?? (ProcessUsage(), nil)
+    }
+
+    /// 200 or 503, and the reasons.
+    private func health(_ request: HTTPRequest) async -> HTTPResponse {
+        guard let node = try? await node.snapshot(), let chain = node.chain else { return Self.notRunning }
+        var health = NodeHealth(node, chain, self.node.profile, now: now())
+        do throws(NodeHealth.InvalidQuery) {
+            try health.thresholds.apply(request.parameters)
+        } catch {
+            return HTTPResponse(.badRequest, text: error.text + "\n")
+        }
+        return HTTPResponse(health.reasons.isEmpty ? .ok : .serviceUnavailable, json: health.json.encoded)
+            .adding(["Cache-Control": "no-store"])
+    }
+
+    package static var notRunning: HTTPResponse {
+        HTTPResponse(.serviceUnavailable, text: "the node isn't running\n")
+    }
+}

@@ -1,0 +1,173 @@
+import Chain
+import EthCrypto
+import Execution
+import Primitives
+import RLP
+import StarlingEthRPC
+package import StarlingJSONRPC
+import Storage
+
+extension RPCMethod {
+    package static let debug: [RPCMethod] = [
+        RPCMethod(
+            "debug_traceTransaction", ["hash", "options?"],
+            "Traces a transaction, opcode by opcode or with a `tracer`.",
+            .write { (context, arguments) async throws(RPCError) in
+                let (hash, request) = (try arguments.hash(0), try arguments.trace(1))
+                let maxBytes = context.options.maxResponseBytes
+                let isForTests = context.node.development != nil
+                return try await context.compute { (chain, limits) throws(RPCError) in
+                    guard let (block, index) = try chain.transaction(hash) else {
+                        // titanoboa asks for the trace of no transaction, and takes an error for a node without traces.
+                        if isForTests { return Array("null".utf8) }
+                        throw .failed("transaction not found")
+                    }
+                    var replay = try Replay(block, chain, limits, maxBytes: maxBytes)
+                    try replay.advance(to: index)
+                    return try replay.trace(request)
+                }
+            }),
+        RPCMethod(
+            "debug_traceCall", ["transaction", "block", "options?"],
+            "Traces a call on top of a block, or before its transaction `txIndex`. "
+                + "Supports `stateOverrides` and `blockOverrides`.",
+            .write { (context, arguments) async throws(RPCError) in
+                let (call, selector, request) = (
+                    try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true)
+                )
+                guard selector != .pending else { throw .failed("tracing on top of pending is not supported") }
+                let maxBytes = context.options.maxResponseBytes
+                return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
+                    try call.checkChain(chain.config)
+                    var site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
+                    return try Replay.trace(call, request, on: &site, maxBytes: maxBytes)
+                }
+            }),
+        traceBlock("debug_traceBlockByNumber", "block") { (arguments) throws(RPCError) in
+            try arguments.blockNumber(0)
+        },
+        traceBlock("debug_traceBlockByHash", "hash") { (arguments) throws(RPCError) in
+            .hash(try arguments.hash(0), mustBeCanonical: false)
+        },
+        RPCMethod(
+            "debug_traceBlock", ["block", "options?"],
+            "Traces all transactions of an RLP-encoded block. The node must have its parent.",
+            .write { (context, arguments) async throws(RPCError) in
+                let (encoded, request) = (try arguments.bytes(0), try arguments.trace(1))
+                let maxBytes = context.options.maxResponseBytes
+                return try await context.compute { (chain, limits) throws(RPCError) in
+                    let block: Block
+                    do throws(RLPError) { block = try Block(rlp: encoded) } catch {
+                        throw .failed("could not decode block: \(error)")
+                    }
+                    var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes)
+                    return try replay.traces(request)
+                }
+            }),
+        RPCMethod(
+            "debug_intermediateRoots", ["hash", "options?"], "Returns the state root after each transaction of a block."
+        ) { (context, arguments) async throws(RPCError) in
+            let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
+            _ = try arguments.trace(1)
+            return try await context.compute { (chain, limits) throws(RPCError) in
+                var replay = try Replay(try chain.tracedBlock(selector), chain, limits, maxBytes: 0)
+                return .array(try replay.roots().map { .data($0) })
+            }
+        },
+        RPCMethod(
+            "debug_storageRangeAt", ["block", "index", "address", "start", "count"],
+            "Returns a contract's storage after a block, ordered by key hash from `start`. "
+                + "`index` is ignored. Pass `nextKey` as `start` for the next page."
+        ) { (chain, arguments) throws(RPCError) in
+            _ = try arguments.count(1)
+            let (account, start) = (Keccak256.hash(try arguments.address(2)), try arguments.bytes(3).prefix(32))
+            let count = Int(min(try arguments.count(4), 1024))
+            let first = Hash32(start + [UInt8](repeating: 0, count: 32 - start.count)) ?? .zero
+            return try chain.reader(at: try arguments.block(0)) { (reader) throws(StateError) in
+                try .slots(of: account, from: first, count: count, in: reader)
+            }
+        },
+    ]
+
+    private static func traceBlock(
+        _ name: String, _ parameter: String,
+        _ selector: @escaping @Sendable (RPCArguments) throws(RPCError) -> BlockSelector
+    ) -> RPCMethod {
+        RPCMethod(
+            name, [parameter, "options?"], "Traces all transactions of a block.",
+            .write { (context, arguments) async throws(RPCError) in
+                let (selector, request) = (try selector(arguments), try arguments.trace(1))
+                let maxBytes = context.options.maxResponseBytes
+                return try await context.compute { (chain, limits) throws(RPCError) in
+                    var replay = try Replay(
+                        try chain.tracedBlock(selector), chain, limits.renewed(), maxBytes: maxBytes)
+                    return try replay.traces(request)
+                }
+            })
+    }
+}
+
+extension RPCArguments {
+    fileprivate func trace(_ index: Int, isCall: Bool = false) throws(RPCError) -> TraceRequest {
+        try optional(index) { (value) throws(ArgumentError) in try TraceRequest(value, isCall: isCall) }
+            ?? TraceRequest()
+    }
+}
+
+extension ChainReader {
+    /// - Throws: go-ethereum's words if there is no such block.
+    fileprivate func tracedBlock(_ selector: BlockSelector) throws(RPCError) -> Block {
+        if let block = try block(selector) { return block }
+        switch selector {
+        case .number(let number): throw .failed("block #\(number) not found")
+        case .hash(let hash, _): throw .failed("block \(hash) not found")
+        case .earliest, .latest, .pending, .safe, .finalized: throw .failed("block not found")
+        }
+    }
+}
+
+extension CallSite {
+    /// Where debug_traceCall executes its call.
+    fileprivate init(
+        for request: TraceRequest, at selector: BlockSelector, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int
+    ) throws(RPCError) {
+        let block = try chain.tracedBlock(selector)
+        if let index = request.index {
+            guard index < max(1, block.transactions.count) else {
+                throw .failed("transaction index \(index) out of range for block \(block.hash)")
+            }
+            var replay = try Replay(block, chain, limits, maxBytes: maxBytes)
+            try replay.advance(to: index)
+            self = replay.site
+        } else {
+            try self.init(after: block.header, chain, limits)
+        }
+        // So that the call, as one of the next block, can read this one's hash.
+        if request.block?.number == block.number + 1 { context.parentHash = block.hash }
+        try apply(request.block, request.accounts)
+    }
+}
+
+extension JSON {
+    /// The result of debug_storageRangeAt. The keys of the slots aren't stored, only their hashes.
+    fileprivate static func slots(
+        of account: Hash32, from first: Hash32, count: Int, in reader: StateReader
+    ) throws(StateError) -> JSON {
+        var (slots, next) = ([Member](), JSON.null)
+        do throws(StorageError) {
+            try reader.forEachSlot(of: account, from: first) { key, value in
+                guard slots.count < count else {
+                    next = .data(key)
+                    return false
+                }
+                var number = RLPReader(value)
+                let word = (try? number.read(UInt256.self)) ?? .zero
+                slots.append(key.description, ["key": nil, "value": .data(word.bigEndian)])
+                return true
+            }
+        } catch {
+            throw .storage(error)
+        }
+        return ["storage": .object(slots), "nextKey": next]
+    }
+}

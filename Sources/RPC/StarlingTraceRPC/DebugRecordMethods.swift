@@ -1,0 +1,69 @@
+import Chain
+import Primitives
+import RLP
+import StarlingEthRPC
+package import StarlingJSONRPC
+import Storage
+
+// Blocks, transactions and receipts in the encodings that they have between nodes.
+extension RPCMethod {
+    package static let debugRecords: [RPCMethod] = [
+        RPCMethod("debug_getRawHeader", ["block"], "Returns an RLP-encoded header, or `0x` if the block is unknown.") {
+            (chain, arguments) throws(RPCError) in
+            .data(try chain.knownHeader(try arguments.block(0))?.rlp ?? [])
+        },
+        RPCMethod("debug_getRawBlock", ["block"], "Returns an RLP-encoded block, or `0x` if it is unknown.") {
+            (chain, arguments) throws(RPCError) in
+            .data(try chain.block(try arguments.block(0))?.rlp ?? [])
+        },
+        RPCMethod(
+            "debug_getRawReceipts", ["block"],
+            "Returns a block's receipts in their consensus encoding, or null if the block is unknown.",
+            work: .scan
+        ) { (chain, arguments) throws(RPCError) in
+            guard let block = try chain.block(try arguments.block(0)) else { return nil }
+            return .array(try chain.receipts(of: block).map { .data($0.consensusEncoding) })
+        },
+        encoded("debug_getRawTransaction"),
+        RPCMethod(
+            "debug_getRawBlockAccessList", ["block"],
+            "Returns an RLP-encoded block access list (EIP-7928), or `0x` if the block is unknown."
+        ) { (chain, arguments) throws(RPCError) in
+            guard let header = try chain.knownHeader(try arguments.block(0)) else { return "0x" }
+            return .data(try chain.accessList(of: header))
+        },
+        RPCMethod(
+            "debug_getBadBlocks", [],
+            "Returns the last 10 blocks that were rejected as invalid, oldest first.",
+            .write { (context, _) async throws(RPCError) in
+                let blocks = await context.node.badBlocks()
+                return try await context.read(.scan) { (chain) throws(RPCError) in
+                    JSON.array(blocks.map { .badBlock($0, chain.config) }).encoded
+                }
+            }),
+        RPCMethod(
+            "debug_setHead", ["number"],
+            "Rewinds the chain to a block whose state is available. Peers may send the later blocks again.",
+            changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            let number = try arguments.quantity(0)
+            let hash = try await context.read { (chain) throws(RPCError) in
+                guard number < (try chain.head().number) else {
+                    throw .failed("not allowed to rewind to a future block")
+                }
+                return try chain.header(.number(number)).hash
+            }
+            try await context.node.setHead(hash)
+            return nil
+        },
+    ]
+}
+
+extension JSON {
+    fileprivate static func badBlock(_ block: Block, _ config: ChainConfig) -> JSON {
+        [
+            "block": .block(block, isFull: true, totalDifficulty: nil, config: config), "hash": .data(block.hash),
+            "rlp": .data(block.rlp),
+        ]
+    }
+}

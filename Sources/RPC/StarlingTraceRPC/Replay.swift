@@ -1,0 +1,123 @@
+import Chain
+import Execution
+import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+
+/// Executes the transactions of a block again, on the state of its parent, to trace them or what a client would add.
+struct Replay {
+    let block: Block
+    private(set) var site: CallSite
+    /// The next transaction.
+    private(set) var index = 0
+    private var logCount = 0
+    private let maxBytes: Int
+
+    /// - Parameter maxBytes: the size of all traces together.
+    /// - Throws: which blocks have a state if the parent doesn't.
+    init(_ block: Block, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int) throws(RPCError) {
+        guard block.number > 0 else { throw .failed("genesis is not traceable") }
+        (self.block, self.maxBytes) = (block, maxBytes)
+        let parent = try chain.header(.hash(block.header.parentHash, mustBeCanonical: false))
+        site = try CallSite(after: parent, chain, limits)
+        site.context = BlockContext(block.header, author: chain.author(block.header))
+        do throws(ExecutionError) {
+            try EVMExecutor().begin(on: &site.state, in: site.context, config: site.config)
+        } catch {
+            throw .internalError("\(error)")
+        }
+    }
+
+    /// Executes the transactions before the one at `index`.
+    mutating func advance(to index: Int) throws(RPCError) {
+        while self.index < min(index, block.transactions.count) { _ = try next(nil, heldBytes: 0) }
+    }
+
+    /// The traces of all transactions, each with its hash.
+    mutating func traces(_ request: TraceRequest) throws(RPCError) -> [UInt8] {
+        var text = [UInt8(ascii: "[")]
+        for transaction in block.transactions {
+            text += #"\#(text.count > 1 ? "," : ""){"txHash":"\#(transaction.hash)","result":"#.utf8
+            text += try trace(request, heldBytes: text.count)
+            text.append(UInt8(ascii: "}"))
+        }
+        text.append(UInt8(ascii: "]"))
+        return text
+    }
+
+    /// The root of the state after each transaction.
+    mutating func roots() throws(RPCError) -> [Hash32] {
+        var roots: [Hash32] = []
+        while index < block.transactions.count {
+            _ = try next(nil, heldBytes: 0)
+            do throws(ExecutionError) { roots.append(try site.state.root()) } catch { throw .internalError("\(error)") }
+        }
+        return roots
+    }
+
+    /// The trace of the next transaction.
+    mutating func trace(_ request: TraceRequest, heldBytes: Int = 0) throws(RPCError) -> [UInt8] {
+        let tracer = request.tracer(at: site.fork, logCount: logCount)
+        site.limits = site.limits.renewed(time: request.time)
+        let result = try next(tracer, heldBytes: heldBytes)
+        return try Self.text(tracer, result, heldBytes: heldBytes, maxBytes)
+    }
+
+    private mutating func next(
+        _ tracer: (any ResultTracer)?, heldBytes: Int
+    ) throws(RPCError) -> TransactionResult {
+        let transaction = block.transactions[index]
+        do throws(CallFailure) {
+            let recovered: RecoveredTransaction
+            do throws(ExecutionError) {
+                if let sender = transaction.unsignedSender {
+                    recovered = RecoveredTransaction(transaction, sender: sender)
+                } else {
+                    recovered = try RecoveredTransaction(recovering: transaction, at: site.fork)
+                }
+            } catch {
+                throw CallFailure(error)
+            }
+            let maxBytes = maxBytes - heldBytes
+            let result = try site.replay(recovered, tracer) { tracer.map { $0.heldBytes > maxBytes } ?? false }
+            index += 1
+            logCount += result.logs.count
+            return result
+        } catch {
+            if let tracer, tracer.heldBytes > maxBytes - heldBytes { throw Self.tooLarge(maxBytes) }
+            throw error.answer { "transaction \(transaction.hash) failed: \($0)" }
+        }
+    }
+
+    /// The trace of a call that isn't in a block.
+    static func trace(
+        _ call: CallRequest, _ request: TraceRequest, on site: inout CallSite, maxBytes: Int
+    ) throws(RPCError) -> [UInt8] {
+        let tracer = request.tracer(at: site.fork, logCount: 0)
+        site.limits = site.limits.renewed(time: request.time)
+        let result: TransactionResult
+        do throws(CallFailure) {
+            result = try site.run(call, gasLimit: site.limits.gasLimit(of: call), tracer) {
+                tracer.heldBytes > maxBytes
+            }
+        } catch {
+            if tracer.heldBytes > maxBytes { throw tooLarge(maxBytes) }
+            throw error.answer { "tracing failed: \($0)" }
+        }
+        return try text(tracer, result, heldBytes: 0, maxBytes)
+    }
+
+    private static func text(
+        _ tracer: any ResultTracer, _ result: TransactionResult, heldBytes: Int, _ maxBytes: Int
+    ) throws(RPCError) -> [UInt8] {
+        let text = tracer.text(of: result)
+        guard heldBytes + text.count <= maxBytes else { throw tooLarge(maxBytes) }
+        return text
+    }
+
+    private static func tooLarge(_ maxBytes: Int) -> RPCError {
+        .failed(
+            "the trace has more than \(maxBytes) bytes: trace one transaction, "
+                + "set a limit, disable stack, memory and storage, or use callTracer")
+    }
+}

@@ -1,0 +1,187 @@
+import Chain
+import EVM
+import Execution
+import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+
+/// go-ethereum's `prestateTracer`: the accounts and slots that a transaction uses, as they were before it, or what it changes.
+final class PrestateTracer: ResultTracer {
+    struct Options: Sendable {
+        /// Shows what the transaction changes, before and after it.
+        var showsChanges = false
+        var showsCode = true
+        var showsStorage = true
+        var showsEmptyAccounts = false
+    }
+
+    private struct Entry {
+        /// Nil if there is none.
+        var stored: Account?
+        var code: [UInt8]
+        var slots: [UInt256: UInt256] = [:]
+
+        var account: Account { stored ?? Account() }
+        var isEmpty: Bool { account.isEmpty }
+    }
+
+    /// What an instruction uses, until it is known whether it is executed.
+    private struct Use {
+        var accounts: [(Address, Entry)] = []
+        var slot: (account: Address, key: UInt256, value: UInt256)?
+        var destroyed: Address?
+    }
+
+    private let options: Options
+    private let fork: Fork
+    private var entries: [Address: Entry] = [:]
+    private var use = Use()
+    /// The contracts that this transaction creates.
+    private var created: Set<Address> = []
+    private var destroyed: Set<Address> = []
+    private var journal: Journal?
+    private(set) var heldBytes = 0
+
+    init(_ options: Options, _ fork: Fork) { (self.options, self.fork) = (options, fork) }
+
+    let watchesSteps = true
+
+    func begin(
+        _ recovered: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+    ) throws(ExecutionError) {
+        let transaction = recovered.transaction
+        let recipient = transaction.to ?? Address(ofContractBy: recovered.sender, nonce: transaction.nonce)
+        if transaction.to == nil { created.insert(recipient) }
+        var addresses = [recovered.sender, recipient, context.author]
+        addresses += transaction.authorizations.compactMap { try? $0.authority() }
+        if let target = try state.code(of: recipient).delegationTarget { addresses.append(target) }
+        for address in addresses {
+            add(
+                Entry(stored: try state.account(address), code: try state.code(of: address)), at: address)
+        }
+    }
+
+    func step(_ step: TracedStep) {
+        (journal, use) = (step.journal, Use())
+        if let slot = step.usedSlot {
+            if options.showsStorage, entries[step.address]?.slots[slot] == nil {
+                use.slot = (step.address, slot, (try? step.journal.slot(slot, of: step.address)) ?? .zero)
+            }
+        } else if let address = step.usedAccount {
+            note(address, step.journal)
+            // From Cancun on only new contracts end (EIP-6780).
+            if step.instruction == 0xff, fork < .cancun || created.contains(step.address) {
+                use.destroyed = step.address
+            }
+            if step.instruction != 0xff, let target = entry(of: address, step.journal)?.code.delegationTarget {
+                note(target, step.journal)
+            }
+        }
+    }
+
+    func stepped(cost: UInt64, halt: Halt?) {
+        guard halt.map({ !$0.isBeforeExecution }) ?? true else { return }
+        for (address, entry) in use.accounts { add(entry, at: address) }
+        if let address = use.destroyed { destroyed.insert(address) }
+        if let slot = use.slot, entries[slot.account]?.slots.updateValue(slot.value, forKey: slot.key) == nil {
+            heldBytes += 160
+        }
+        use = Use()
+    }
+
+    func entered(_ frame: TracedFrame) {
+        guard frame.kind == .create || frame.kind == .create2, let journal else { return }
+        created.insert(frame.to)
+        guard entries[frame.to] == nil else { return }
+        add(entry(of: frame.to, journal) ?? Entry(stored: nil, code: []), at: frame.to)
+    }
+
+    private func note(_ address: Address, _ journal: Journal) {
+        guard entries[address] == nil, let entry = entry(of: address, journal) else { return }
+        use.accounts.append((address, entry))
+    }
+
+    /// Nil if the state can't be read; then the transaction ends with an error anyway.
+    private func entry(of address: Address, _ journal: Journal) -> Entry? {
+        if let entry = entries[address] { return entry }
+        return try? Entry(stored: journal.account(address), code: journal.code(of: address).bytes)
+    }
+
+    private func add(_ entry: Entry, at address: Address) {
+        guard entries[address] == nil else { return }
+        entries[address] = entry
+        heldBytes += 512 + (options.showsCode ? 2 * entry.code.count : 0)
+    }
+
+    // MARK: The result
+
+    func text(of result: TransactionResult) -> [UInt8] {
+        guard options.showsChanges else {
+            let shown = entries.filter { options.showsEmptyAccounts || !$0.value.isEmpty }
+            return Self.object(shown.mapValues { members($0.account, code: $0.code, slots: $0.slots) }).encoded
+        }
+        var (before, after): ([Address: [JSON.Member]], [Address: [JSON.Member]]) = ([:], [:])
+        let changes = Dictionary(result.changes.map { ($0.address, $0) }) { $1 }
+        let removed = Set(result.removed)
+        for (address, entry) in entries {
+            guard let change = changes[address] else {
+                // An account that is gone is only there before.
+                if removed.contains(address), !entry.isEmpty {
+                    before[address] = members(entry.account, code: entry.code, slots: entry.slots)
+                } else if entry.stored == nil, !destroyed.contains(address) {
+                    // As in go-ethereum, where accounts that don't exist have no hash of a code, not even that of none.
+                    after[address] = [JSON.Member("codeHash", .data(Hash32.zero))]
+                }
+                continue
+            }
+            let slots = entry.slots.filter { slot, old in change.slots[slot.bigEndian] ?? old != old }
+            let changed = members(change, of: entry, slots: slots)
+            // A slot that is zero now has changed, too, but isn't shown.
+            guard !changed.isEmpty || options.showsStorage && !slots.isEmpty else { continue }
+            if !entry.isEmpty { before[address] = members(entry.account, code: entry.code, slots: slots) }
+            after[address] = changed
+        }
+        return JSON.object([.init("post", Self.object(after)), .init("pre", Self.object(before))]).encoded
+    }
+
+    private func members(_ account: Account, code: [UInt8], slots: [UInt256: UInt256]) -> [JSON.Member] {
+        var members = [JSON.Member("balance", .quantity(account.balance))]
+        if options.showsCode, !code.isEmpty { members.append("code", .data(code)) }
+        if account.hasCode { members.append("codeHash", .data(account.codeHash)) }
+        if account.nonce > 0 { members.append("nonce", .number("\(account.nonce)")) }
+        return members + storage(slots)
+    }
+
+    /// What an account has after the transaction, as far as it has changed.
+    private func members(_ change: AccountChange, of entry: Entry, slots: [UInt256: UInt256]) -> [JSON.Member] {
+        var members: [JSON.Member] = []
+        if let balance = change.balance, balance != entry.account.balance {
+            members.append("balance", .quantity(balance))
+        }
+        if let code = change.code, code != entry.code {
+            if options.showsCode { members.append("code", .data(code)) }
+            members.append("codeHash", .data(ContractCode(code).hash))
+        }
+        if let nonce = change.nonce, nonce != entry.account.nonce { members.append("nonce", .number("\(nonce)")) }
+        return members
+            + storage(
+                Dictionary(uniqueKeysWithValues: slots.keys.map { ($0, change.slots[$0.bigEndian] ?? .zero) }))
+    }
+
+    /// Slots that are zero aren't there.
+    private func storage(_ slots: [UInt256: UInt256]) -> [JSON.Member] {
+        let shown = slots.filter { !options.showsChanges || !$0.value.isZero }.sorted { $0.key < $1.key }
+        guard options.showsStorage, !shown.isEmpty else { return [] }
+        let members = shown.map { JSON.Member($0.key.bigEndian.description, .data($0.value.bigEndian)) }
+        return [JSON.Member("storage", .object(members))]
+    }
+
+    private static func object(_ accounts: [Address: [JSON.Member]]) -> JSON {
+        .object(accounts.sorted { $0.key < $1.key }.map { JSON.Member($0.key.description, .object($0.value)) })
+    }
+}
+
+extension [UInt8] {
+    /// The contract whose code an account runs as its own (EIP-7702).
+    fileprivate var delegationTarget: Address? { isDelegation ? Address(self[3...]) : nil }
+}
