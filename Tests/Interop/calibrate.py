@@ -205,9 +205,10 @@ def block_figures(watch: Watch, nodes: range, begin: float, end: float) -> Figur
             if node not in watch.heads[name]:
                 continue
             arrived[name][node] = moment
-            if block["sealedHere"] and begin <= moment <= end:
-                if (watch.call(0, "eth_getBlockByNumber", block["number"], False) or {}).get("hash") == name:
-                    sealed[name] = moment
+            if not block["sealedHere"] or not begin <= moment <= end:
+                continue
+            if (watch.call(0, "eth_getBlockByNumber", block["number"], False) or {}).get("hash") == name:
+                sealed[name] = moment
     return spread("blocks", sealed, arrived, nodes)
 
 
