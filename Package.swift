@@ -256,7 +256,7 @@ let rpc = layer(
             "StarlingJSONRPC",
             """
             Primitives SansIO JSONText KeyValue EthCrypto Chain Storage Execution Applications NodeRecord Gossip Sync \
-            NodeCore EthNode Files StarlingHTTP NIOPosix
+            NodeCore EthNode Files StarlingHTTP NIOCore NIOPosix
             """),
         module(
             "StarlingEthRPC",

@@ -56,6 +56,8 @@ struct HTTPRequestTests {
         (1_709_251_199, "Thu, 29 Feb 2024 23:59:59 GMT"),
     ])
     func dates(_ seconds: UInt64, _ text: String) {
-        #expect("\(HTTPDate(Instant(unixSeconds: seconds)))" == text)
+        var date = HTTPDate()
+        #expect(date.text(of: Instant(unixSeconds: seconds + 1)) != text)
+        #expect(date.text(of: Instant(unixSeconds: seconds)) == text)
     }
 }

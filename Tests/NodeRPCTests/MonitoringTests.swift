@@ -95,7 +95,7 @@ struct MonitoringTests {
             state.chain.phases = [SyncPhase(kind: .bodies, done: 1, total: 9, rate: 1)]
             state.chain.finalized = state.head
         }
-        node.clients.note("eth_chainId", since: .now, isError: false)
+        node.clients.note("eth_chainId", from: .now, to: .now, isError: false)
         node.clients.noteForkchoice()
         let snapshot = try await node.snapshot()
         let metrics = NodeMetrics(

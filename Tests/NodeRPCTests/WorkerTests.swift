@@ -3,6 +3,7 @@ import KeyValue
 import NIOPosix
 import NodeRPC
 import Primitives
+import StarlingHTTP
 import Storage
 import Synchronization
 import TestVectors
@@ -14,6 +15,7 @@ final class WatchedStore: KeyValueStore {
     private let isWatching = Atomic(false)
     private let reads = Atomic(0)
     private let wrongReads = Atomic(0)
+    private let inlineReads = Atomic(0)
     private let columns = Mutex<Set<String>>([])
 
     func watch() { isWatching.store(true, ordering: .relaxed) }
@@ -22,6 +24,9 @@ final class WatchedStore: KeyValueStore {
         (reads.load(ordering: .relaxed), wrongReads.load(ordering: .relaxed))
     }
 
+    /// Returns the number of reads on a server's event loop since the last call.
+    func takeInlineReads() -> Int { inlineReads.exchange(0, ordering: .relaxed) }
+
     /// The names of the tables that were read.
     var readColumns: Set<String> { columns.withLock { $0 } }
 
@@ -29,6 +34,7 @@ final class WatchedStore: KeyValueStore {
         guard isWatching.load(ordering: .relaxed) else { return }
         columns.withLock { _ = $0.insert(column.name) }
         reads.add(1, ordering: .relaxed)
+        guard !ServerLoop.isCurrent else { return _ = inlineReads.add(1, ordering: .relaxed) }
         let isOnTask = withUnsafeCurrentTask { $0 != nil }
         if isOnTask || MultiThreadedEventLoopGroup.currentEventLoop != nil { wrongReads.add(1, ordering: .relaxed) }
     }
@@ -54,7 +60,8 @@ final class WatchedStore: KeyValueStore {
 
 @Suite("Reads of the disk")
 struct WorkerTests {
-    @Test func happenOnWorkerThreadsOnly() async throws {
+    /// With another block than `latest`, as here, even eth_getBalance isn't a short call.
+    @Test func happenOnWorkerThreadsUnlessTheCallIsShort() async throws {
         let store = WatchedStore()
         let node = try TestNode(store: store)
         let head = try node.seal()
@@ -74,6 +81,7 @@ struct WorkerTests {
             for method in RPCMethod.all where method.name != "eth_sendRawTransaction" {
                 let values = method.parameters.compactMap { parameters[$0] }
                 _ = try await client.answer(method.name, values.joined(separator: ","))
+                #expect(store.takeInlineReads() == 0 || method.name == "eth_blockNumber", "\(method.name)")
             }
         }
         #expect(store.counts.reads > 50)

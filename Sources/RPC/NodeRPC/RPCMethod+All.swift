@@ -203,12 +203,12 @@ private let referenceHead: String = """
 
     ## Limits
 
-    The node sorts calls into three kinds: light reads, heavy reads (long searches and large results) and EVM calls. Each kind has its own
-    threads, so one kind never delays another, and no call delays metrics or health checks.
+    The node sorts calls into four kinds: point reads of the latest state, other light reads, heavy reads (long searches and large
+    results) and EVM calls. Each kind has its own threads, so one kind never delays another, and no call delays metrics or health checks.
 
-    Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls have a
-    lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls, including the rest
-    of a batch.
+    Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls and heavy
+    reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls,
+    including the rest of a batch.
 
     The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
     `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.

@@ -7,7 +7,7 @@ import StarlingJSONRPC
 import StarlingMonitoring
 
 /// The HTTP routes of the RPC server.
-struct RPCRoutes: Sendable {
+final class RPCRoutes: Sendable {
     private let dispatcher: Dispatcher
     private let options: RPCOptions
     private let tokens: TokenCheck?
@@ -31,7 +31,8 @@ struct RPCRoutes: Sendable {
         let headers = origins.headers(for: request)
         switch request.method == .OPTIONS ? .refuse(HTTPResponse(.noContent)) : route(request) {
         case .refuse(let response): return .refuse(response.adding(headers))
-        case .answer(let answer): return .answer { await answer($0).adding(headers) }
+        case .answerOnLoop(let answer):
+            return .answerOnLoop { await answer($0).adding(headers) }
         case .upgrade: return .upgrade
         }
     }
@@ -45,11 +46,11 @@ struct RPCRoutes: Sendable {
                 let text = "invalid content type, only application/json is supported\n"
                 return .refuse(HTTPResponse(.unsupportedMediaType, text: text))
             }
-            return .answer { await call($0, for: request.client) }
+            return .answerOnLoop { [client = request.client] in await self.call($0, for: client) }
         case "/" where WebSocketUpgrade.isWanted(by: request):
             return (origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.refuse)
                 ?? .upgrade
-        case "/": return .view(request, allowed: "GET, HEAD, POST") { await page(request) }
+        case "/": return .view(request, allowed: "GET, HEAD, POST") { await self.page(request) }
         default:
             if let plan = monitoring.plan(for: request) { return plan }
             guard let file = PageFiles.response(for: request.path) else { return .refuse(HTTPResponse(.notFound)) }
@@ -62,7 +63,9 @@ struct RPCRoutes: Sendable {
             return HTTPResponse(
                 .payloadTooLarge, text: "content too large (more than \(options.maxBodyBytes) bytes)\n")
         }
-        if let answer = await dispatcher.answer(to: body, for: client) { return HTTPResponse(json: answer) }
+        if let answer = await dispatcher.answer(to: body, for: client) {
+            return HTTPResponse(json: await answer.buffer())
+        }
         // A batch that the end of the server has cut short has no response either, but should have one.
         return Task.isCancelled ? Self.notRunning : HTTPResponse(.noContent)
     }

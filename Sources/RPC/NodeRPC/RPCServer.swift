@@ -195,16 +195,14 @@ public actor RPCServer {
         var unavailable: [String: RPCError] = [:]
         for method in RPCMethod.development { unavailable[method.name] = .developmentMethod(method.name) }
         for method in methods { unavailable[method.name] = .disabledMethod(method.name) }
-        return Dispatcher(
-            context: context, unavailable: unavailable, maxBatchCount: options.maxBatchCount,
-            maxResponseBytes: options.maxResponseBytes)
+        return Dispatcher(context: context, unavailable: unavailable)
     }
 
     private func streams(_ dispatcher: Dispatcher) -> StreamService {
         StreamService(
             maxMessageBytes: options.maxBodyBytes, readTimeout: options.responseTimeout,
             maxBacklogBytes: options.maxBacklogBytes, subscriptions: dispatcher.context.subscriptions,
-            closingMessage: { $0.response }, answer: { await dispatcher.answer(to: $0, for: $1, stream: $2) })
+            closingMessage: { $0.response }, answer: { await dispatcher.answer(to: $0, for: $1, stream: $2)?.bytes() })
     }
 
     private func service(_ context: RPCContext) -> HTTPService {

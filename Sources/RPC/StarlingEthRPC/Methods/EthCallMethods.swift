@@ -8,18 +8,29 @@ extension RPCMethod {
     package static let ethCalls: [RPCMethod] = [
         RPCMethod(
             "eth_call", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
-            "Executes a call on top of a block, with optional overrides, and returns its output."
-        ) { (context, arguments) async throws(RPCError) in
-            let call = try CallArguments(arguments)
-            if let answer = try await call.query(context) { return .data(answer) }
-            guard context.hasOwnEVM else {
-                return .data(try await call.dryRun(context) { (run) throws(RPCError) in try run.output() })
-            }
-            return .data(
-                try await call.run(context) { (site, request) throws(RPCError) in
-                    try site.output(of: request)
-                })
-        },
+            "Executes a call on top of a block, with optional overrides, and returns its output.",
+            .readOrAsk(
+                { context, arguments in
+                    guard context.hasOwnEVM, context.chain.applications == nil else { return nil }
+                    return BlockingCall(.contract, contract: .zero, isShort: true) {
+                        [chain = context.chain, options = context.options] (isOver) throws(RPCError) in
+                        let call = try CallArguments(arguments)
+                        var site = try CallSite(at: call.selector, chain, CallLimits(options, isAbandoned: isOver))
+                        try site.apply(call.block, call.accounts)
+                        return JSON.data(try site.output(of: call.request)).encoded
+                    }
+                },
+                { (context, arguments) async throws(RPCError) in
+                    let call = try CallArguments(arguments)
+                    if let answer = try await call.query(context) { return .data(answer) }
+                    guard context.hasOwnEVM else {
+                        return .data(try await call.dryRun(context) { (run) throws(RPCError) in try run.output() })
+                    }
+                    return .data(
+                        try await call.run(context) { (site, request) throws(RPCError) in
+                            try site.output(of: request)
+                        })
+                })),
         RPCMethod(
             "eth_estimateGas", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
             "Estimates the gas limit that a transaction needs. Exact for transfers, and up to 1.5% too high for contracts."

@@ -35,11 +35,11 @@ extension ChainSnapshot {
 
 extension RPCMethod {
     package static let ethNode: [RPCMethod] = [
-        RPCMethod("eth_chainId", [], "Returns the chain id used to sign transactions.") {
-            (context, _) async throws(RPCError) in
-            .quantity(context.node.profile.config.chainID)
+        RPCMethod("eth_chainId", [], "Returns the chain id used to sign transactions.", work: .point) {
+            (chain: ChainReader, _) in .quantity(chain.config.chainID)
         },
-        RPCMethod("eth_blockNumber", [], "Returns the number of the latest block.") { (chain, _) throws(RPCError) in
+        RPCMethod("eth_blockNumber", [], "Returns the number of the latest block.", work: .point) {
+            (chain, _) throws(RPCError) in
             .quantity(try chain.head().number)
         },
         RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {

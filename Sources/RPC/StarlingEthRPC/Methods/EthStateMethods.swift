@@ -7,23 +7,17 @@ import Storage
 extension RPCMethod {
     package static let ethState: [RPCMethod] = [
         RPCMethod(
-            "eth_getBalance", ["address", "block?"], "Returns an account's balance at a block, in wei."
+            "eth_getBalance", ["address", "block?"], "Returns an account's balance at a block, in wei.", work: .point
         ) { (chain, arguments) throws(RPCError) in
             .quantity(try chain.account(try arguments.address(0), at: try arguments.block(1)).balance)
         },
         RPCMethod(
             "eth_getTransactionCount", ["address", "block?"],
-            "Returns an account's nonce at a block. With `pending`, it counts the account's transactions in the pool."
-        ) { (context, arguments) async throws(RPCError) in
-            let (address, selector) = (try arguments.address(0), try arguments.block(1))
-            let pooled = selector == .pending ? await context.node.nextNonce(of: address) : nil
-            let mined = try await context.read { (chain) throws(RPCError) in
-                try chain.account(address, at: selector).nonce
-            }
-            return .quantity(max(mined, pooled ?? 0))
-        },
+            "Returns an account's nonce at a block. With `pending`, it counts the account's transactions in the pool.",
+            .readOrAsk(minedNonce, pendingNonce)),
         RPCMethod(
-            "eth_getCode", ["address", "block?"], "Returns an account's code at a block, or `0x` if it has none."
+            "eth_getCode", ["address", "block?"], "Returns an account's code at a block, or `0x` if it has none.",
+            work: .point
         ) { (chain, arguments) throws(RPCError) in
             let address = try arguments.address(0)
             return try chain.state(at: try arguments.block(1)) { (state) throws(ExecutionError) in
@@ -31,7 +25,9 @@ extension RPCMethod {
             }
         },
         RPCMethod(
-            "eth_getStorageAt", ["address", "slot", "block?"], "Returns the 32-byte value of a storage slot at a block."
+            "eth_getStorageAt", ["address", "slot", "block?"],
+            "Returns the 32-byte value of a storage slot at a block.",
+            work: .point
         ) { (chain, arguments) throws(RPCError) in
             let (address, key) = (try arguments.address(0), try arguments.storageKey(1))
             return try chain.state(at: try arguments.block(2)) { (state) throws(ExecutionError) in
@@ -64,6 +60,24 @@ extension RPCMethod {
             }
         },
     ]
+
+    @Sendable private static func minedNonce(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
+        guard (try? arguments.block(1)) != .pending else { return nil }
+        return BlockingCall(arguments.isLatest(1) ? .point : .lookup) { [chain = context.chain] (_) throws(RPCError) in
+            JSON.quantity(try chain.account(try arguments.address(0), at: try arguments.block(1)).nonce).encoded
+        }
+    }
+
+    @Sendable private static func pendingNonce(_ context: RPCContext, _ arguments: RPCArguments) async throws(RPCError)
+        -> JSON
+    {
+        let address: Address = try arguments.address(0)
+        let pooled: UInt64? = await context.node.nextNonce(of: address)
+        let mined: UInt64 = try await context.read(.point) { (chain) throws(RPCError) in
+            try chain.account(address, at: .pending).nonce
+        }
+        return .quantity(max(mined, pooled ?? 0))
+    }
 }
 
 extension RPCArguments {

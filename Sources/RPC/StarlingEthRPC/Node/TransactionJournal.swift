@@ -88,7 +88,7 @@ public actor TransactionJournal {
     package func outcome(of hash: Hash32) -> TransactionStatus? { outcomes[hash] }
 
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
-    package func append(_ report: LocalTransactionReport, pooled: Pooled) async {
+    package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
         await append(report.revived.map { PooledTransaction($0) }, pooled: pooled)
         // A client may have sent one of them again since.
         let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
@@ -104,7 +104,7 @@ public actor TransactionJournal {
     /// in the pool.
     ///
     /// - Parameter pooled: called if the file has to be rewritten first.
-    package func append(_ transactions: [PooledTransaction], pooled: Pooled) async {
+    package func append(_ transactions: [PooledTransaction], pooled: @escaping Pooled) async {
         guard !transactions.isEmpty else { return }
         await makeRoom(for: transactions.reduce(0) { $0 + 2 * $1.size + 1 }, pooled)
         var (text, added): ([UInt8], [JournalFormat.Line]) = ([], [])
@@ -129,7 +129,7 @@ public actor TransactionJournal {
         }
         do {
             let expected = bytes + text.count
-            try write(Data(text))
+            try write(text)
             if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
         } catch {
             return fail("\(path) can't be written: \(error.localizedDescription)")
@@ -159,7 +159,7 @@ public actor TransactionJournal {
         bytes <= Self.reserve / 4 || freeSpace(path).map { $0 - size >= Self.reserve } ?? true
     }
 
-    private func makeRoom(for size: Int, _ pooled: Pooled) async {
+    private func makeRoom(for size: Int, _ pooled: @escaping Pooled) async {
         let isFull: Bool = bytes + size > maxBytes || !hasSpace(for: size)
         guard isFull || bytes + size > bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20)) else { return }
         // Concurrent requests reach the threshold together, and one rewrite serves them all.
@@ -169,7 +169,10 @@ public actor TransactionJournal {
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
             guard await !pooled(sample).isSuperset(of: sample) else { return }
         }
-        await rotate(pooled)
+        // A new task leaves the caller's event loop. It counts as a rotation from now on, so that no second one starts.
+        rotations += 1
+        defer { rotations -= 1 }
+        await Task { await rotate(pooled) }.value
     }
 
     /// Rewrites the file without the transactions that the node no longer keeps.
@@ -217,18 +220,22 @@ public actor TransactionJournal {
     }
 
     /// Appends all of the text, or nothing.
-    private func write(_ text: Data) throws {
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
+    private func write(_ text: [UInt8]) throws(POSIXError) {
+        let descriptor: Int32 = open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         guard descriptor >= 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
-        let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-        let end = try file.seekToEnd()
-        do {
-            try file.write(contentsOf: text)
-            bytes = Int(end) + text.count
-        } catch {
-            try? file.truncate(atOffset: end)
-            throw error
+        defer { close(descriptor) }
+        let end: off_t = lseek(descriptor, 0, SEEK_END)
+        var rest: ArraySlice<UInt8> = text[...]
+        while !rest.isEmpty {
+            let count: Int = rest.withUnsafeBytes { Foundation.write(descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno != EINTR {
+                let code: POSIXErrorCode = POSIXErrorCode(rawValue: errno) ?? .EIO
+                _ = ftruncate(descriptor, end)
+                throw POSIXError(code)
+            }
+            rest.removeFirst(max(0, count))
         }
+        bytes = Int(end) + text.count
     }
 
     private func fail(_ why: String) {

@@ -9,6 +9,7 @@ package struct CrossOrigin: Sendable {
     /// What the response to a request has beside its own headers.
     package func headers(for request: HTTPRequest) -> HTTPHeaders {
         var headers: HTTPHeaders = [:]
+        guard !allowedOrigins.isEmpty else { return headers }
         if let allowed = allowedOrigin(request["Origin"]) {
             headers.add(name: "Access-Control-Allow-Origin", value: allowed)
             if request.method == .OPTIONS {
@@ -18,7 +19,7 @@ package struct CrossOrigin: Sendable {
             }
         }
         // A cache must not reuse the response for another origin.
-        if !allowedOrigins.isEmpty { headers.add(name: "Vary", value: "Origin") }
+        headers.add(name: "Vary", value: "Origin")
         return headers
     }
 

@@ -40,6 +40,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     private let service: HTTPService
     private let logger: Logger
     private let client: IPAddress
+    private let executor: ServerLoop
+    private var date: HTTPDate = HTTPDate()
     private var context: ChannelHandlerContext?
     private var state = State.idle
     private var body: [UInt8] = []
@@ -50,6 +52,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     init(_ channel: any Channel, _ service: HTTPService, _ logger: Logger) {
         (self.service, self.logger) = (service, logger)
+        executor = ServerLoop(channel.eventLoop)
         let address = channel.remoteAddress?.ipAddress.flatMap { IPAddress($0) }
         client = ConnectionCrowd.group(address ?? .unspecified)
     }
@@ -82,7 +85,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         switch service.plan(HTTPRequest(head, from: client, to: context.localAddress)) {
         case .refuse(let response): write(response, context)
         case .upgrade: state = .upgrading(head)
-        case .answer(let answer):
+        case .answerOnLoop(let answer):
             if let length = head.headers.first(name: "Content-Length").flatMap({ Int($0) }),
                 length > service.maxBodyBytes
             {
@@ -110,7 +113,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         let loop = context.eventLoop
         let connection = NIOLoopBound(self, eventLoop: loop)
         state = .answering(
-            Task {
+            Task(executorPreference: executor) {
                 let response = await answer(body)
                 loop.execute { connection.value.computed(response) }
             })
@@ -126,8 +129,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     private func write(_ response: HTTPResponse, _ context: ChannelHandlerContext) {
         state = .responding
         var headers = response.headers
-        headers.add(name: "Content-Length", value: "\(response.body.readableBytes)")
-        headers.add(name: "Date", value: "\(HTTPDate(service.now()))")
+        headers.add(name: "Content-Length", value: String(response.body.readableBytes))
+        headers.add(name: "Date", value: date.text(of: service.now()))
         if isLast {
             headers.add(name: "Connection", value: "close")
         } else if version == .http1_0 {

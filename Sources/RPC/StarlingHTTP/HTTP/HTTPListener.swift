@@ -30,7 +30,7 @@ package struct HTTPListener: Sendable {
     ) async throws -> HTTPListener {
         let connections = OpenConnections(
             maxConnections: max(1, limits.maxConnections), maxHeldBytes: limits.maxHeldBytes, onFull: onFull)
-        let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let channel = try await ServerBootstrap(group: ServerLoop.group)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in

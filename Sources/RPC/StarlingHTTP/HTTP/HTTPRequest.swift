@@ -23,27 +23,30 @@ package struct HTTPRequest: Sendable {
     init(_ head: HTTPRequestHead, from client: IPAddress, to local: SocketAddress?) {
         var target = Substring(head.uri)
         var hosts = head.headers["Host"]
-        if !target.hasPrefix("/"), let start = target.firstRange(of: "://")?.upperBound {
+        if head.uri.utf8.first != UInt8(ascii: "/"), let start = target.firstRange(of: "://")?.upperBound {
             let end = target[start...].firstIndex { "/?#".contains($0) } ?? target.endIndex
             if hosts.count <= 1 { hosts = [String(target[start..<end])] }
             target = target[end...]
         } else if hosts.isEmpty, head.version == .http1_0, let ip = local?.ipAddress {
             hosts = [ip.contains(":") ? "[\(ip)]" : ip]
         }
-        target = target.prefix { $0 != "#" }
-        let end = target.firstIndex(of: "?") ?? target.endIndex
+        (path, query) = head.uri == "/" ? ("/", "") : Self.split(target)
         method = head.method
-        path = "/" + target[..<end].split(separator: "/").joined(separator: "/")
-        query = String(target[end...].dropFirst())
         headers = head.headers
         self.hosts = hosts
         self.client = client
     }
 
+    private static func split(_ target: Substring) -> (path: String, query: String) {
+        let target: Substring = target.prefix { $0 != "#" }
+        let end: String.Index = target.firstIndex(of: "?") ?? target.endIndex
+        return ("/" + target[..<end].split(separator: "/").joined(separator: "/"), String(target[end...].dropFirst()))
+    }
+
     /// The value of a header; those of several with this name, separated by commas (RFC 9110, section 5.3).
     package subscript(header: String) -> String? {
         let values = headers[header]
-        return values.isEmpty ? nil : values.joined(separator: ", ")
+        return values.count < 2 ? values.first : values.joined(separator: ", ")
     }
 
     /// The parameters of the query, in their order.
@@ -60,7 +63,9 @@ package struct HTTPRequest: Sendable {
 extension HTTPRequest {
     /// Whether the content type is one of JSON's.
     package var isJSON: Bool {
-        let type: String? = self["Content-Type"]?.split(separator: ";").first?.lowercased().filter { $0 != " " }
+        let header: String? = self["Content-Type"]
+        if header == "application/json" { return true }
+        let type: String? = header?.split(separator: ";").first?.lowercased().filter { $0 != " " }
         return ["application/json", "application/json-rpc", "application/jsonrequest"].contains(type)
     }
 }

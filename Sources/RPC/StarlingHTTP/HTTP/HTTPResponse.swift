@@ -16,7 +16,11 @@ package struct HTTPResponse: Sendable {
     }
 
     package init(_ status: HTTPResponseStatus = .ok, json: [UInt8]) {
-        self.init(status, ["Content-Type": "application/json"], body: ByteBuffer(bytes: json))
+        self.init(status, json: ByteBuffer(bytes: json))
+    }
+
+    package init(_ status: HTTPResponseStatus = .ok, json: ByteBuffer) {
+        self.init(status, ["Content-Type": "application/json"], body: json)
     }
 
     package func adding(_ more: HTTPHeaders) -> HTTPResponse {

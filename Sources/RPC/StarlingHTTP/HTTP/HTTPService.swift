@@ -9,9 +9,15 @@ package enum HTTPPlan: Sendable {
 
     /// The response, whatever the body is.
     case refuse(HTTPResponse)
-    case answer(Answer)
+    /// The task starts on the connection's event loop, which it must not block: see `ServerLoop.leave`.
+    case answerOnLoop(Answer)
     /// The connection becomes a WebSocket.
     case upgrade
+
+    /// Computes the response on Swift's cooperative pool.
+    package static func answer(_ answer: @escaping Answer) -> HTTPPlan {
+        .answerOnLoop { body in await ServerLoop.leave { await answer(body) } }
+    }
 
     /// A route that is only read. Programs that watch nodes often send HEAD, which `HTTPConnection` answers without the body.
     ///

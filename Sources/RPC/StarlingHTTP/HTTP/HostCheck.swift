@@ -23,20 +23,24 @@ package struct HostCheck: Sendable {
     func allows(_ host: String) -> Bool {
         if allowedHosts.contains("*") { return true }
         // An address isn't resolved, so no page can point it here.
-        if host.hasPrefix("[") {
-            guard let end = host.lastIndex(of: "]"), Self.isPort(host[host.index(after: end)...]) else { return false }
-            return IPAddress(String(host[host.index(after: host.startIndex)..<end]))?.isV4 == false
+        let bytes: Substring.UTF8View = host[...].utf8
+        if bytes.first == UInt8(ascii: "[") {
+            guard let end = bytes.lastIndex(of: UInt8(ascii: "]")), Self.isPort(bytes[end...].dropFirst()) else {
+                return false
+            }
+            return IPAddress(String(Substring(bytes[..<end].dropFirst())))?.isV4 == false
         }
-        let colon = host.firstIndex(of: ":") ?? host.endIndex
-        guard Self.isPort(host[colon...]) else { return false }
-        let name = host[..<colon]
-        return allowedHosts.contains(name.lowercased()) || IPAddress(String(name)) != nil
+        let colon: String.Index = bytes.firstIndex(of: UInt8(ascii: ":")) ?? bytes.endIndex
+        guard Self.isPort(bytes[colon...]) else { return false }
+        let name: String = String(Substring(bytes[..<colon]))
+        return allowedHosts.contains(name) || IPAddress(name) != nil || allowedHosts.contains(name.lowercased())
     }
 
     /// Whether the text is empty, or a colon and a port.
-    private static func isPort(_ text: Substring) -> Bool {
+    private static func isPort(_ text: Substring.UTF8View) -> Bool {
         guard let first = text.first else { return true }
-        let digits = text.dropFirst()
-        return first == ":" && digits.utf8.allSatisfy { (0x30...0x39).contains($0) } && UInt16(digits) != nil
+        let digits: Substring.UTF8View = text.dropFirst()
+        return first == UInt8(ascii: ":") && digits.allSatisfy { (0x30...0x39).contains($0) }
+            && UInt16(Substring(digits)) != nil
     }
 }

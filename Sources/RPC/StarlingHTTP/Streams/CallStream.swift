@@ -77,7 +77,7 @@ final class CallStream: ChannelDuplexHandler {
         let (id, loop) = (nextID, context.eventLoop)
         let stream = NIOLoopBound(self, eventLoop: loop)
         let call = StreamCall(of: load.id)
-        running[id] = Task { [service, client] in
+        running[id] = Task(executorPreference: ServerLoop(loop)) { [service, client] in
             let response = await service.answer(message, client, call)
             loop.execute { stream.value.answered(id, message.count, response, call) }
         }

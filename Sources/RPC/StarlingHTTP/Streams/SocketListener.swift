@@ -34,7 +34,7 @@ package struct SocketListener: Sendable {
                     "\(path) is too long for a socket: it has \(path.utf8.count) bytes, and the limit is \(maxPathBytes)"
             )
         }
-        let group = MultiThreadedEventLoopGroup.singleton
+        let group: MultiThreadedEventLoopGroup = ServerLoop.group
         if let other = try? await ClientBootstrap(group: group).connect(unixDomainSocketPath: path).get() {
             try? await other.close()
             throw SocketPathError(description: "another process is listening at \(path)")

@@ -13,7 +13,7 @@ package struct StreamService: Sendable {
     package let subscriptions: any SubscriptionSource
     /// The last message on a Unix socket, which has no close frame; nil for none.
     let closingMessage: @Sendable (StreamEnd) -> [UInt8]?
-    /// The response to the calls of a message; nil if there is none.
+    /// The response to the calls of a message; nil if there is none. It starts on the connection's event loop.
     package let answer: @Sendable (_ message: [UInt8], _ client: IPAddress, _ call: StreamCall) async -> [UInt8]?
 
     package init(

@@ -1,157 +1,157 @@
 package import Primitives
 package import StarlingHTTP
 
-/// Answers the body of an HTTP request or a message of a WebSocket: one call, or a batch of calls.
-package struct Dispatcher: Sendable {
-    /// The size of the requests that are read where they arrive. It takes less than a millisecond.
-    private static let maxBytesOnTask = 32 << 10
-    /// The maximum number of calls that are made at once. A client that hangs up can't stop them.
-    private static let maxTogether = 512
-    /// The room in the response that is reserved for each of them, besides its id.
-    private static let bytesTogether = 512
+/// Answers the body of an HTTP request or a WebSocket message: one call, or a batch of calls.
+///
+/// It starts on the connection's event loop. A read, or a run of reads in a batch, goes to a worker thread and back at most once.
+package final class Dispatcher: Sendable {
+    /// The maximum size of a request that is parsed on the event loop. That takes less than a millisecond.
+    private static let maxBytesOnLoop: Int = 32 << 10
+    /// The maximum number of calls that are made at once. A client that disconnects can't stop them.
+    private static let maxTogether: Int = 512
+    /// The capacity of the response that is reserved for each of them, besides its id.
+    private static let bytesTogether: Int = 512
 
-    /// Maximum number of calls in a batch.
-    package let maxBatchCount: Int
-    /// Once the responses to a batch are larger than this, its other calls aren't made.
-    package let maxResponseBytes: Int
     package let context: RPCContext
     /// The enabled methods by name.
     private let methods: [String: RPCMethod]
     private let unavailable: [String: RPCError]
 
     /// - Parameter unavailable: the errors for methods that exist but aren't enabled, by name.
-    package init(context: RPCContext, unavailable: [String: RPCError], maxBatchCount: Int, maxResponseBytes: Int) {
-        self.context = context
-        self.unavailable = unavailable
-        self.maxBatchCount = maxBatchCount
-        self.maxResponseBytes = maxResponseBytes
+    package init(context: RPCContext, unavailable: [String: RPCError]) {
+        (self.context, self.unavailable) = (context, unavailable)
         methods = Dictionary(context.methods.map { ($0.name, $0) }) { first, _ in first }
     }
 
-    /// The text of the response; nil for notifications, which get none, and for a client that has hung up.
+    /// Returns the response; nil for notifications, which get none, and for a client that has disconnected.
     ///
     /// - Parameter stream: what subscriptions belong to; nil for HTTP.
-    package func answer(to body: [UInt8], for client: IPAddress, stream: StreamCall? = nil) async -> [UInt8]? {
-        var context = context
-        context.stream = stream
-        context.caller = Caller(client: client, bytes: body.count)
-        let value: JSON
+    package func answer(to body: [UInt8], for client: IPAddress, stream: StreamCall? = nil) async -> RPCResponse? {
+        let context: RPCContext = context.for(Caller(client: client, bytes: body.count), on: stream)
         do throws(RPCError) {
-            value = try await read(body, context)
+            guard body.count > Self.maxBytesOnLoop else { return try await answer(try Self.parse(body), context) }
+            return try await ServerLoop.leave { () async throws(RPCError) in
+                // Consensus clients send blocks, which don't wait for their searches.
+                let request: JSON = try await context.read(context.isEnginePort ? .lookup : .scan) {
+                    (_) throws(RPCError) in
+                    try Self.parse(body)
+                }
+                return try await answer(request, context)
+            }
         } catch {
-            return Self.failure(error, id: .null).encoded
-        }
-        guard case .array(let calls) = value else { return await answer(toCall: value, context) }
-        return await answer(toBatch: calls, context)
-    }
-
-    /// A large request is read on a thread for that, so that it doesn't hold up the tasks of others.
-    private func read(_ body: [UInt8], _ context: RPCContext) async throws(RPCError) -> JSON {
-        guard body.count > Self.maxBytesOnTask else { return try Self.read(body) }
-        // Consensus clients send blocks, which don't wait for their searches.
-        return try await context.read(context.isEnginePort ? .lookup : .scan) { (_) throws(RPCError) in
-            try Self.read(body)
+            return RPCResponse(error)
         }
     }
 
-    private static func read(_ body: [UInt8]) throws(RPCError) -> JSON {
+    private static func parse(_ body: [UInt8]) throws(RPCError) -> JSON {
         do throws(JSONError) { return try JSONReader.read(body) } catch { throw .parseError }
     }
 
-    private func answer(toBatch calls: [JSON], _ context: RPCContext) async -> [UInt8]? {
-        guard !calls.isEmpty else { return Self.failure(.invalidRequest("empty batch"), id: .null).encoded }
-        guard calls.count <= maxBatchCount else {
-            return Self.failure(.invalidRequest("batch too large"), id: .null).encoded
+    private func answer(_ request: JSON, _ context: RPCContext) async throws(RPCError) -> RPCResponse? {
+        var response: RPCResponse = RPCResponse(isBatch: request.array != nil)
+        guard let calls = request.array else {
+            await answer(call: request, context, into: &response)
+            return response.isEmpty ? nil : response
         }
-        var text: [UInt8] = []
-        var rest = calls[...]
+        guard !calls.isEmpty else { throw .invalidRequest("empty batch") }
+        guard calls.count <= context.options.maxBatchCount else { throw .invalidRequest("batch too large") }
+        var rest: ArraySlice<JSON> = calls[...]
         while let call = rest.first {
             guard !Task.isCancelled else { return nil }
-            let answers: [[UInt8]?]
-            if text.count > maxResponseBytes {
-                // Notifications get no response, not even this error.
-                answers = [call["id"].map { Self.failure(.responseTooLarge, id: $0).encoded }]
-            } else if let together = await answerTogether(rest, room: maxResponseBytes - text.count, context) {
-                answers = together
+            var count: Int = 0
+            if capacity(of: response) < 0 {
+                response.append(.failure(.responseTooLarge), id: call["id"])
             } else {
-                answers = [await answer(toCall: call, context)]
+                count = await answerReads(rest, context, into: &response)
+                if count == 0 { count = await answerTogether(rest, context, into: &response) }
+                if count == 0 { await answer(call: call, context, into: &response) }
             }
-            rest.removeFirst(answers.count)
-            for case let answer? in answers {
-                text.append(text.isEmpty ? UInt8(ascii: "[") : UInt8(ascii: ","))
-                text += answer
-            }
+            rest.removeFirst(max(1, count))
         }
-        guard !text.isEmpty else { return nil }
-        text.append(UInt8(ascii: "]"))
-        return text
+        return response.isEmpty ? nil : response
     }
 
-    /// Answers the first calls at once, as far as they are well-formed calls of one method that can do that, and their responses
-    /// have room. Nil if there is no such call.
-    private func answerTogether(_ calls: ArraySlice<JSON>, room: Int, _ context: RPCContext) async -> [[UInt8]?]? {
-        guard let name = calls.first?["method"]?.string, let method = methods[name],
-            case .together(let body) = method.body
+    /// Once this is negative, a batch's other calls aren't made.
+    private func capacity(of response: RPCResponse) -> Int { context.options.maxResponseBytes - response.byteCount }
+
+    /// Returns a call's parts; nil unless it is a well-formed call of an enabled method.
+    private func check(_ call: JSON) -> (id: JSON?, method: RPCMethod, arguments: RPCArguments)? {
+        guard let request = try? RPCRequest(call), let method = methods[request.method],
+            let arguments = try? RPCArguments(request.parameters, of: method)
         else { return nil }
-        var (ids, arguments, room) = ([JSON?](), [RPCArguments](), room)
-        for call in calls.prefix(Self.maxTogether) where room >= 0 {
-            guard let request = try? RPCRequest(call), request.method == name,
-                let checked = try? RPCArguments(request.parameters, of: method)
-            else { break }
-            ids.append(request.id)
-            arguments.append(checked)
-            room -= Self.bytesTogether + (request.id?.encoded.count ?? 0)
-        }
-        guard !ids.isEmpty else { return nil }
-        let start = ContinuousClock.now
-        return zip(ids, await body(context, arguments)).map { id, result in
-            context.node.clients.note(name, since: start, isError: (try? result.get()) == nil)
-            return switch result {
-            case .success(let value): id.map { Self.success(value.encoded, id: $0) }
-            case .failure(let error): id.map { Self.failure(error, id: $0).encoded }
-            }
-        }
+        return (request.id, method, arguments)
     }
 
-    private func answer(toCall value: JSON, _ context: RPCContext) async -> [UInt8]? {
+    /// Answers the first calls, as far as the same worker threads can run them.
+    ///
+    /// - Returns: the number of calls answered.
+    private func answerReads(_ calls: ArraySlice<JSON>, _ context: RPCContext, into response: inout RPCResponse) async
+        -> Int
+    {
+        var (reads, labels): ([BlockingCall], [(id: JSON?, name: String)]) = ([], [])
+        for call in calls {
+            guard let (id, method, arguments) = check(call), let read = method.blockingCall(arguments, context),
+                read.batchWork == (reads.first ?? read).batchWork
+            else { break }
+            reads.append(read)
+            labels.append((id, method.name))
+        }
+        var count: Int = 0
+        while count < reads.count, capacity(of: response) >= 0, !Task.isCancelled {
+            for result in await context.run(reads[count...], capacity: capacity(of: response)) {
+                guard capacity(of: response) >= 0 else { break }
+                add(result, of: labels[count].name, id: labels[count].id, to: &response)
+                count += 1
+            }
+        }
+        return count
+    }
+
+    /// Answers the first calls at once, as far as they are calls of one method that can do that, and their responses fit.
+    ///
+    /// - Returns: the number of calls answered.
+    private func answerTogether(_ calls: ArraySlice<JSON>, _ context: RPCContext, into response: inout RPCResponse)
+        async -> Int
+    {
+        guard let name = calls.first?["method"]?.string, case .together(let body)? = methods[name]?.body else {
+            return 0
+        }
+        var (ids, arguments, capacity): ([JSON?], [RPCArguments], Int) = ([], [], capacity(of: response))
+        for call in calls.prefix(Self.maxTogether) where capacity >= 0 {
+            guard let call = check(call), call.method.name == name else { break }
+            ids.append(call.id)
+            arguments.append(call.arguments)
+            capacity -= Self.bytesTogether + (call.id?.encoded.count ?? 0)
+        }
+        guard !ids.isEmpty else { return 0 }
+        let start: ContinuousClock.Instant = .now
+        for (id, result) in zip(ids, await body(context, arguments)) {
+            add(TimedResult(result.map(\.encoded), since: start), of: name, id: id, to: &response)
+        }
+        return ids.count
+    }
+
+    private func answer(call: JSON, _ context: RPCContext, into response: inout RPCResponse) async {
         let request: RPCRequest
         do throws(RPCRequest.Malformed) {
-            request = try RPCRequest(value)
+            request = try RPCRequest(call)
         } catch {
-            return Self.failure(error.error, id: error.id).encoded
+            return response.append(.failure(error.error), id: error.id)
         }
+        let (method, start): (RPCMethod?, ContinuousClock.Instant) = (methods[request.method], .now)
+        let result: Result<[UInt8], RPCError>
         do throws(RPCError) {
-            let result = try await result(of: request, context)
-            return request.id.map { Self.success(result, id: $0) }
+            guard let method else { throw unavailable[request.method] ?? .unknownMethod(request.method) }
+            result = .success(try await method.call(request.parameters, context))
         } catch {
-            return request.id.map { Self.failure(error, id: $0).encoded }
+            result = .failure(error)
         }
+        add(TimedResult(result, since: start), of: method?.name, id: request.id, to: &response)
     }
 
-    /// The text of the result. The metrics count each call.
-    private func result(of request: RPCRequest, _ context: RPCContext) async throws(RPCError) -> [UInt8] {
-        let (method, start) = (methods[request.method], ContinuousClock.now)
-        var isError = true
-        defer { context.node.clients.note(method?.name, since: start, isError: isError) }
-        guard let method else { throw unavailable[request.method] ?? .unknownMethod(request.method) }
-        let result = try await method.call(request.parameters, context)
-        isError = false
-        return result
-    }
-
-    /// - Parameter result: the text of the result.
-    private static func success(_ result: [UInt8], id: JSON) -> [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity(result.count + 64)
-        text += #"{"jsonrpc":"2.0","id":"#.utf8
-        id.write(to: &text)
-        text += #","result":"#.utf8
-        text += result
-        text.append(UInt8(ascii: "}"))
-        return text
-    }
-
-    package static func failure(_ error: RPCError, id: JSON) -> JSON {
-        ["jsonrpc": "2.0", "id": id, "error": error.json]
+    /// Adds a result to the response, and counts the call in the metrics.
+    private func add(_ timed: TimedResult, of method: String?, id: JSON?, to response: inout RPCResponse) {
+        context.node.clients.note(method, from: timed.start, to: timed.end, isError: (try? timed.result.get()) == nil)
+        response.append(timed.result, id: id)
     }
 }

@@ -37,6 +37,13 @@ package struct RPCContext: Sendable {
             author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
     }
 
+    /// Returns the context for one request.
+    func `for`(_ caller: Caller, on stream: StreamCall?) -> RPCContext {
+        var context: RPCContext = self
+        (context.caller, context.stream) = (caller, stream)
+        return context
+    }
+
     /// The node and its chain at this moment.
     package func snapshot() async throws(RPCError) -> (node: NodeSnapshot, chain: ChainSnapshot) {
         let node = try await node.snapshot()

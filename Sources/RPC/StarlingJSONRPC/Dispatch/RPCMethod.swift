@@ -1,3 +1,5 @@
+import StarlingHTTP
+
 /// A method of the JSON-RPC server: its name, its parameters, a sentence for the reference, and what computes the
 /// result.
 ///
@@ -26,9 +28,14 @@ public struct RPCMethod: Sendable {
         case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON)
         /// From the running node, or from both.
         case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
+        /// As `read` if the first function returns a call, and otherwise as `ask`. That function runs on an event loop.
+        case readOrAsk(
+            @Sendable (RPCContext, RPCArguments) -> BlockingCall?,
+            @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
         /// As the text of a large value, which is written on the thread that has read it.
         case write(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
         /// For several calls that follow each other in a batch at once, with a result for each. Results and errors are short.
+        /// It starts on an event loop, which it must not block.
         case together(Together)
     }
 
@@ -88,15 +95,41 @@ public struct RPCMethod: Sendable {
     /// The number of parameters that aren't optional.
     var requiredCount: Int { parameters.prefix { !$0.hasSuffix("?") }.count }
 
-    /// - Returns: the text of the result.
-    package func call(_ parameters: [JSON], _ context: RPCContext) async throws(RPCError) -> [UInt8] {
-        let arguments = try RPCArguments(parameters, of: self)
+    /// Returns the call in the form that a worker thread can run alone; nil if it needs the running node.
+    func blockingCall(_ arguments: RPCArguments, _ context: RPCContext) -> BlockingCall? {
         switch body {
         case .read(let work, let body):
-            return try await context.read(work) { (chain) throws(RPCError) in try body(chain, arguments).encoded }
-        case .ask(let body): return try await body(context, arguments).encoded
-        case .write(let body): return try await body(context, arguments)
+            BlockingCall(self.work(work, for: arguments)) { [chain = context.chain] (_) throws(RPCError) in
+                try body(chain, arguments).encoded
+            }
+        case .readOrAsk(let read, _): read(context, arguments)
+        case .ask, .write, .together: nil
+        }
+    }
+
+    /// An older state may take thousands of reads to reach, so it isn't a point lookup.
+    private func work(_ work: Work, for arguments: RPCArguments) -> Work {
+        guard work == .point, let index = parameters.firstIndex(of: "block?") else { return work }
+        return arguments.isLatest(index) ? .point : .lookup
+    }
+
+    /// - Returns: the text of the result.
+    package func call(_ parameters: [JSON], _ context: RPCContext) async throws(RPCError) -> [UInt8] {
+        let arguments: RPCArguments = try RPCArguments(parameters, of: self)
+        if let call = blockingCall(arguments, context) { return try await context.run(call) }
+        switch body {
+        case .read: throw .internalError("a read needs a worker thread")
+        case .ask(let body), .readOrAsk(_, let body):
+            return try await ServerLoop.leave { () async throws(RPCError) in try await body(context, arguments).encoded
+            }
+        case .write(let body):
+            return try await ServerLoop.leave { () async throws(RPCError) in try await body(context, arguments) }
         case .together(let body): return try await body(context, [arguments])[0].get().encoded
         }
     }
+}
+
+extension RPCArguments {
+    /// Whether a block parameter is `latest` or left out.
+    package func isLatest(_ index: Int) -> Bool { self[index].map { $0.string == "latest" } ?? true }
 }

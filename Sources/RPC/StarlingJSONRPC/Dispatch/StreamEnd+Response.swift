@@ -1,3 +1,4 @@
+import NIOCore
 import StarlingHTTP
 
 extension StreamEnd {
@@ -10,6 +11,6 @@ extension StreamEnd {
             case .messageTooLarge: .invalidRequest(text)
             case .slowReader: RPCError(code: -32005, message: "limit exceeded: \(text)")
             }
-        return error.map { Dispatcher.failure($0, id: .null).encoded }
+        return error.map { Array(buffer: RPCResponse($0).text) }
     }
 }

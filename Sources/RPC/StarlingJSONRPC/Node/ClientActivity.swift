@@ -40,11 +40,13 @@ package final class ClientActivity: Sendable {
 
     package init() {}
 
-    /// Counts a call that has ended now.
+    /// Counts a call that has ended.
     ///
     /// - Parameter method: an enabled method; nil if the client has asked for another one.
-    package func note(_ method: String?, since start: ContinuousClock.Instant, isError: Bool) {
-        let call = ClientCall(method: method ?? Self.unknownMethod, start: start, end: .now, isError: isError)
+    package func note(
+        _ method: String?, from start: ContinuousClock.Instant, to end: ContinuousClock.Instant, isError: Bool
+    ) {
+        let call = ClientCall(method: method ?? Self.unknownMethod, start: start, end: end, isError: isError)
         state.withLock { state in
             state.calls[call.method, default: Calls()].times.note(start.duration(to: call.end))
             if isError { state.calls[call.method]?.errorCount += 1 }

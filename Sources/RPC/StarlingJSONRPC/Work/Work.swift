@@ -1,5 +1,7 @@
 /// What a call needs, by how long it may take. Each kind of work has threads of its own, so that no kind waits for another.
 package enum Work: Sendable {
+    /// One record of the head or its state, which takes microseconds.
+    case point
     /// A few records of the chain.
     case lookup
     /// Many blocks, or a large result.
@@ -39,7 +41,9 @@ package struct WorkLimits: Sendable {
 }
 
 /// The threads of a server.
-package struct Workers: Sendable {
+package final class Workers: Sendable {
+    let inlineBudget: InlineBudget = InlineBudget()
+    private let points: CallThreads
     private let lookups: CallThreads
     private let scans: CallThreads
     private let contracts: CallThreads
@@ -48,8 +52,9 @@ package struct Workers: Sendable {
     private let events: CallThreads
 
     package init(_ limits: WorkLimits) {
+        points = CallThreads(limits.lookups, maxWaitingBytes: limits.maxWaitingBytes)
         lookups = CallThreads(limits.lookups, maxWaitingBytes: limits.maxWaitingBytes)
-        scans = CallThreads(limits.scans, maxWaitingBytes: limits.maxWaitingBytes)
+        scans = CallThreads(limits.scans, maxWaitingBytes: limits.maxWaitingBytes, isPolite: true)
         contracts = CallThreads(limits.contracts, maxWaitingBytes: limits.maxWaitingBytes, isPolite: true)
         executions = CallThreads(limits.executions, maxWaitingBytes: limits.maxWaitingBytes)
         monitoring = CallThreads(limits.monitoring, maxWaitingBytes: limits.maxWaitingBytes)
@@ -58,6 +63,7 @@ package struct Workers: Sendable {
 
     package subscript(work: Work) -> CallThreads {
         switch work {
+        case .point: points
         case .lookup: lookups
         case .scan: scans
         case .contract: contracts
@@ -69,6 +75,6 @@ package struct Workers: Sendable {
 
     /// Refuses the calls that wait, and returns when no thread works any more.
     package func stop() async {
-        for threads in [lookups, scans, contracts, executions, monitoring, events] { await threads.stop() }
+        for threads in [points, lookups, scans, contracts, executions, monitoring, events] { await threads.stop() }
     }
 }

@@ -1,0 +1,101 @@
+package import Primitives
+import StarlingHTTP
+import Synchronization
+
+/// A call that computes its whole result on one worker thread, and changes nothing, so it can be repeated.
+package struct BlockingCall: Sendable {
+    /// Returns the text of the result. `isOver` reports whether the caller has stopped waiting.
+    package typealias Body = @Sendable (_ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> [UInt8]
+
+    let work: Work
+    /// The contract that is called; nil for other work.
+    let contract: Address?
+    /// Whether it is likely to end within `InlineBudget.allowance`.
+    let isShort: Bool
+    let body: Body
+
+    package init(_ work: Work, contract: Address? = nil, isShort: Bool = false, _ body: @escaping Body) {
+        self.isShort = isShort || work == .point
+        (self.work, self.contract, self.body) = (work, contract, body)
+    }
+
+    /// The threads for this call in a batch, which may be long however short each call is.
+    var batchWork: Work { work == .point ? .lookup : work }
+}
+
+extension RPCContext {
+    /// How long a batch keeps a thread before other requests get their turn.
+    private static let batchTurn: Duration = .milliseconds(5)
+
+    /// Runs one call.
+    func run(_ call: BlockingCall) async throws(RPCError) -> [UInt8] {
+        if let result = runInline(call) { return try result.get() }
+        return try await withState { () async throws(RPCError) in
+            try await workers[call.work].run(for: caller, contract: call.contract, call.body)
+        }
+    }
+
+    /// Tries a short call on the current event loop. Returns nil if a worker thread must run it.
+    private func runInline(_ call: BlockingCall) -> Result<[UInt8], RPCError>? {
+        let start: ContinuousClock.Instant = .now
+        guard call.isShort, workers.inlineBudget.isOpen(at: start), ServerLoop.isCurrent else { return nil }
+        let deadline: ContinuousClock.Instant = start + InlineBudget.allowance
+        let result: Result<[UInt8], RPCError> = Result { () throws(RPCError) in try call.body { .now > deadline } }
+        let end: ContinuousClock.Instant = .now
+        workers.inlineBudget.charge(from: start, to: end)
+        // An error after the deadline may be the interruption.
+        if case .failure(let error) = result, error.isPassing || end > deadline { return nil }
+        return result
+    }
+
+    /// Runs calls of the same `batchWork` in order on one thread, until the turn is over or the results exceed `capacity` bytes.
+    ///
+    /// - Returns: the results of the first calls; at least one.
+    func run(_ calls: ArraySlice<BlockingCall>, capacity: Int) async -> [TimedResult] {
+        guard let first = calls.first else { return [] }
+        let (done, start): (TimedResults, ContinuousClock.Instant) = (TimedResults(), .now)
+        var refusal: RPCError?
+        do throws(RPCError) {
+            try await workers[first.batchWork].run(for: caller, contract: first.contract) { isOver in
+                let end: ContinuousClock.Instant = .now + Self.batchTurn
+                var (capacity, last): (Int, ContinuousClock.Instant) = (capacity, start)
+                for call in calls {
+                    let result: TimedResult = TimedResult(
+                        Result { () throws(RPCError) in try call.body(isOver) }, since: last)
+                    // The state of a new block is on its way, and the calls after this one must not overtake it.
+                    if case .failure(let error) = result.result, error.isPassing { return }
+                    done.all.withLock { $0.append(result) }
+                    capacity -= (try? result.result.get())?.count ?? 0
+                    last = result.end
+                    if capacity < 0 || last >= end { return }
+                }
+            }
+        } catch {
+            refusal = error
+        }
+        let results: [TimedResult] = done.all.withLock { $0 }
+        if let refusal, results.count < calls.count { return results + [TimedResult(.failure(refusal), since: start)] }
+        guard results.isEmpty else { return results }
+        do throws(RPCError) {
+            return [TimedResult(.success(try await run(first)), since: start)]
+        } catch {
+            return [TimedResult(.failure(error), since: start)]
+        }
+    }
+}
+
+/// The text of a call's result or its error, with the times for the metrics.
+struct TimedResult: Sendable {
+    let result: Result<[UInt8], RPCError>
+    let start: ContinuousClock.Instant
+    let end: ContinuousClock.Instant = .now
+
+    init(_ result: Result<[UInt8], RPCError>, since start: ContinuousClock.Instant) {
+        (self.result, self.start) = (result, start)
+    }
+}
+
+/// The results so far, which survive if the worker's turn times out.
+private final class TimedResults: Sendable {
+    let all: Mutex<[TimedResult]> = Mutex([])
+}
