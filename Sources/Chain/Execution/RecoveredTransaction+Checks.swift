@@ -7,7 +7,8 @@ extension RecoveredTransaction {
     func checkRules(in context: BlockContext, config: ChainConfig) throws(ExecutionError) {
         let fork = config.fork(number: context.number, time: context.timestamp)
         do throws(ChainError) {
-            try transaction.check(at: fork, chainID: config.chainID, sender: sender)
+            try transaction.check(
+                at: fork, chainID: config.chainID, sender: sender, initCodeSizeLimit: config.initCodeSizeLimit)
         } catch {
             throw .invalidTransaction(error)
         }

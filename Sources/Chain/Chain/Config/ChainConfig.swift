@@ -77,6 +77,9 @@ public struct ChainConfig: Hashable, Sendable {
     public var fixedBaseFee = false
     /// The maximum size of a contract's code in bytes; nil for EIP-170's. It is applied by the executor of contracts (Besu).
     public var contractSizeLimit: UInt64?
+    /// The maximum size of a transaction's init code in bytes; nil for EIP-3860's. Only development chains set it: a genesis file's
+    /// `contractSizeLimit` leaves this consensus rule unchanged.
+    package var initCodeSizeLimit: Int?
     /// Blob parameters by the name of the fork that sets them (EIP-7840).
     public var blobSchedule: [String: BlobParameters] = [:]
     /// Whether the config has the key `ethash`: proof of work.

@@ -71,7 +71,7 @@ public struct LegacyTransaction: Hashable, Sendable {
         return Transaction(ownEncoding: writer.bytes)
     }
 
-    private func encodeFields(to list: inout RLPWriter) {
+    func encodeFields(to list: inout RLPWriter) {
         list.write(nonce)
         list.write(gasPrice)
         list.write(gasLimit)

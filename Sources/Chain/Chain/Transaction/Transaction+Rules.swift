@@ -30,6 +30,13 @@ extension Transaction {
     /// - Throws: the first rule broken.
     /// - Complexity: O(size).
     public func check(at fork: Fork, chainID expected: UInt64, sender: Address? = nil) throws(ChainError) {
+        try check(at: fork, chainID: expected, sender: sender, initCodeSizeLimit: nil)
+    }
+
+    /// Like `check(at:chainID:sender:)`, for a chain that may have its own `ChainConfig.initCodeSizeLimit`.
+    package func check(
+        at fork: Fork, chainID expected: UInt64, sender: Address?, initCodeSizeLimit: Int?
+    ) throws(ChainError) {
         guard fork >= type.firstFork else { throw .notEnabled(transactionType: type.rawValue) }
         if let chainID {
             guard type != .legacy || fork >= .spuriousDragon else { throw .notEnabled(transactionType: type.rawValue) }
@@ -39,13 +46,14 @@ extension Transaction {
         guard maxPriorityFeePerGas <= maxFeePerGas else { throw .tipAboveMaxFee }
         // The value isn't checked: whether the sender has it depends on the state.
         guard maxFeePerGas.multiplied(by: UInt256(gasLimit)) != nil else { throw .gasCostOverflow }
-        try checkGas(at: fork, sender: sender)
+        try checkGas(at: fork, sender: sender, initCodeSizeLimit: initCodeSizeLimit)
         if type == .blob { try checkBlobHashes(at: fork) }
         guard type != .setCode || !authorizations.isEmpty else { throw .noAuthorizations }
     }
 
-    private func checkGas(at fork: Fork, sender: Address?) throws(ChainError) {
-        let maxInitCode = fork >= .amsterdam ? Self.maxInitCodeBytesAmsterdam : Self.maxInitCodeBytes
+    private func checkGas(at fork: Fork, sender: Address?, initCodeSizeLimit: Int?) throws(ChainError) {
+        let maxInitCode: Int =
+            initCodeSizeLimit ?? (fork >= .amsterdam ? Self.maxInitCodeBytesAmsterdam : Self.maxInitCodeBytes)
         if to == nil, fork >= .shanghai, data.count > maxInitCode { throw .initCodeTooLarge(limit: maxInitCode) }
         let required = intrinsicGas(at: fork, sender: sender)
         guard gasLimit >= required else { throw .intrinsicGasTooLow(required: required) }

@@ -18,11 +18,26 @@ extension UnsignedTransaction {
     }
 }
 
+extension LegacyTransaction {
+    /// The transaction of an impersonated account. `v` carries the chain ID, as in EIP-155.
+    package func unsigned(from sender: Address, chainID: UInt64?) -> Transaction {
+        let v: UInt64 = chainID.map { $0 * 2 + 35 } ?? 27
+        var writer: RLPWriter = RLPWriter()
+        writer.list { list in
+            encodeFields(to: &list)
+            list.write(v)
+            list.write(UInt256(sender))
+            list.write(UInt64(0))
+        }
+        return Transaction(ownEncoding: writer.bytes)
+    }
+}
+
 extension Transaction {
     /// The account in whose name the transaction is, if nobody has signed it; nil if somebody has.
     ///
     /// It proves nothing. Use it only for transactions that are in the chain already.
     package var unsignedSender: Address? {
-        type != .legacy && s.isZero && !r.isZero ? Address(r) : nil
+        s.isZero && !r.isZero ? Address(r) : nil
     }
 }

@@ -59,7 +59,8 @@ struct AdmissionJob: Sendable {
             known = sender
             // Without the sender, `TransactionPool.check` has compared the gas limit with a lower bound.
             if rules.fork >= .amsterdam {
-                try transaction.check(at: rules.fork, chainID: rules.chainID, sender: sender)
+                try transaction.check(
+                    at: rules.fork, chainID: rules.chainID, sender: sender, initCodeSizeLimit: rules.initCodeSizeLimit)
             }
         } catch {
             throw .invalid(error)

@@ -13,6 +13,8 @@ public struct PoolHead: Hashable, Sendable {
     public var blobBaseFee: UInt256?
     /// The gas limit of the head.
     public var gasLimit: UInt64
+    /// The chain's `ChainConfig.initCodeSizeLimit`.
+    package private(set) var initCodeSizeLimit: Int?
 
     public init(fork: Fork, chainID: UInt64, baseFee: UInt256?, blobBaseFee: UInt256? = nil, gasLimit: UInt64) {
         self.fork = fork
@@ -34,6 +36,7 @@ public struct PoolHead: Hashable, Sendable {
             fork: fork, chainID: config.chainID,
             baseFee: fork >= .london || config.zeroBaseFee ? GasRules.nextBaseFee(parent: head, config: config) : nil,
             blobBaseFee: BlobGas.nextPrice(parent: head, time: time, config: config), gasLimit: head.gasLimit)
+        initCodeSizeLimit = config.initCodeSizeLimit
     }
 
     /// The rules of a chain whose newest blocks this node doesn't have: those of the forks until now. Prices and gas limit
@@ -44,6 +47,7 @@ public struct PoolHead: Hashable, Sendable {
         // Forks by time come after all forks by number.
         self.init(
             fork: config.fork(number: .max, time: time), chainID: config.chainID, baseFee: nil, gasLimit: .max)
+        initCodeSizeLimit = config.initCodeSizeLimit
     }
 
     /// Checks that a block of this fork can use the proofs of a blob sidecar: Osaka requires cell proofs (EIP-7594).
@@ -56,7 +60,8 @@ public struct PoolHead: Hashable, Sendable {
     func checkRules(_ pooled: PooledTransaction, sender: Address) throws(PoolError) {
         try check(pooled.sidecar)
         do {
-            try pooled.transaction.check(at: fork, chainID: chainID, sender: sender)
+            try pooled.transaction.check(
+                at: fork, chainID: chainID, sender: sender, initCodeSizeLimit: initCodeSizeLimit)
         } catch {
             throw .invalid(error)
         }

@@ -64,7 +64,8 @@ extension TransactionPool {
         guard transaction.size <= limit else { throw .oversized(limit: limit) }
         guard transaction.gasLimit <= head.gasLimit else { throw .gasLimitAboveBlock(limit: head.gasLimit) }
         do {
-            try transaction.check(at: head.fork, chainID: head.chainID)
+            try transaction.check(
+                at: head.fork, chainID: head.chainID, sender: nil, initCodeSizeLimit: head.initCodeSizeLimit)
         } catch {
             throw .invalid(error)
         }
