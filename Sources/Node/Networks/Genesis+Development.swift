@@ -5,12 +5,13 @@ extension Genesis {
     /// The first block of a development chain: the accounts of `DevAccounts` have a million ether each, and contracts see a chain like
     /// Ethereum's, with its system contracts, and randomness in place of a difficulty.
     ///
-    /// Test suites for other development chains sign by accounts of their own, which have ether here too.
-    ///
     /// - Parameters:
     ///   - timestamp: the time of the block, in seconds since the Unix epoch.
     ///   - fork: whose rules apply from the first block on.
-    package static func development(chainID: UInt64, timestamp: UInt64, fork: Fork) -> Genesis {
+    ///   - settings: the mnemonic's accounts, which have 10,000 ether each, the CREATE2 factory and the code size limit.
+    package static func development(
+        chainID: UInt64, timestamp: UInt64, fork: Fork, settings: DevelopmentSettings = DevelopmentSettings()
+    ) -> Genesis {
         var genesis = Genesis.devnet(chainID: chainID, timestamp: timestamp)
         genesis.config.clique = nil
         genesis.config.terminalTotalDifficulty = .zero
@@ -19,21 +20,25 @@ extension Genesis {
         genesis.begin(with: fork)
         // Test suites give a transaction the gas of a whole block, and it must be valid (EIP-7825).
         if fork >= .osaka { genesis.gasLimit = Transaction.maxGasLimit }
-        let balance = UInt256(1_000_000_000_000_000_000) &* 10_000
-        let others = mnemonicAccounts.compactMap(Address.init(hex:)).map {
+        let balance: UInt256 = UInt256(1_000_000_000_000_000_000) &* 10_000
+        var added: [GenesisAllocation] = settings.fundedAccounts.map {
             GenesisAllocation(address: $0, account: GenesisAccount(balance: balance))
         }
-        genesis.setAlloc(genesis.alloc + others)
+        if settings.hasCreate2Factory { added.append(create2Factory) }
+        genesis.setAlloc(genesis.alloc + added)
+        genesis.config.contractSizeLimit = settings.codeSizeLimit.map { UInt64($0) }
+        // EIP-3860 defines its limit as twice the code size limit.
+        genesis.config.initCodeSizeLimit = settings.codeSizeLimit.map { 2 * $0 }
         return genesis
     }
 
-    /// The first ten accounts (BIP-44) of "test test test test test test test test test test test junk", the mnemonic of hardhat, anvil
-    /// and eth-ape.
-    private static let mnemonicAccounts = [
-        "f39fd6e51aad88f6f4ce6ab8827279cfffb92266", "70997970c51812dc3a010c7d01b50e0d17dc79c8",
-        "3c44cdddb6a900fa2b585dd299e03d12fa4293bc", "90f79bf6eb2c4f870365e785982e1f101e93b906",
-        "15d34aaf54267db7d7c367839aaf71a00a2c6a65", "9965507d1a55bcc2695c58ba16fb37d819b0a4dc",
-        "976ea74026e726554db657fa54763abd0c3a0aa9", "14dc79964da2c08b23698b3d3cc7ca32193d9955",
-        "23618e81e3f5cdf7f54c3d65f7fbc0abf5b21e8f", "a0ee7a142d267c1f36714e4a8f75612f20a79720",
-    ]
+    /// The deterministic deployment proxy, which Foundry and other deployment tools expect at this address on every chain.
+    private static var create2Factory: GenesisAllocation {
+        let code: String =
+            "7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe03601600081602082378035828234f5"
+            + "8015156039578182fd5b8082525050506014600cf3"
+        return GenesisAllocation(
+            address: Address(hex: "4e59b44847b379578588920ca78fbf26c0b4956c") ?? .zero,
+            account: GenesisAccount(balance: .zero, nonce: 1, code: [UInt8](hex: code) ?? []))
+    }
 }

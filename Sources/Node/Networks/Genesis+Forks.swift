@@ -20,6 +20,18 @@ extension Fork {
         guard let fork = Self.ofNewChains.first(where: { $0.name == name.lowercased() }) else { return nil }
         self = fork
     }
+
+    /// A fork of a development chain, also under the names that anvil and Hardhat use; nil if none has this name.
+    package init?(developmentName name: String) {
+        switch name.lowercased().filter({ $0 != "-" && $0 != "_" }) {
+        case "latest": self = .newest
+        case "petersburg": self = .constantinople
+        // The Glacier forks only delayed the difficulty bomb, and a development chain is always past the Merge.
+        case "muirglacier": self = .istanbul
+        case "arrowglacier", "grayglacier", "paris", "merge": self = .london
+        default: self.init(name: name)
+        }
+    }
 }
 
 extension Genesis {

@@ -1,0 +1,36 @@
+import EthCrypto
+import Foundation
+
+/// A BIP-39 mnemonic phrase, from which a development chain derives its accounts.
+///
+/// The words aren't looked up in a word list, so every language works, but the checksum isn't verified.
+struct Mnemonic {
+    /// The default mnemonic of anvil, Hardhat and eth-ape.
+    static let standard: Mnemonic = Mnemonic(words: [Substring](repeating: "test", count: 11) + ["junk"])
+
+    private let words: [Substring]
+
+    private init(words: [Substring]) { self.words = words }
+
+    init(_ phrase: String) throws(DevelopmentSetupError) {
+        self.init(words: phrase.decomposedStringWithCompatibilityMapping.split(whereSeparator: \.isWhitespace))
+        guard [12, 15, 18, 21, 24].contains(words.count) else {
+            throw DevelopmentSetupError(
+                "--mnemonic: a BIP-39 phrase has 12, 15, 18, 21 or 24 words, but this one has \(words.count)")
+        }
+    }
+
+    /// Returns the keys of the first Ethereum accounts, at the BIP-44 paths m/44'/60'/0'/0/i.
+    func keys(count: Int) throws(DevelopmentSetupError) -> [PrivateKey] {
+        let hardened: UInt32 = ExtendedKey.hardened
+        do throws(CryptoError) {
+            let master: ExtendedKey = try ExtendedKey(seed: ExtendedKey.seed(mnemonic: words.joined(separator: " ")))
+            let parent: ExtendedKey = try master.descendant(at: [hardened + 44, hardened + 60, hardened, 0])
+            var keys: [PrivateKey] = []
+            for index in 0..<count { keys.append(try parent.descendant(at: [UInt32(index)]).key) }
+            return keys
+        } catch {
+            throw DevelopmentSetupError("--mnemonic: the phrase yields an invalid key; use another phrase")
+        }
+    }
+}
