@@ -60,16 +60,29 @@ extension JSON {
         return value
     }
 
-    /// As `quantity`, or a JSON number, or decimal digits in a string.
-    package func looseQuantity() throws(ArgumentError) -> UInt64 {
+    /// Like `bigQuantity`, but also accepts the forms that client libraries send: leading zeros, as ethers' `toBeHex` writes them,
+    /// a JSON number, and decimal digits in a string.
+    package func looseBigQuantity() throws(ArgumentError) -> UInt256 {
         switch self {
         case .number(let text), .string(let text):
-            guard !text.hasPrefix("0x"), !text.hasPrefix("0X") else { return try quantity() }
-            // `UInt64` accepts a plus sign, JSON doesn't.
-            guard !text.hasPrefix("+"), let value = UInt64(text) else { throw .wrongKind("a number") }
+            guard text.hasPrefix("0x") || text.hasPrefix("0X") else {
+                guard let value = UInt256(text) else { throw .wrongKind("a number") }
+                return value
+            }
+            let digits: Substring = try digits()
+            guard !digits.isEmpty else { throw ArgumentError("hex string \"0x\"") }
+            guard let value = UInt256("0x" + digits) else { throw ArgumentError("hex number > 256 bits") }
             return value
         case .object, .array, .bool, .null: throw .wrongKind("a number")
         }
+    }
+
+    /// Like `looseBigQuantity`, for a number of at most 64 bits.
+    package func looseQuantity() throws(ArgumentError) -> UInt64 {
+        guard let value = try looseBigQuantity().uint64 else {
+            throw string?.hasPrefix("0x") == true ? ArgumentError("hex number > 64 bits") : .wrongKind("a number")
+        }
+        return value
     }
 
     func doubles() throws(ArgumentError) -> [Double] {

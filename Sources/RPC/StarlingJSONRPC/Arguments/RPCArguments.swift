@@ -58,8 +58,8 @@ public struct RPCArguments: Sendable {
         try value(index) { (value) throws(ArgumentError) in try value.bytes() }
     }
 
-    /// A number: `0x` and hexadecimal digits, or a JSON number, or decimal digits in a string, as some clients send
-    /// them.
+    /// A number in any form that clients send: `0x` and hexadecimal digits, also with leading zeros, a JSON number, or
+    /// decimal digits in a string.
     public func count(_ index: Int) throws(RPCError) -> UInt64 {
         try value(index) { (value) throws(ArgumentError) in try value.looseQuantity() }
     }
