@@ -1,12 +1,10 @@
 import Chain
 import EthCrypto
-import Execution
 import Primitives
 import StarlingEthRPC
 package import StarlingJSONRPC
-import Storage
 
-// What a node signs itself: only for accounts whose keys everybody knows, and on a development chain in the name of others.
+// The methods that sign. A node has the keys of test accounts only, and a development chain can also impersonate accounts.
 extension RPCMethod {
     package static let ethAccounts: [RPCMethod] = [
         RPCMethod(
@@ -20,17 +18,13 @@ extension RPCMethod {
             "eth_sendTransaction", ["transaction"],
             "Signs a transaction with one of `eth_accounts`, submits it and returns its hash. Missing fields are filled in."
         ) { (context, arguments) async throws(RPCError) in
-            let (transaction, signer) = try await Outgoing(try arguments.call(0), context).signed()
-            guard let chain = context.node.development, case .nobody(let sender) = signer else {
-                return .data(try await context.node.submit(PooledTransaction(transaction)))
-            }
-            return .data(try await chain.submit(PooledTransaction(transaction), from: sender))
+            .data(try await OutgoingTransaction(try arguments.call(0), context).send())
         },
         RPCMethod(
             "eth_signTransaction", ["transaction"],
             "Signs a transaction like `eth_sendTransaction`, and returns it without submitting it."
         ) { (context, arguments) async throws(RPCError) in
-            let transaction = try await Outgoing(try arguments.call(0), context).signed().transaction
+            let transaction: Transaction = try await OutgoingTransaction(try arguments.call(0), context).signed()
             return [
                 "raw": .data(transaction.encoded),
                 "tx": .transaction(transaction, in: nil, config: context.node.profile.config),
@@ -67,7 +61,13 @@ extension RPCMethod {
             "Same as `eth_sign`, with the parameter order that wallets use."
         ) { (context, arguments) async throws(RPCError) in
             try context.signature(of: try arguments.bytes(0), by: try arguments.address(1))
-        }
+        },
+        RPCMethod(
+            "personal_sendTransaction", ["transaction", "password?"],
+            "Same as `eth_sendTransaction`. Test accounts have no password, so it is ignored."
+        ) { (context, arguments) async throws(RPCError) in
+            .data(try await OutgoingTransaction(try arguments.call(0), context).send())
+        },
     ]
 }
 
@@ -87,95 +87,4 @@ extension RPCContext {
 extension Signature {
     /// r, s and v, as wallets give them: v is 27 or 28.
     var walletBytes: [UInt8] { bytes.dropLast() + [27 + recoveryID] }
-}
-
-/// A transaction that the node completes and signs.
-private struct Outgoing {
-    enum Signer {
-        case key(PrivateKey)
-        /// The transaction is executed in the name of this account.
-        case nobody(Address)
-    }
-
-    /// The tip of who names none, in wei.
-    private static let tip: UInt256 = 1_000_000_000
-
-    private var request: CallRequest
-    private let context: RPCContext
-    private let signer: Signer
-
-    init(_ request: CallRequest, _ context: RPCContext) async throws(RPCError) {
-        try request.checkChain(context.node.profile.config)
-        guard request.blobHashes == nil else { throw .failed("blobs need eth_sendRawTransaction") }
-        guard let sender = request.from ?? context.node.profile.accounts?.addresses.first else {
-            throw .failed("unknown account")
-        }
-        (self.request, self.context) = (request, context)
-        self.request.from = sender
-        let isImpersonated = await context.developmentChain?.isImpersonated(sender) ?? false
-        signer = isImpersonated ? .nobody(sender) : .key(try context.key(of: sender))
-    }
-
-    /// - Throws: what a contract says against the transaction, if the client names no gas limit.
-    consuming func signed() async throws(RPCError) -> (transaction: Transaction, signer: Signer) {
-        let next = await context.node.development?.nextBlock
-        let (config, sender) = (context.node.profile.config, request.sender)
-        let (mined, head) = try await context.read { (chain) throws(RPCError) in
-            (try chain.account(sender, at: .latest).nonce, try chain.head().header)
-        }
-        let pooled = await context.node.nextNonce(of: sender) ?? 0
-        if request.gasPrice == nil {
-            let baseFee = next?.baseFee ?? GasRules.nextBaseFee(parent: head, config: config) ?? .zero
-            let tip = request.maxPriorityFeePerGas ?? min(Self.tip, request.maxFeePerGas ?? .max)
-            request.maxPriorityFeePerGas = tip
-            request.maxFeePerGas = request.maxFeePerGas ?? (baseFee &* 2).adding(tip)
-        }
-        let gas: UInt64
-        if let given = request.gas {
-            gas = given
-        } else {
-            let request = request
-            gas = try await context.compute(request.to) { (chain, limits) throws(RPCError) in
-                var site = try CallSite(at: .latest, chain, limits)
-                try site.apply(next, nil)
-                var estimate = GasEstimate(request, on: site)
-                return try estimate.gasNeeded()
-            }
-        }
-        return (sign(chainID: config.chainID, nonce: request.nonce ?? max(mined, pooled), gas), signer)
-    }
-
-    private func sign(chainID: UInt64, nonce: UInt64, _ gas: UInt64) -> Transaction {
-        if let price = request.gasPrice {
-            if request.accessList == nil, case .key(let key) = signer {
-                return LegacyTransaction(
-                    nonce: nonce, gasPrice: price, gasLimit: gas, to: request.to, value: request.value,
-                    data: request.input
-                ).signed(by: key, chainID: chainID)
-            }
-            return sign(
-                AccessListTransaction(
-                    chainID: chainID, nonce: nonce, gasPrice: price, gasLimit: gas, to: request.to,
-                    value: request.value, data: request.input, accessList: request.accessList ?? []))
-        }
-        if let authorizations = request.authorizations, let to = request.to {
-            return sign(
-                SetCodeTransaction(
-                    chainID: chainID, nonce: nonce, maxPriorityFeePerGas: request.tipCap, maxFeePerGas: request.feeCap,
-                    gasLimit: gas, to: to, value: request.value, data: request.input,
-                    accessList: request.accessList ?? [], authorizations: authorizations))
-        }
-        return sign(
-            DynamicFeeTransaction(
-                chainID: chainID, nonce: nonce, maxPriorityFeePerGas: request.tipCap, maxFeePerGas: request.feeCap,
-                gasLimit: gas, to: request.to, value: request.value, data: request.input,
-                accessList: request.accessList ?? []))
-    }
-
-    private func sign(_ transaction: some UnsignedTransaction) -> Transaction {
-        switch signer {
-        case .key(let key): transaction.signed(by: key)
-        case .nobody(let sender): transaction.unsigned(from: sender)
-        }
-    }
 }

@@ -2,7 +2,8 @@ package import Chain
 package import Primitives
 package import StarlingJSONRPC
 
-/// The transaction object of eth_call and its like. All members are optional; unknown ones are ignored.
+/// The transaction object of eth_call and its like. All members are optional. Calls ignore unknown ones, but a
+/// transaction must pass `validated(at:)`.
 package struct CallRequest: Sendable {
     package var from: Address?
     package var to: Address?
@@ -21,9 +22,12 @@ package struct CallRequest: Sendable {
     package var blobHashes: [Hash32]?
     /// Accounts that set their code (EIP-7702).
     package var authorizations: [Authorization]?
+    /// The client's object, with the fields that only transactions read.
+    let source: JSON
 
     init(_ json: JSON) throws(ArgumentError) {
         let object = try ObjectReader(json, "a transaction object")
+        source = json
         from = try object.optionalAddress("from")
         to = try object.optionalAddress("to")
         gas = try object.optionalQuantity("gas")
@@ -84,12 +88,26 @@ extension AccessListEntry {
 }
 
 extension Authorization {
+    /// Reads numbers leniently, because client libraries pad `r` and `s` to 32 bytes.
     fileprivate init(_ json: JSON) throws(ArgumentError) {
-        let object = try ObjectReader(json, "an authorization")
-        let yParity = try object.quantity("yParity")
-        guard let yParity = UInt8(exactly: yParity) else { throw ArgumentError("yParity: hex number > 8 bits") }
+        let object: ObjectReader = try ObjectReader(json, "an authorization")
+        let big: (JSON) throws(ArgumentError) -> UInt256 = { (value) throws(ArgumentError) in
+            try value.looseBigQuantity()
+        }
+        let small: (JSON) throws(ArgumentError) -> UInt64 = { (value) throws(ArgumentError) in try value.looseQuantity()
+        }
+        let parity: UInt64
+        // viem sends `v` for a signature that has no `yParity`.
+        if json["yParity"] ?? .null == .null, let v = try object.optional("v", small) {
+            guard [0, 1, 27, 28].contains(v) else { throw ArgumentError("v: expected 0, 1, 27 or 28") }
+            parity = v % 27
+        } else {
+            parity = try object.member("yParity", small)
+        }
+        guard let yParity = UInt8(exactly: parity) else { throw ArgumentError("yParity: hex number > 8 bits") }
         self.init(
-            chainID: try object.big("chainId"), address: try object.address("address"),
-            nonce: try object.quantity("nonce"), yParity: yParity, r: try object.big("r"), s: try object.big("s"))
+            chainID: try object.member("chainId", big), address: try object.address("address"),
+            nonce: try object.member("nonce", small), yParity: yParity, r: try object.member("r", big),
+            s: try object.member("s", big))
     }
 }

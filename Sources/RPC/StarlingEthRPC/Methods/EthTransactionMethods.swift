@@ -15,7 +15,7 @@ extension RPCMethod {
         ) { (context, arguments) async throws(RPCError) in
             let wait = Duration.milliseconds(min(try arguments.optionalCount(1) ?? 20_000, 60_000))
             let end = ContinuousClock.now + wait
-            let hash = try await context.node.submit(try transaction(arguments))
+            let hash = try await context.node.submit(try transaction(arguments, context))
             while true {
                 let receipt = try await context.read { (chain) throws(RPCError) in try chain.receiptObject(hash) }
                 if receipt != .null { return receipt }
@@ -85,13 +85,15 @@ extension RPCMethod {
 
     @Sendable private static func send(_ context: RPCContext, _ calls: [RPCArguments]) async -> [Result<JSON, RPCError>]
     {
-        let decoded = calls.map { arguments in Result { () throws(RPCError) in try transaction(arguments) } }
+        let decoded = calls.map { arguments in Result { () throws(RPCError) in try transaction(arguments, context) } }
         var results = await context.node.submit(all: decoded.compactMap { try? $0.get() })[...]
         return decoded.map { $0.flatMap { _ in results.removeFirst() }.map { .data($0) } }
     }
 
     /// Decodes a transaction as go-ethereum does, with its errors.
-    private static func transaction(_ arguments: RPCArguments) throws(RPCError) -> PooledTransaction {
+    private static func transaction(_ arguments: RPCArguments, _ context: RPCContext) throws(RPCError)
+        -> PooledTransaction
+    {
         let bytes = try arguments.bytes(0)
         guard let first = bytes.first else { throw .failed("typed transaction too short") }
         // A type that exists, but needs an EVM or a verifier of blobs, is refused by the pool.
@@ -104,7 +106,7 @@ extension RPCMethod {
         } catch {
             throw .failed("rlp: \(error)")
         }
-        guard transaction.transaction.chainID != nil else {
+        guard transaction.transaction.chainID != nil || context.node.profile.allowsUnprotectedTransactions else {
             throw .failed("only replay-protected (EIP-155) transactions allowed over RPC")
         }
         return transaction

@@ -2,19 +2,20 @@ package import Chain
 package import EthCrypto
 package import Primitives
 
-/// The accounts of a chain whose keys everybody knows: `DevAccounts`, as far as the genesis block gives them anything.
+/// The test accounts that a node signs for: `DevAccounts`, if the genesis block funds them, and a development chain's own.
 ///
-/// A node signs for them, as test suites expect, because anybody else could do so too. It has no keys of others.
+/// The keys of `DevAccounts` are public, so anybody else could sign for them too. No public network funds them.
 package struct KnownAccounts: Sendable {
-    /// In the order of `DevAccounts`.
+    /// The result of `eth_accounts`.
     package let addresses: [Address]
     private let keys: [Address: PrivateKey]
 
-    package init(in genesis: Genesis) {
-        let funded = Set(genesis.alloc.map(\.address))
-        let known = DevAccounts.funded.filter { funded.contains($0.publicKey.address) }
-        addresses = known.map(\.publicKey.address)
-        keys = Dictionary(zip(addresses, known)) { first, _ in first }
+    /// - Parameter listed: the keys that `eth_accounts` lists, in order. The node also signs for unlisted `DevAccounts`.
+    package init(in genesis: Genesis, listing listed: [PrivateKey] = DevAccounts.funded) {
+        let funded: Set<Address> = Set(genesis.alloc.map(\.address))
+        addresses = listed.map(\.publicKey.address).filter(funded.contains)
+        let all: [(Address, PrivateKey)] = (listed + DevAccounts.funded).map { ($0.publicKey.address, $0) }
+        keys = Dictionary(all.filter { funded.contains($0.0) }) { first, _ in first }
     }
 
     /// Nil for all other accounts.

@@ -1,4 +1,5 @@
 package import Chain
+package import EthCrypto
 package import Execution
 package import Primitives
 
@@ -19,6 +20,10 @@ package struct NodeProfile: Sendable {
     package var author: @Sendable (Header) -> Address = { $0.beneficiary }
     /// The accounts that the node signs for; nil if it signs for none.
     package var accounts: KnownAccounts?
+    /// Serializes the transactions that the node signs, over all of its servers.
+    package let senderLocks: SenderLocks = SenderLocks()
+    /// Whether JSON-RPC accepts transactions without a chain ID (before EIP-155), which can be replayed on any chain.
+    package var allowsUnprotectedTransactions: Bool = false
     /// The account by which the node makes blocks; nil if it makes none.
     package var producer: Address?
     /// The number of newest blocks that keep their bodies and receipts; nil for all.
@@ -37,5 +42,11 @@ package struct NodeProfile: Sendable {
         self.executor = executor
         self.isSealing = isSealing
         self.period = period
+    }
+
+    /// Applies the defaults of a development chain: the node signs for `accounts`, and accepts keyless deployments.
+    package mutating func enableDevelopment(of genesis: Genesis, accounts keys: [PrivateKey]) {
+        accounts = KnownAccounts(in: genesis, listing: keys)
+        allowsUnprotectedTransactions = true
     }
 }
