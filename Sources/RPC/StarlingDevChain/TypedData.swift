@@ -10,6 +10,11 @@ struct TypedData {
     }
 
     private static let domain = "EIP712Domain"
+    // Hashing takes time in proportion to types times members, and to array elements times members. These limits bound both.
+    private static let maxTypes: Int = 128
+    private static let maxMembers: Int = 128
+    private static let maxNameBytes: Int = 128
+    private static let maxValues: Int = 100_000
 
     private let types: [String: [Member]]
     private let primaryType: String
@@ -17,21 +22,33 @@ struct TypedData {
     private let message: JSON
     /// The hashes of the types that have come up (`encodeType`): an array may have many elements of one.
     private var typeHashes: [String: Hash32] = [:]
+    private var valueCount: Int = 0
 
     init(_ json: JSON) throws(ArgumentError) {
         let object = try ObjectReader(json, "an object with types, primaryType, domain and message")
         var types: [String: [Member]] = [:]
         let listed = try object.member("types") { (value) throws(ArgumentError) in value }
-        for name in try ObjectReader(listed, "an object with the members of each type").names {
-            types[name] = try (listed[name] ?? .null).list { (entry) throws(ArgumentError) in
+        let names: [String] = try ObjectReader(listed, "an object with the members of each type").names
+        guard names.count <= Self.maxTypes else { throw .wrongKind("at most \(Self.maxTypes) types") }
+        for name in names {
+            let members: JSON = listed[try Self.name(.string(name))] ?? .null
+            guard members.array?.count ?? 0 <= Self.maxMembers else {
+                throw .wrongKind("at most \(Self.maxMembers) members in a type")
+            }
+            types[name] = try members.list { (entry) throws(ArgumentError) in
                 let member = try ObjectReader(entry, "a member with name and type")
-                let text = { (value: JSON) throws(ArgumentError) in try value.text() }
-                return Member(name: try member.member("name", text), type: try member.member("type", text))
+                return Member(name: try member.member("name", Self.name), type: try member.member("type", Self.name))
             }
         }
         self.types = types
         primaryType = try object.member("primaryType") { (value) throws(ArgumentError) in try value.text() }
         (domain, message) = (json["domain"] ?? .object([]), json["message"] ?? .object([]))
+    }
+
+    private static func name(_ value: JSON) throws(ArgumentError) -> String {
+        let text: String = try value.text()
+        guard text.utf8.count <= maxNameBytes else { throw .wrongKind("a name of at most \(maxNameBytes) bytes") }
+        return text
     }
 
     /// What is signed.
@@ -74,6 +91,8 @@ struct TypedData {
 
     /// The 32 bytes of a member (`encodeData`).
     private mutating func encoded(_ value: JSON, as type: String) throws(ArgumentError) -> [UInt8] {
+        valueCount += 1
+        guard valueCount <= Self.maxValues else { throw .wrongKind("at most \(Self.maxValues) values") }
         if type.hasSuffix("]"), let bracket = type.lastIndex(of: "[") {
             guard case .array(let elements) = value else { throw .wrongKind("an array") }
             let count = type[type.index(after: bracket)...].dropLast()
