@@ -167,10 +167,7 @@ extension DevelopmentChain {
 extension RPCArguments {
     /// An amount, as a JSON number too.
     fileprivate func big(_ index: Int) throws(RPCError) -> UInt256 {
-        try value(index) { (value) throws(ArgumentError) in
-            if case .number(let text) = value, let number = UInt256(text) { return number }
-            return try value.bigQuantity()
-        }
+        try value(index) { (value) throws(ArgumentError) in try value.looseBigQuantity() }
     }
 
     /// A timestamp, or an object with `blocks` and `timestamp`, as in ganache.

@@ -16,7 +16,9 @@ extension CallSite {
         try checkFees(call)
         try checkLists(call)
         let transaction = call.transaction(chainID: config.chainID, nonce: nonce, gasLimit: gasLimit)
-        let limit = fork >= .amsterdam ? Transaction.maxInitCodeBytesAmsterdam : Transaction.maxInitCodeBytes
+        let limit =
+            config.initCodeSizeLimit
+            ?? (fork >= .amsterdam ? Transaction.maxInitCodeBytesAmsterdam : Transaction.maxInitCodeBytes)
         if call.to == nil, fork >= .shanghai, call.input.count > limit {
             throw .refused(.initCodeTooLarge(call.input.count, limit: limit))
         }

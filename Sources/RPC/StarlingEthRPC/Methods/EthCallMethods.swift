@@ -59,12 +59,11 @@ extension RPCMethod {
                 var site = try CallSite(at: .latest, chain, limits)
                 let mined = try site.account(call.sender).nonce
                 let nonce = call.nonce ?? max(mined, pooled ?? 0)
-                if call.gas == nil {
+                if filled.gas == nil {
                     var estimate = GasEstimate(filled, on: site)
                     filled.gas = try estimate.gasNeeded()
                 }
-                let transaction = filled.transaction(
-                    chainID: chain.config.chainID, nonce: nonce, gasLimit: filled.gas ?? 0, isShown: true)
+                let transaction = filled.unsignedTransaction(chainID: chain.config.chainID, nonce: nonce)
                 return ["raw": .data(transaction.encoded), "tx": .unsigned(transaction)]
             }
         },

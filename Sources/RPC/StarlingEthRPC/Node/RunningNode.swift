@@ -14,7 +14,7 @@ package import Storage
 
 /// A node on sockets with a chain, as the RPC server uses it.
 public struct RunningNode: Sendable {
-    package let profile: NodeProfile
+    package var profile: NodeProfile
     package let chain: ChainStore
     package private(set) var development: (any DevelopmentControl)?
     package let clients = ClientActivity()
