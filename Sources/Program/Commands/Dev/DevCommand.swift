@@ -12,8 +12,10 @@ struct DevCommand: AsyncParsableCommand {
         usage: "\(StarlingProgram.name) dev [<options>]",
         discussion: """
             Runs a single in-memory node with the JSON-RPC methods that test suites know from anvil, Hardhat and \
-            Ganache. Transactions are mined instantly (automine). Ten accounts are funded with test ether, and the \
-            node signs for them. The node has no peers. Ctrl-C stops it.
+            Ganache. Transactions are mined instantly (automine). The node funds and signs for ten accounts of \
+            its own, and for the first ten accounts of anvil's and Hardhat's mnemonic. The chain has the standard \
+            CREATE2 factory, and accepts transactions without a chain ID. The node has no peers. Forking a live chain \
+            is out of scope. Ctrl-C stops the node.
             """)
 
     @Option(
@@ -40,8 +42,36 @@ struct DevCommand: AsyncParsableCommand {
         help: ArgumentHelp("Chain ID.", valueName: "id"))
     var chainID = Genesis.devnetChainID
 
-    @Option(help: Fork.help(), completion: Fork.completion, transform: Fork.option)
+    @Option(
+        name: [.customLong("fork"), .customLong("hardfork")],
+        help: Fork.help(" Also accepts anvil's and Hardhat's names, such as latest, paris or muirGlacier."),
+        completion: Fork.completion, transform: Self.fork(named:))
     var fork = Fork.newest
+
+    @Option(
+        name: [.customLong("accounts"), .customShort("a")],
+        help: ArgumentHelp(
+            "Number of the mnemonic's accounts to fund. With this option or --mnemonic, eth_accounts returns only "
+                + "the mnemonic's accounts, as in anvil. Default: 10.",
+            valueName: "count"))
+    var accounts: Int?
+
+    @Option(
+        name: [.customLong("mnemonic"), .customShort("m")],
+        help: ArgumentHelp(
+            "BIP-39 phrase from which accounts are derived, at m/44'/60'/0'/0/i. Its checksum isn't verified. "
+                + "Default: anvil's and Hardhat's phrase, 'test test … junk'.",
+            valueName: "phrase"))
+    var mnemonic: String?
+
+    @Option(
+        name: .customLong("code-size-limit"),
+        help: ArgumentHelp(
+            "Maximum size of a contract's code; init code may be twice as large. A deployment must still fit into "
+                + "a transaction's gas limit. A data directory keeps the limit that it was created with. "
+                + "Default: 24576 (EIP-170).",
+            valueName: "bytes"))
+    var codeSizeLimit: Int?
 
     @Option(
         help: ArgumentHelp(
@@ -67,7 +97,19 @@ struct DevCommand: AsyncParsableCommand {
             visibility: .hidden))
     var untilStandardInputCloses = false
 
+    var setupOptions: DevelopmentSetup.Options {
+        DevelopmentSetup.Options(mnemonic: mnemonic, accountCount: accounts, codeSizeLimit: codeSizeLimit)
+    }
+
+    private static func fork(named name: String) throws -> Fork {
+        try ForkingFlags.check(forkName: name)
+        return try Fork(developmentName: name) ?? Fork.option(name)
+    }
+
     func validate() throws {
+        do throws(DevelopmentSetupError) { try setupOptions.validate() } catch {
+            throw ValidationError(error.description)
+        }
         guard chainID > 0, chainID <= GenesisFile.maxChainID else {
             throw ValidationError("--chain-id: choose a number from 1 to \(GenesisFile.maxChainID)")
         }

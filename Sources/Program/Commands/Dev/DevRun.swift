@@ -21,13 +21,21 @@ struct DevRun {
 
     init(_ command: DevCommand) { self.command = command }
 
+    private var directory: String? { command.datadir.map { NSString(string: $0).expandingTildeInPath } }
+
     func run(until signals: SignalTrap) async throws {
         guard let store = try openStore(until: signals) else { return }
         // A chain that is there keeps its first block.
         let first = try ChainStore(store).header(number: 0)
+        let setup: DevelopmentSetup =
+            if let directory, first != nil {
+                try DevelopmentSetup(opening: command.setupOptions, in: directory)
+            } else {
+                try DevelopmentSetup(creating: command.setupOptions, in: directory)
+            }
         var genesis = Genesis.development(
             chainID: command.chainID, timestamp: first?.timestamp ?? UInt64(max(0, Date().timeIntervalSince1970)),
-            fork: command.fork)
+            fork: command.fork, settings: setup.settings)
         try genesis.addApplications(command.applications.names)
         var configuration = EthConfiguration.development(genesis)
         configuration.executor = try configuration.executor.map {
@@ -38,9 +46,9 @@ struct DevRun {
             try await service.register(configuration)
             try await service.start()
             let chain = try await DevelopmentChain(service)
-            let server = RPCServer(
-                access: try await RunningNode(service, developing: chain), host: command.host, port: Int(command.port),
-                options: options)
+            var node: RunningNode = try await RunningNode(service, developing: chain)
+            node.profile.enableDevelopment(of: genesis, accounts: setup.listedKeys)
+            let server = RPCServer(access: node, host: command.host, port: Int(command.port), options: options)
             let port = try await server.start()
             let blockTime = command.blockTime
             await chain.setMining { mining in
@@ -48,7 +56,8 @@ struct DevRun {
                     blockTime == 0
                     ? .init(isInstant: true, interval: nil) : .init(isInstant: false, interval: .seconds(blockTime))
             }
-            OutputDescriptor.standardOutput.writeLine(introduction(server.url(port: port)))
+            let introduction: DevIntroduction = DevIntroduction(command: command, setup: setup)
+            OutputDescriptor.standardOutput.writeLine(introduction.text(url: server.url(port: port)))
             await signals.wait()
             await server.stop()
         } catch {
@@ -60,8 +69,7 @@ struct DevRun {
 
     /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
     private func openStore(until signals: SignalTrap) throws -> (any KeyValueStore)? {
-        guard let datadir = command.datadir else { return MemoryStore() }
-        let path = NSString(string: datadir).expandingTildeInPath
+        guard let path = directory else { return MemoryStore() }
         try Folder.make(path)
         let folder = ChainFolder(path: path + "/chain", columns: NodeCore.columns + EthConfiguration.columns) {
             warn($0)
@@ -89,19 +97,5 @@ struct DevRun {
         // Containers and other machines call it by names that nobody knows here.
         if IPAddress(command.host)?.isLoopback != true, command.host != "localhost" { options.allowedHosts = ["*"] }
         return options
-    }
-
-    private func introduction(_ url: String) -> String {
-        let accounts = DevAccounts.funded.map { key in
-            "  \(key.publicKey.address.checksummed)  0x\(Hex.encode(key.bytes))"
-        }
-        let blocks = command.blockTime == 0 ? "a block for each transaction" : "a block every \(command.blockTime) s"
-        return """
-            JSON-RPC \(url)
-            chain id \(command.chainID), \(command.fork.name), \(blocks), \(command.datadir.map { "kept in \($0)" } ?? "in memory")
-
-            Accounts with 1,000,000 test ether each. THESE KEYS ARE PUBLIC: never send anything of value to them.
-            \(accounts.joined(separator: "\n"))
-            """
     }
 }

@@ -68,9 +68,7 @@ struct NodeRun {
             for reservation in setup.reservations { try await service.register(reservation) }
             try await service.start()
             faults?.attach(disk: store.limitRoom)
-            let node = try await RunningNode(
-                service, databaseFolder: setup.chainFolder,
-                journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
+            let node: RunningNode = try await runningNode(service)
             let server = try await startRPC(service, node)
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
@@ -168,6 +166,14 @@ struct NodeRun {
         return try await MetricsServer.open(node, host: host, port: Int(port), logger: log.logger) {
             service.lackedDescriptors()
         }
+    }
+
+    private func runningNode(_ service: NodeService) async throws -> RunningNode {
+        var node: RunningNode = try await RunningNode(
+            service, databaseFolder: setup.chainFolder,
+            journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
+        node.profile.allowsUnprotectedTransactions = http.allowsUnprotectedTransactions
+        return node
     }
 
     private func startRPC(

@@ -31,7 +31,7 @@ struct OptionDefinition: Hashable {
     /// Whether the value is a path, in which a leading `~` is expanded.
     var isPath: Bool { ["file", "directory", "path"].contains(valueName) }
     /// Whether the value must never be printed.
-    var isSecret: Bool { name == "nodekeyhex" }
+    var isSecret: Bool { name == "nodekeyhex" || name == "mnemonic" }
 
     /// The preferred config file key. An option that shares its name with a table is a key in that table: `discovery.version`.
     var key: String { hasTable ? "\(name).\(isFlag ? "enabled" : valueName)" : name }

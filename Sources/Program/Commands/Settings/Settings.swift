@@ -92,6 +92,7 @@ extension RootCommand {
     ///
     /// - Throws: `OptionTableError`, or the errors of `Settings.command`.
     static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
+        if arguments.first == DevCommand.configuration.commandName { try ForkingFlags.check(arguments) }
         let arguments: [String] =
             arguments.first == NodeCommand.configuration.commandName ? try GethFlags.translate(arguments) : arguments
         let needsSettings =

@@ -50,6 +50,11 @@ struct HTTPOptions: ParsableArguments {
             valueName: "time"))
     var callTime = "5s"
 
+    @Flag(
+        name: .customLong("rpc.allow-unprotected-txs"),
+        help: "Accept transactions without a chain ID (pre-EIP-155) over JSON-RPC. They can be replayed on any chain.")
+    var allowsUnprotectedTransactions: Bool = false
+
     @Option(
         help: ArgumentHelp(
             "IPC socket for JSON-RPC. A name without a slash is relative to the data directory.", valueName: "path"))

@@ -1,0 +1,37 @@
+import Chain
+import EthCrypto
+import Networks
+import Primitives
+
+/// The text that `starling dev` prints when it is ready. Scripts wait for its first line.
+struct DevIntroduction {
+    /// The maximum number of the mnemonic's accounts to print. The whole text must fit into a pipe that nobody reads.
+    private static let maxAccounts: Int = 100
+
+    let command: DevCommand
+    let setup: DevelopmentSetup
+
+    func text(url: String) -> String {
+        var facts: [String] = ["chain id \(command.chainID)", command.fork.name]
+        if let limit = setup.settings.codeSizeLimit { facts.append("code size limit \(limit) bytes") }
+        facts.append(command.blockTime == 0 ? "a block for each transaction" : "a block every \(command.blockTime) s")
+        facts.append(command.datadir.map { "kept in \($0)" } ?? "in memory")
+        var lines: [String] = ["JSON-RPC \(url)", facts.joined(separator: ", ")]
+        let warning: String = "THESE KEYS ARE PUBLIC: never send anything of value to them."
+        if !setup.hasChosenAccounts {
+            lines += ["", "Accounts with 1,000,000 test ether each. \(warning)"] + DevAccounts.funded.map(Self.line)
+        }
+        let heading: String =
+            command.mnemonic == nil
+            ? "Accounts of anvil's and Hardhat's mnemonic, with 10,000 test ether each. \(warning)"
+            : "Accounts of --mnemonic, with 10,000 test ether each. Anyone who can connect can sign with these keys."
+        lines += ["", heading] + setup.mnemonicKeys.prefix(Self.maxAccounts).map(Self.line)
+        let hidden: Int = setup.mnemonicKeys.count - Self.maxAccounts
+        if hidden > 0 { lines.append("  and \(hidden) more, which eth_accounts lists") }
+        return lines.joined(separator: "\n")
+    }
+
+    private static func line(_ key: PrivateKey) -> String {
+        "  \(key.publicKey.address.checksummed)  0x\(Hex.encode(key.bytes))"
+    }
+}
