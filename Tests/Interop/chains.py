@@ -30,6 +30,8 @@ COINBASE = b"\xfe" * 20
 NO_CODE, NO_OMMERS, EMPTY_ROOT = keccak(b""), keccak(b"\xc0"), Trie().root()
 
 TRANSFERS = 40
+# The number of transactions in a block of `FullBlocks`. Every fourth has a log.
+FULL_BLOCK = 200
 # Each tenth block has a log. It is of one of these contracts, and has one of these topics.
 LOG_INTERVAL = 10
 LOGGERS = [keccak(b"logger %d" % index)[12:] for index in range(100)]
@@ -181,4 +183,21 @@ class Accounts:
                 file.write(builder.block(withdrawals=withdrawals))
 
 
-Chain = History | Accounts
+@dataclass(frozen=True)
+class FullBlocks:
+    """A chain whose first `old` blocks and whose head are full. The empty blocks between them make the first ones old."""
+
+    old: int
+
+    @property
+    def name(self) -> str:
+        return f"full-blocks-{self.old}"
+
+    def write(self, path: Path) -> None:
+        builder = Builder()
+        with open(path, "wb") as file:
+            for count in [FULL_BLOCK] * self.old + [0] * 256 + [FULL_BLOCK]:
+                file.write(builder.block(tuple(builder.transfer() if index % 4 else builder.log() for index in range(count))))
+
+
+Chain = History | Accounts | FullBlocks

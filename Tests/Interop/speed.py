@@ -17,9 +17,10 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+import reading
 import serving
-from calling import FILTERS, pending, search, submit
-from chains import Accounts, History, transfers
+from calling import FILTERS, pending, read, search, submit
+from chains import Accounts, FullBlocks, History, transfers
 from contenders import Contender, progress, settle
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
 from figures import ROOT, Figure, Turn, command_line, in_turns, table, write
@@ -27,7 +28,7 @@ from nodes import Node, cpu_seconds, wait_for
 
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
-ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "rpc", "cluster"]
+ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "cluster"]
 
 
 @dataclass(frozen=True)
@@ -55,7 +56,8 @@ class Comparison:
         return round(usual * self.sizes.share)
 
     def run(self) -> Iterator[Figure]:
-        for names, rows in ((ROWS[:4], self.history), (ROWS[4:6], self.state), (["rpc"], self.rpc), (["cluster"], self.cluster)):
+        groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
+        for names, rows in [*groups, (["rpc"], self.rpc), (["cluster"], self.cluster)]:
             if set(names) & set(self.rows):
                 yield from rows()
 
@@ -117,13 +119,34 @@ class Comparison:
             if "state" in self.rows:
                 yield in_turns(Figure("state", "an account fetched and stored"), self.titles, self.rounds[1:], turn)
 
+    def reads(self) -> Iterator[Figure]:
+        # Two workloads read each of their old blocks once.
+        chain, ours = FullBlocks(2 * len(self.rounds) * self.count(reading.OLD_BLOCKS)), self.contenders[OURS]
+        workloads = reading.state_reads() if "calls" in self.rows else []
+        if "blocks" in self.rows:
+            with ours.node(ours.database(chain)) as node:
+                workloads = reading.block_reads(node, chain) + workloads
+        with ExitStack() as stack:
+            nodes = {title: stack.enter_context(one.node(one.database(chain))) for title, one in self.contenders.items()}
+            for node in nodes.values():
+                settle(node)
+            for workload in workloads:
+                parts = [list(itertools.islice(workload.requests, self.count(workload.count))) for _ in self.rounds]
+
+                def turn(title: str, number: int, parts: list = parts, connections: int = workload.connections) -> Turn:
+                    return read(nodes[title], parts[number], connections)
+
+                figure = Figure("reads", workload.name, least_ratio=workload.goal)
+                yield in_turns(figure, self.titles, self.rounds, turn, operator.eq)
+
     def rpc(self) -> Iterator[Figure]:
         stream, total = transfers(), 0
         with ExitStack() as stack:
             nodes = {title: stack.enter_context(one.node()) for title, one in self.contenders.items()}
-            for name, batch, count, goal in (("in batches of 100", 100, 2000, 3), ("one by one", 1, 1000, None)):
+            kinds = (("in batches of 100", 100, 2000, 3, None), ("one by one", 1, 1000, None, 1.2))
+            for name, batch, count, goal, cpu_goal in kinds:
                 parts = [list(itertools.islice(stream, self.count(count))) for _ in self.rounds]
-                cost = Figure("transactions", f"a transaction by JSON-RPC, {name}")
+                cost = Figure("transactions", f"a transaction by JSON-RPC, {name}", least_ratio=cpu_goal)
 
                 def turn(title: str, number: int, parts: list = parts, batch: int = batch, cost: Figure = cost) -> Turn:
                     seconds, cpu = submit(nodes[title], parts[number], batch)
