@@ -49,6 +49,7 @@ enum StoredSamples {
         batch.put(.safe, block.hash)
         batch.put(.finalized, block.hash)
         batch.put(accessList: [0xc0], number: 300, hash: block.hash)
+        batch.put(senders: Samples.addresses, of: BlockID(number: 300, hash: Samples.hashes[0]))
         batch.put(code: [0x60, 0], hash: Keccak256.hash([0x60, 0]))
         batch.put(firstMissing: 9, in: .bodies)
         var trusted = TrustedChain()

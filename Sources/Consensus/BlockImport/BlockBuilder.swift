@@ -93,7 +93,8 @@ public struct BlockBuilder: Sendable {
         do throws(ExecutionError) {
             try executor.end(
                 &content.outcome, withdrawals: withdrawals ?? [], on: &state, in: context, config: config)
-            execution = try BlockExecution(header, context: context, outcome: content.outcome, state: &state)
+            execution = try BlockExecution(
+                header, context: context, outcome: content.outcome, senders: content.senders, state: &state)
         } catch {
             throw .execution(error)
         }
@@ -137,6 +138,7 @@ public struct BlockBuilder: Sendable {
 
     private struct Content {
         var transactions: [Transaction] = []
+        var senders: [Address] = []
         var outcome = ExecutionOutcome()
         var skipped: [SkippedTransaction] = []
     }
@@ -164,6 +166,7 @@ public struct BlockBuilder: Sendable {
                     candidate, on: &state, in: context, gasUsed: gasUsed, config: config)
                 bytes += candidate.transaction.size
                 content.transactions.append(candidate.transaction)
+                content.senders.append(candidate.sender)
                 content.outcome.add(candidate.transaction, receipt)
             } catch .state(let error) {
                 throw .execution(.state(error))

@@ -199,7 +199,8 @@ public struct ChainImporter: Sendable {
             defer { prefetch?.cancel() }
             let outcome = try executor.execute(
                 transactions, withdrawals: withdrawals, on: &state, in: context, config: config)
-            execution = try BlockExecution(block.header, context: context, outcome: outcome, state: &state)
+            execution = try BlockExecution(
+                block.header, context: context, outcome: outcome, senders: transactions.map(\.sender), state: &state)
         } catch {
             throw .execution(error)
         }

@@ -61,6 +61,7 @@ struct ImportRun {
         var batch = verified.records
         let execution = try execute(block, on: parent, author: verified.author)
         batch.put(block: block, receipts: execution?.outcome.receipts, totalDifficulty: total)
+        if let execution { batch.put(senders: execution.senders, of: block.id) }
         if let list = execution?.outcome.accessList {
             batch.put(accessList: list, number: block.number, hash: block.hash)
         }

@@ -136,6 +136,7 @@ struct StateRun {
             throw error.cause == .sender ? refuse(error, on: parent) : .failed(error)
         }
         batch.put(receipts: execution.outcome.receipts, number: next.number, hash: next.hash)
+        batch.put(senders: execution.senders, of: next)
         return execution.state
     }
 

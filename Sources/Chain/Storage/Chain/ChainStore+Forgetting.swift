@@ -25,6 +25,7 @@ extension ChainStore {
         for key in branch {
             batch.delete(.numbers, Array(key.dropFirst(8)))
             batch.delete(.difficulties, key)
+            batch.delete(.senders, key)
         }
     }
 }

@@ -3,7 +3,7 @@ public import KeyValue
 import Primitives
 import RLP
 
-// Old bodies, receipts and access lists can be dropped. Headers stay, and so does block 0.
+// Old bodies, senders, receipts and access lists can be dropped. Headers stay, and so does block 0.
 extension ChainStore {
     /// The number of the first block whose history (body, receipts, access list) wasn't dropped; 0 if none was.
     public func historyStart() throws(StorageError) -> UInt64 {
@@ -36,6 +36,8 @@ extension ChainStore {
                     for transaction in body.transactions { batch.delete(.transactions, transaction.hash.bytes) }
                 }
                 batch.delete(column, key)
+                // Deleted without a lookup, because a reader may store the senders before this batch is written.
+                if column == .bodies { batch.delete(.senders, key) }
                 return true
             }
         }

@@ -19,11 +19,16 @@ public struct ChainStore: Sendable {
 
     /// The head of the canonical chain; nil before the genesis block is written.
     public func head() throws(StorageError) -> ChainHead? {
-        guard let bytes = try store.get(Schema.headKey, in: .metadata) else { return nil }
-        guard let hash = Hash32(bytes), let head = try head(hash) else {
-            throw .malformedRecord(.metadata, key: Schema.headKey, .invalidValue)
-        }
+        guard let hash: Hash32 = try headHash() else { return nil }
+        guard let head = try head(hash) else { throw .malformedRecord(.metadata, key: Schema.headKey, .invalidValue) }
         return head
+    }
+
+    /// The hash of the head, in one lookup; nil before the genesis block is written.
+    package func headHash() throws(StorageError) -> Hash32? {
+        guard let bytes = try store.get(Schema.headKey, in: .metadata) else { return nil }
+        guard let hash = Hash32(bytes) else { throw .malformedRecord(.metadata, key: Schema.headKey, .invalidValue) }
+        return hash
     }
 
     /// The newest block that was declared safe or finalized; nil if none was. A finalized block is also safe.

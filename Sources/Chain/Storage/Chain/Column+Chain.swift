@@ -16,6 +16,8 @@ extension Column {
     public static let bodies = Column("bodies", isCompressible: true)
     /// Receipts by number and hash.
     public static let receipts = Column("receipts", isCompressible: true)
+    /// The senders of a block's transactions by number and hash.
+    package static let senders: Column = Column("senders")
     /// Access lists of blocks (EIP-7928) by number and hash.
     public static let accessLists = Column("access_lists", isCompressible: true)
     /// Total difficulties by number and hash.
@@ -47,7 +49,7 @@ extension ChainStore {
     public static let columns: [Column] =
         [
             .metadata, .headers, .numbers, .canonical, .bodies, .receipts, .difficulties, .transactions, .trusted,
-            .accessLists, .code,
+            .accessLists, .code, .senders,
         ] + stateColumns
 
     /// The columns of the state, except for `code`.

@@ -20,6 +20,7 @@ import Primitives
 /// | `headers` | number ‖ block hash | the header's RLP |
 /// | `bodies` | number ‖ block hash | the body's RLP, as in the BlockBodies message |
 /// | `receipts` | number ‖ block hash | RLP list of receipts in the form of eth/69: without blooms |
+/// | `senders` | number ‖ block hash | the 20-byte sender of each transaction, then a checksum (`SenderRecord`); may be absent |
 /// | `access_lists` | number ‖ block hash | the block's access list (EIP-7928), as its header's hash commits to it |
 /// | `difficulties` | number ‖ block hash | RLP of the total difficulty, the block's own included |
 /// | `numbers` | block hash | number |

@@ -15,6 +15,8 @@ public struct BlockExecution: Sendable {
     private let withdrawalsRoot: Hash32?
     private let context: BlockContext
     package let outcome: ExecutionOutcome
+    /// The sender of each transaction.
+    package let senders: [Address]
     /// What the block changes in the state.
     package let state: StateDiff
     /// The accounts that the block may have changed, as they are after it. Their storage roots may be older.
@@ -25,13 +27,14 @@ public struct BlockExecution: Sendable {
     ///   - state: the state after the block. This commits its changes.
     /// - Throws: the errors of `WorldState.commit`.
     package init(
-        _ header: Header, context: BlockContext, outcome: ExecutionOutcome, state: inout WorldState
+        _ header: Header, context: BlockContext, outcome: ExecutionOutcome, senders: [Address], state: inout WorldState
     ) throws(ExecutionError) {
         parent = header.parentHash
         transactionsRoot = header.transactionsRoot
         withdrawalsRoot = header.withdrawalsRoot
         self.context = context
         self.outcome = outcome
+        self.senders = senders
         accounts = state.uncommittedAccounts
         self.state = try state.commit()
     }

@@ -1,0 +1,49 @@
+package import Chain
+package import KeyValue
+import Primitives
+import RLP
+
+// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.
+extension ChainStore {
+    /// The transaction at an index; nil if the body isn't stored or has fewer transactions.
+    package func transaction(at index: Int, of block: BlockID) throws(StorageError) -> Transaction? {
+        let key: [UInt8] = Schema.blockKey(block.number, block.hash)
+        guard index >= 0, let bytes: [UInt8] = try store.get(key, in: .bodies) else { return nil }
+        do throws(RLPError) {
+            var reader: RLPReader = RLPReader(bytes)
+            var body: RLPReader = try reader.readList()
+            var transactions: RLPReader = try body.readList()
+            for _ in 0..<index {
+                guard !transactions.isAtEnd else { return nil }
+                try transactions.skip()
+            }
+            return transactions.isAtEnd ? nil : try Transaction(from: &transactions)
+        } catch {
+            throw .malformedRecord(.bodies, key: key, error)
+        }
+    }
+
+    /// The receipt at an index; nil if the block's receipts aren't stored or are fewer.
+    package func receipt(at index: Int, of block: BlockID) throws(StorageError) -> IndexedReceipt? {
+        let key: [UInt8] = Schema.blockKey(block.number, block.hash)
+        guard index >= 0, let bytes: [UInt8] = try store.get(key, in: .receipts) else { return nil }
+        do throws(RLPError) {
+            var reader: RLPReader = RLPReader(bytes)
+            var receipts: RLPReader = try reader.readList()
+            var (gas, logCount): (UInt64, Int) = (0, 0)
+            for _ in 0..<index {
+                guard !receipts.isAtEnd else { return nil }
+                // `[type, status, cumulativeGasUsed, logs]`
+                var fields: RLPReader = try receipts.readList()
+                try fields.skip()
+                try fields.skip()
+                gas = try fields.read()
+                logCount += try fields.readList().countItems()
+            }
+            guard !receipts.isAtEnd else { return nil }
+            return IndexedReceipt(try Receipt(withoutBloomFrom: &receipts), gasBefore: gas, firstLogIndex: logCount)
+        } catch {
+            throw .malformedRecord(.receipts, key: key, error)
+        }
+    }
+}
