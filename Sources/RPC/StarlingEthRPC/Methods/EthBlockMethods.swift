@@ -1,5 +1,7 @@
 import Chain
+import Primitives
 package import StarlingJSONRPC
+import Storage
 
 extension RPCMethod {
     package static let ethBlocks: [RPCMethod] = [
@@ -8,15 +10,13 @@ extension RPCMethod {
         },
         block("eth_getBlockByHash", "hash", "hash") { (arguments) throws(RPCError) in try arguments.blockHash(0) },
         RPCMethod(
-            "eth_getHeaderByNumber", ["block"], "Returns a header by block number or tag, or null if it is unknown."
-        ) {
-            (chain, arguments) throws(RPCError) in
-            .optional(try chain.knownHeader(try arguments.blockNumber(0))) { .header($0) }
-        },
-        RPCMethod("eth_getHeaderByHash", ["hash"], "Returns a header by block hash, or null if it is unknown.") {
-            (chain, arguments) throws(RPCError) in
-            .optional(try chain.knownHeader(try arguments.blockHash(0))) { .header($0) }
-        },
+            "eth_getHeaderByNumber", ["block"], "Returns a header by block number or tag, or null if it is unknown.",
+            readText: { (chain, arguments) throws(RPCError) in try chain.headerText(try arguments.blockNumber(0)) },
+            work: .lookup),
+        RPCMethod(
+            "eth_getHeaderByHash", ["hash"], "Returns a header by block hash, or null if it is unknown.",
+            readText: { (chain, arguments) throws(RPCError) in try chain.headerText(try arguments.blockHash(0)) },
+            work: .lookup),
         RPCMethod(
             "eth_getBlockTransactionCountByNumber", ["block"], "Returns the number of transactions in a block."
         ) { (chain, arguments) throws(RPCError) in
@@ -29,11 +29,8 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getBlockReceipts", ["block"], "Returns a block's receipts, or null if the block is unknown.",
-            work: .scan
-        ) { (chain, arguments) throws(RPCError) in
-            guard let block = try chain.block(try arguments.block(0)) else { return nil }
-            return .array(JSON.receipts(try chain.receipts(of: block), of: block, config: chain.config))
-        },
+            readText: { (chain, arguments) throws(RPCError) in try chain.receiptsText(try arguments.block(0)) },
+            work: .scan),
         RPCMethod(
             "eth_getLogs", ["filter"],
             "Returns the logs that match a filter: `address`, `topics`, "
@@ -62,19 +59,19 @@ extension RPCMethod {
         },
         RPCMethod(
             "eth_getUncleByBlockNumberAndIndex", ["block", "index"],
-            "Returns an uncle by block and index, without its body, or null if there is none."
-        ) { (chain, arguments) throws(RPCError) in
-            try chain.ommer(of: try arguments.blockNumber(0), at: try arguments.quantity(1))
-        },
+            "Returns an uncle by block and index, without its body, or null if there is none.",
+            readText: { (chain, arguments) throws(RPCError) in
+                try chain.ommerText(of: try arguments.blockNumber(0), at: try arguments.quantity(1))
+            }, work: .lookup),
         RPCMethod(
             "eth_getUncleByBlockHashAndIndex", ["hash", "index"],
-            "Returns an uncle by block and index, without its body, or null if there is none."
-        ) { (chain, arguments) throws(RPCError) in
-            try chain.ommer(of: try arguments.blockHash(0), at: try arguments.quantity(1))
-        },
+            "Returns an uncle by block and index, without its body, or null if there is none.",
+            readText: { (chain, arguments) throws(RPCError) in
+                try chain.ommerText(of: try arguments.blockHash(0), at: try arguments.quantity(1))
+            }, work: .lookup),
     ]
 
-    /// A method that shows a block. With all of its transactions it takes a while, since their senders are computed.
+    /// A method that returns a block.
     private static func block(
         _ name: String, _ parameter: String, _ kind: String,
         _ selector: @escaping @Sendable (RPCArguments) throws(RPCError) -> BlockSelector
@@ -83,12 +80,9 @@ extension RPCMethod {
             name, [parameter, "full?"],
             "Returns a block by \(kind), or null if it is unknown. "
                 + "Transactions are objects if `full` is true, and otherwise hashes.",
-            .write { (context, arguments) async throws(RPCError) in
-                let (selector, isFull) = (try selector(arguments), try arguments.flag(1))
-                return try await context.read(isFull ? .scan : .lookup) { (chain) throws(RPCError) in
-                    try chain.blockObject(selector, isFull: isFull).encoded
-                }
-            })
+            readText: { (chain, arguments) throws(RPCError) in
+                try chain.blockText(try selector(arguments), isFull: try arguments.flag(1))
+            }, work: .lookup)
     }
 }
 
@@ -99,17 +93,35 @@ extension RPCArguments {
 }
 
 extension ChainReader {
-    fileprivate func blockObject(_ selector: BlockSelector, isFull: Bool) throws(RPCError) -> JSON {
-        guard let block = try block(selector) else { return nil }
-        // It has no meaning on a chain that proof of stake has taken over, and execution-apis doesn't know it.
-        let total = config.terminalTotalDifficulty == nil ? try totalDifficulty(block.hash) : nil
-        return .block(block, isFull: isFull, totalDifficulty: total, config: config)
+    fileprivate func headerText(_ selector: BlockSelector) throws(RPCError) -> [UInt8] {
+        guard let header: Header = try knownHeader(selector) else { return JSON.null.encoded }
+        return JSONWriter.text { $0.header(header) }
     }
 
-    fileprivate func ommer(of selector: BlockSelector, at index: UInt64) throws(RPCError) -> JSON {
+    fileprivate func blockText(_ selector: BlockSelector, isFull: Bool) throws(RPCError) -> [UInt8] {
+        guard let block: Block = try block(selector) else { return JSON.null.encoded }
+        // It has no meaning on a chain that proof of stake has taken over, and execution-apis doesn't know it.
+        let total: UInt256? = config.terminalTotalDifficulty == nil ? try totalDifficulty(block.hash) : nil
+        let senders: [Address?]? = isFull ? senders(of: block) : nil
+        // Two digits for each byte, and the member names and the position of each transaction.
+        let count: Int = block.transactions.count
+        let capacity: Int = 4096 + (isFull ? 2 * block.approximateBytes + 600 * count : 70 * count)
+        return JSONWriter.text(capacity: capacity) { $0.block(block, totalDifficulty: total, senders: senders) }
+    }
+
+    fileprivate func receiptsText(_ selector: BlockSelector) throws(RPCError) -> [UInt8] {
+        guard let block: Block = try block(selector) else { return JSON.null.encoded }
+        let receipts: [IndexedReceipt] = try indexedReceipts(of: block)
+        let senders: [Address?] = senders(of: block)
+        return JSONWriter.text(capacity: JSONWriter.receiptBytes * receipts.count) {
+            $0.receipts(receipts, at: Array(receipts.indices), of: block, senders: senders, config: config)
+        }
+    }
+
+    fileprivate func ommerText(of selector: BlockSelector, at index: UInt64) throws(RPCError) -> [UInt8] {
         guard let ommers = try block(selector)?.body.ommers, let index = Int(exactly: index),
             ommers.indices.contains(index)
-        else { return nil }
-        return .ommer(ommers[index])
+        else { return JSON.null.encoded }
+        return JSONWriter.text { $0.ommer(ommers[index]) }
     }
 }

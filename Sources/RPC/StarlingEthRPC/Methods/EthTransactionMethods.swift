@@ -2,6 +2,7 @@ import Chain
 import Primitives
 import RLP
 package import StarlingJSONRPC
+import Storage
 
 extension RPCMethod {
     package static let ethTransactions: [RPCMethod] = [
@@ -11,49 +12,31 @@ extension RPCMethod {
         RPCMethod(
             "eth_sendRawTransactionSync", ["transaction", "timeout?"],
             "Submits a signed transaction and waits for its receipt (EIP-7966). "
-                + "Fails with error 4 and the hash after `timeout` milliseconds (default 20,000)."
-        ) { (context, arguments) async throws(RPCError) in
-            let wait = Duration.milliseconds(min(try arguments.optionalCount(1) ?? 20_000, 60_000))
-            let end = ContinuousClock.now + wait
-            let hash = try await context.node.submit(try transaction(arguments))
-            while true {
-                let receipt = try await context.read { (chain) throws(RPCError) in try chain.receiptObject(hash) }
-                if receipt != .null { return receipt }
-                let pause = min(Duration.milliseconds(100), ContinuousClock.now.duration(to: end))
-                guard pause > .zero, (try? await Task.sleep(for: pause)) != nil else { throw .notMined(hash, wait) }
-            }
-        },
+                + "Fails with error 4 and the hash after `timeout` milliseconds (default 20,000).",
+            .write { (context, arguments) async throws(RPCError) in try await sendAndWait(context, arguments) }),
         RPCMethod(
-            "eth_getTransactionByHash", ["hash"],
-            "Returns a mined or pooled transaction, or null if it is unknown."
-        ) { (context, arguments) async throws(RPCError) in
-            let hash = try arguments.hash(0)
-            // The pool first: a block takes a transaction out of the pool when it is in the chain already.
-            let pooled = await context.node.pooledTransaction(hash)
-            return try await context.read { (chain) throws(RPCError) in
-                if let found = try chain.transaction(hash) { return chain.transactionObject(found.block, found.index) }
-                return .optional(pooled) { .transaction($0, in: nil, config: chain.config) }
-            }
-        },
+            "eth_getTransactionByHash", ["hash"], "Returns a mined or pooled transaction, or null if it is unknown.",
+            .write { (context, arguments) async throws(RPCError) in
+                try await transactionText(try arguments.hash(0), context)
+            }),
         RPCMethod(
             "eth_getTransactionByBlockNumberAndIndex", ["block", "index"],
-            "Returns a transaction by block and index, or null if there is none."
-        ) { (chain, arguments) throws(RPCError) in
-            try chain.transactionObject(try arguments.blockNumber(0), at: try arguments.quantity(1))
-        },
+            "Returns a transaction by block and index, or null if there is none.",
+            readText: { (chain, arguments) throws(RPCError) in
+                try chain.transactionText(try arguments.blockNumber(0), at: try arguments.quantity(1))
+            }, work: .lookup),
         RPCMethod(
             "eth_getTransactionByBlockHashAndIndex", ["hash", "index"],
-            "Returns a transaction by block and index, or null if there is none."
-        ) { (chain, arguments) throws(RPCError) in
-            let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
-            return try chain.transactionObject(selector, at: try arguments.quantity(1))
-        },
+            "Returns a transaction by block and index, or null if there is none.",
+            readText: { (chain, arguments) throws(RPCError) in
+                let selector = BlockSelector.hash(try arguments.hash(0), mustBeCanonical: false)
+                return try chain.transactionText(selector, at: try arguments.quantity(1))
+            }, work: .lookup),
         RPCMethod(
-            "eth_getTransactionReceipt", ["hash"],
-            "Returns a transaction's receipt, or null if it isn't mined."
-        ) { (chain, arguments) throws(RPCError) in
-            try chain.receiptObject(try arguments.hash(0))
-        },
+            "eth_getTransactionReceipt", ["hash"], "Returns a transaction's receipt, or null if it isn't mined.",
+            readText: { (chain, arguments) throws(RPCError) in
+                try chain.receiptText(try arguments.hash(0)) ?? JSON.null.encoded
+            }, work: .lookup),
         encoded("eth_getRawTransactionByHash"),
         RPCMethod(
             "eth_getRawTransactionByBlockNumberAndIndex", ["block", "index"],
@@ -77,9 +60,33 @@ extension RPCMethod {
             let hash = try arguments.hash(0)
             if let pooled = await context.node.pooledTransaction(hash) { return .data(pooled.encoded) }
             return try await context.read { (chain) throws(RPCError) in
-                let found = try chain.transaction(hash)
-                return .data(found.map { $0.block.transactions[$0.index].encoded } ?? [])
+                .data(try chain.minedTransaction(hash)?.transaction.encoded ?? [])
             }
+        }
+    }
+
+    private static func transactionText(_ hash: Hash32, _ context: RPCContext) async throws(RPCError) -> [UInt8] {
+        // The pool first: a block takes a transaction out of the pool when it is in the chain already.
+        let pooled: Transaction? = await context.node.pooledTransaction(hash)
+        return try await context.read { (chain) throws(RPCError) in
+            if let mined: MinedTransaction = try chain.minedTransaction(hash) { return chain.transactionText(mined) }
+            guard let pooled else { return JSON.null.encoded }
+            let sender: Address? = pooled.recoverSender(in: nil, config: chain.config)
+            return JSONWriter.text { $0.transaction(pooled, in: nil, sender: sender) }
+        }
+    }
+
+    /// Submits a transaction, and returns the text of its receipt.
+    private static func sendAndWait(_ context: RPCContext, _ arguments: RPCArguments) async throws(RPCError) -> [UInt8]
+    {
+        let wait = Duration.milliseconds(min(try arguments.optionalCount(1) ?? 20_000, 60_000))
+        let end = ContinuousClock.now + wait
+        let hash = try await context.node.submit(try transaction(arguments))
+        while true {
+            let receipt: [UInt8]? = try await context.read { (chain) throws(RPCError) in try chain.receiptText(hash) }
+            if let receipt { return receipt }
+            let pause = min(Duration.milliseconds(100), ContinuousClock.now.duration(to: end))
+            guard pause > .zero, (try? await Task.sleep(for: pause)) != nil else { throw .notMined(hash, wait) }
         }
     }
 
@@ -112,32 +119,24 @@ extension RPCMethod {
 }
 
 extension ChainReader {
-    fileprivate func transactionObject(_ block: Block, _ index: Int) -> JSON {
-        .transaction(block.transactions[index], in: TransactionPosition(block: block, index: index), config: config)
+    fileprivate func transactionText(_ mined: MinedTransaction) -> [UInt8] {
+        let sender: Address? = sender(of: mined)
+        return JSONWriter.text { $0.transaction(mined.transaction, in: TransactionPosition(mined), sender: sender) }
     }
 
-    fileprivate func transactionObject(_ selector: BlockSelector, at index: UInt64) throws(RPCError) -> JSON {
-        guard let (block, index) = try position(selector, at: index) else { return nil }
-        return transactionObject(block, index)
+    fileprivate func transactionText(_ selector: BlockSelector, at index: UInt64) throws(RPCError) -> [UInt8] {
+        try minedTransaction(in: selector, at: index).map { transactionText($0) } ?? JSON.null.encoded
     }
 
     fileprivate func encodedTransaction(_ selector: BlockSelector, at index: UInt64) throws(RPCError) -> JSON {
-        .data(try position(selector, at: index).map { $0.block.transactions[$0.index].encoded } ?? [])
+        .data(try minedTransaction(in: selector, at: index)?.transaction.encoded ?? [])
     }
 
-    private func position(
-        _ selector: BlockSelector, at index: UInt64
-    ) throws(RPCError) -> (block: Block, index: Int)? {
-        guard let block = try block(selector), let index = Int(exactly: index),
-            block.transactions.indices.contains(index)
-        else { return nil }
-        return (block, index)
-    }
-
-    /// Null if the transaction isn't in the chain.
-    fileprivate func receiptObject(_ hash: Hash32) throws(RPCError) -> JSON {
-        guard let (block, index) = try transaction(hash) else { return nil }
-        return .receipt(try receipts(of: block), at: index, of: block, config: config)
+    /// Returns nil if the transaction isn't in the chain.
+    fileprivate func receiptText(_ hash: Hash32) throws(RPCError) -> [UInt8]? {
+        guard let mined: MinedTransaction = try minedTransaction(hash) else { return nil }
+        let (receipt, sender): (IndexedReceipt, Address?) = (try receipt(of: mined), sender(of: mined))
+        return JSONWriter.text { $0.receipt(receipt, at: TransactionPosition(mined), sender: sender, config: config) }
     }
 }
 

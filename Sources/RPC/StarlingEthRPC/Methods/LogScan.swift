@@ -63,18 +63,18 @@ struct LogScan: Scan {
     }
 
     private mutating func search(_ hash: Hash32, _ chain: ChainReader) throws(RPCError) {
-        // Full bloom filters match by chance; then the body isn't needed.
-        let stored = try chain.load { () throws(StorageError) in try chain.store.receipts(hash) }
-        guard stored?.contains(where: { $0.logs.contains(where: filter.matches) }) ?? true,
-            let block = try chain.block(.hash(hash, mustBeCanonical: false))
-        else { return }
-        let receipts =
-            if let stored, stored.count == block.transactions.count { stored } else { try chain.receipts(of: block) }
-        for log in JSON.logs(receipts, of: block, matching: filter) {
-            if count > 0 { text.append(UInt8(ascii: ",")) }
-            log.write(to: &text)
-            count += 1
+        guard let (block, receipts) = try chain.block(hash, ifAnyLog: filter.matches) else { return }
+        let isFirst: Bool = count == 0
+        let found: [UInt8] = JSONWriter.text { json in
+            for (index, indexed) in receipts.enumerated() {
+                for (offset, log) in indexed.receipt.logs.enumerated() where filter.matches(log) {
+                    json.log(log, indexed.firstLogIndex + offset, in: TransactionPosition(block: block, index: index))
+                    count += 1
+                }
+            }
         }
+        if !isFirst, !found.isEmpty { text.append(UInt8(ascii: ",")) }
+        text += found
         guard count <= Self.maxLogs else {
             throw .failed("more than \(Self.maxLogs) logs match: narrow the block range, or filter by more topics")
         }

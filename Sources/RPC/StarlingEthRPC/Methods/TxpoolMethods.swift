@@ -23,49 +23,67 @@ extension RPCMethod {
             "txpool_content", [],
             "Returns the pending, queued and parked transactions by sender and nonce, at most 4,096 of each kind.",
             .write { (context, _) async throws(RPCError) in
-                try await text(context) { .transaction($0, in: nil, sender: $1, config: context.node.profile.config) }
+                try await text(context) { json, transaction, sender in
+                    json.transaction(transaction, in: nil, sender: sender)
+                }
             }),
-        RPCMethod("txpool_contentFrom", ["address"], "Returns one sender's pooled transactions by nonce.") {
-            (context, arguments) async throws(RPCError) in
-            let sender = try arguments.address(0)
-            let (pool, config) = (await context.node.pool(of: sender), context.node.profile.config)
-            func part(_ entries: [PoolContent.Entry]) -> JSON {
-                .object(
-                    entries.flatMap(\.transactions).map {
-                        JSON.Member(String($0.nonce), .transaction($0, in: nil, sender: sender, config: config))
-                    })
-            }
-            return pool.json(part)
-        },
+        RPCMethod(
+            "txpool_contentFrom", ["address"], "Returns one sender's pooled transactions by nonce.",
+            .write { (context, arguments) async throws(RPCError) in
+                let sender: Address = try arguments.address(0)
+                return text(of: await context.node.pool(of: sender)) { json, entries in
+                    for transaction in entries.flatMap(\.transactions) {
+                        json.key(escaping: String(transaction.nonce))
+                        json.transaction(transaction, in: nil, sender: sender)
+                    }
+                }
+            }),
         RPCMethod(
             "txpool_inspect", [], "Same as `txpool_content`, with a one-line summary of each transaction.",
             .write { (context, _) async throws(RPCError) in
-                try await text(context) { transaction, _ in
+                try await text(context) { json, transaction, _ in
                     let recipient = transaction.to?.checksummed ?? "contract creation"
-                    return .string(
-                        "\(recipient): \(transaction.value) wei + \(transaction.gasLimit) gas × \(transaction.maxFeePerGas) wei"
-                    )
+                    let cost: String =
+                        "\(transaction.value) wei + \(transaction.gasLimit) gas × \(transaction.maxFeePerGas) wei"
+                    json.value(.string("\(recipient): \(cost)"))
                 }
             }),
     ]
 
+    /// The whole pool by sender and nonce. `write` writes the value for one transaction.
     private static func text(
-        _ context: RPCContext, _ write: @escaping @Sendable (Transaction, Address) -> JSON
+        _ context: RPCContext, _ write: @escaping @Sendable (inout JSONWriter, Transaction, Address) -> Void
     ) async throws(RPCError) -> [UInt8] {
-        let pool = await context.node.pool(limit: maxPoolTransactions)
-        return try await context.read(.scan) { (_) throws(RPCError) in json(pool, write).encoded }
+        let pool: PoolContent = await context.node.pool(limit: maxPoolTransactions)
+        return try await context.read(.scan) { (_) throws(RPCError) in
+            text(of: pool) { json, entries in
+                for entry in entries {
+                    json.key(escaping: entry.sender.checksummed)
+                    json.beginObject()
+                    for transaction in entry.transactions {
+                        json.key(escaping: String(transaction.nonce))
+                        write(&json, transaction, entry.sender)
+                    }
+                    json.endObject()
+                }
+            }
+        }
     }
 
-    private static func json(_ pool: PoolContent, _ write: (Transaction, Address) -> JSON) -> JSON {
-        func part(_ entries: [PoolContent.Entry]) -> JSON {
-            .object(
-                entries.map { entry in
-                    let transactions = entry.transactions.map {
-                        JSON.Member(String($0.nonce), write($0, entry.sender))
-                    }
-                    return JSON.Member(entry.sender.checksummed, .object(transactions))
-                })
+    /// An object for each kind of transaction, whose members `write` writes. An empty `parked` is omitted: go-ethereum has none.
+    private static func text(of pool: PoolContent, _ write: (inout JSONWriter, [PoolContent.Entry]) -> Void) -> [UInt8]
+    {
+        var kinds: [(String, [PoolContent.Entry])] = [("pending", pool.pending), ("queued", pool.queued)]
+        if !pool.parked.isEmpty { kinds.append(("parked", pool.parked)) }
+        return JSONWriter.text { json in
+            json.beginObject()
+            for (name, entries) in kinds {
+                json.key(escaping: name)
+                json.beginObject()
+                write(&json, entries)
+                json.endObject()
+            }
+            json.endObject()
         }
-        return pool.json(part)
     }
 }

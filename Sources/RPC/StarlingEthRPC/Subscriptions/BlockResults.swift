@@ -15,8 +15,9 @@ struct BlockResults {
         var text: [UInt8]?
     }
 
+    private let chain: ChainReader
     private let block: Block
-    private let receipts: [Receipt]
+    private let receipts: [IndexedReceipt]
     private let isRemoved: Bool
     private var entries: [Entry] = []
 
@@ -28,13 +29,13 @@ struct BlockResults {
             case .joined(let header): (header, false)
             case .left(let header): (header, true)
             }
-        guard let body = try chain.load({ () throws(StorageError) in try chain.store.body(header.hash) }) else {
+        guard let block: Block = try chain.block(.hash(header.hash, mustBeCanonical: false)) else {
             throw .failed("the body of block \(header.number) isn't in the database")
         }
-        block = Block(header: header, body: body)
-        receipts = try chain.receipts(of: block)
-        for (index, receipt) in receipts.enumerated() {
-            for log in receipt.logs { entries.append(Entry(log: log, transaction: index)) }
+        (self.chain, self.block) = (chain, block)
+        receipts = try chain.indexedReceipts(of: block)
+        for (index, indexed) in receipts.enumerated() {
+            for log in indexed.receipt.logs { entries.append(Entry(log: log, transaction: index)) }
         }
     }
 
@@ -56,17 +57,16 @@ struct BlockResults {
             hashes.isEmpty || hashes.contains(block.transactions[$0].hash)
         }
         guard !found.isEmpty else { return nil }
-        return JSON.array(found.map { JSON.receipt(receipts, at: $0, of: block, config: config) }).encoded
+        let senders: [Address?] = chain.senders(of: block)
+        return JSONWriter.text(capacity: JSONWriter.receiptBytes * found.count) {
+            $0.receipts(receipts, at: found, of: block, senders: senders, config: config)
+        }
     }
 
     private mutating func text(_ index: Int) -> [UInt8] {
         if let text = entries[index].text { return text }
         let position = TransactionPosition(block: block, index: entries[index].transaction)
-        var object = JSON.log(entries[index].log, index, in: position)
-        if isRemoved, case .object(let members) = object {
-            object = .object(members.map { $0.name == "removed" ? JSON.Member($0.name, true) : $0 })
-        }
-        let text = object.encoded
+        let text: [UInt8] = JSONWriter.text { $0.log(entries[index].log, index, in: position, isRemoved: isRemoved) }
         entries[index].text = text
         return text
     }

@@ -24,6 +24,8 @@ public struct RPCMethod: Sendable {
     package enum Body: Sendable {
         /// From the chain on disk, on a thread for this kind of work.
         case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON)
+        /// Like `read`, for a method that writes the text of its result itself.
+        case readText(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8])
         /// From the running node, or from both.
         case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
         /// As the text of a large value, which is written on the thread that has read it.
@@ -67,6 +69,14 @@ public struct RPCMethod: Sendable {
         self.init(name, parameters, summary, changesNode: false, .read(work, read))
     }
 
+    /// `work` comes last so that a trailing closure never selects this initializer: `[]` is both a `JSON` and a `[UInt8]`.
+    package init(
+        _ name: String, _ parameters: [String] = [], _ summary: String,
+        readText: @escaping @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8], work: Work
+    ) {
+        self.init(name, parameters, summary, changesNode: false, .readText(work, readText))
+    }
+
     package init(
         _ name: String, _ parameters: [String] = [], _ summary: String, changesNode: Bool = false,
         ask: @escaping @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON
@@ -94,6 +104,8 @@ public struct RPCMethod: Sendable {
         switch body {
         case .read(let work, let body):
             return try await context.read(work) { (chain) throws(RPCError) in try body(chain, arguments).encoded }
+        case .readText(let work, let body):
+            return try await context.read(work) { (chain) throws(RPCError) in try body(chain, arguments) }
         case .ask(let body): return try await body(context, arguments).encoded
         case .write(let body): return try await body(context, arguments)
         case .together(let body): return try await body(context, [arguments])[0].get().encoded

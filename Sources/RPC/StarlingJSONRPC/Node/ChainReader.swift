@@ -15,6 +15,10 @@ package struct ChainReader: Sendable {
     package let author: @Sendable (Header) -> Address
     /// Nil if the chain has none.
     package var applications: ApplicationExecutor?
+    /// Copies of the reader share it, so there is one for each server.
+    let recentBlocks: BlockCache = BlockCache()
+
+    private static let noChain: RPCError = .internalError("the database holds no chain")
 
     /// - Throws: an internal error if the store fails.
     package func load<Value>(_ body: () throws(StorageError) -> Value) throws(RPCError) -> Value {
@@ -26,9 +30,7 @@ package struct ChainReader: Sendable {
     }
 
     package func head() throws(RPCError) -> ChainHead {
-        guard let head = try load({ () throws(StorageError) in try store.head() }) else {
-            throw .internalError("the database holds no chain")
-        }
+        guard let head = try load({ () throws(StorageError) in try store.head() }) else { throw Self.noChain }
         return head
     }
 
@@ -37,7 +39,11 @@ package struct ChainReader: Sendable {
     /// - Throws: for `safe` and `finalized`, if the consensus has declared no block so, as go-ethereum does.
     package func hash(_ selector: BlockSelector) throws(RPCError) -> Hash32? {
         switch selector {
-        case .latest, .pending: return try head().hash
+        case .latest, .pending:
+            guard let hash: Hash32 = try load({ () throws(StorageError) in try store.headHash() }) else {
+                throw Self.noChain
+            }
+            return hash
         // The first block that is there as a whole, as in go-ethereum.
         case .earliest:
             let number: UInt64 = min(try firstCompleteBlock(), try head().number)
@@ -59,7 +65,8 @@ package struct ChainReader: Sendable {
         try load { () throws(StorageError) in try ChainHistory(store).firstCompleteBlock() }
     }
 
-    private func checkStored(_ number: UInt64) throws(RPCError) {
+    /// - Throws: `prunedHistory` if the block is older than the stored history.
+    func checkStored(_ number: UInt64) throws(RPCError) {
         let first: UInt64 = try firstCompleteBlock()
         guard number < first else { return }
         let head: UInt64 = try head().number
@@ -71,20 +78,6 @@ package struct ChainReader: Sendable {
             throw .unknownBlock(finality.rawValue)
         }
         return head.hash
-    }
-
-    /// The block that a client names; nil if it is unknown.
-    ///
-    /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
-    package func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
-        guard let hash = try hash(selector),
-            let header = try load({ () throws(StorageError) in try store.header(hash) })
-        else { return nil }
-        guard let body = try load({ () throws(StorageError) in try store.body(hash) }) else {
-            try checkStored(header.number)
-            throw .failed("header found, but block body is missing")
-        }
-        return Block(header: header, body: body)
     }
 
     /// The header that a client asks for.
@@ -124,37 +117,22 @@ package struct ChainReader: Sendable {
         try load { () throws(StorageError) in try store.totalDifficulty(hash) }
     }
 
-    /// The receipts of a block.
-    ///
-    /// - Throws: an internal error if the store doesn't have them.
-    package func receipts(of block: Block) throws(RPCError) -> [Receipt] {
-        guard let receipts = try load({ () throws(StorageError) in try store.receipts(block.hash) }),
-            receipts.count == block.transactions.count
-        else {
-            // The genesis block is stored without receipts.
-            if block.transactions.isEmpty { return [] }
-            try checkStored(block.number)
-            throw .failed("the receipts of block \(block.number) are not in the database yet")
-        }
-        return receipts
-    }
-
-    /// A transaction of the canonical chain with its block; nil if it isn't there.
-    package func transaction(_ hash: Hash32) throws(RPCError) -> (block: Block, index: Int)? {
-        guard let location = try load({ () throws(StorageError) in try store.transactionLocation(hash) }),
-            let block = try load({ () throws(StorageError) in try store.block(location.blockHash) }),
-            // After a reorganisation between the two reads, another transaction may be there.
-            block.transactions.indices.contains(location.index), block.transactions[location.index].hash == hash
-        else { return nil }
-        return (block, location.index)
-    }
-
     /// Reads the state after the block that a client asks for.
     package func state<Value>(
         at selector: BlockSelector, _ body: (inout WorldState) throws(ExecutionError) -> Value
     ) throws(RPCError) -> Value {
-        var state = try state(after: try header(selector))
+        var state: WorldState = try state(of: selector)
         do throws(ExecutionError) { return try body(&state) } catch { throw .failed(error.description) }
+    }
+
+    /// Most requests are for the latest state. They need the head's header only for an error message.
+    private func state(of selector: BlockSelector) throws(RPCError) -> WorldState {
+        if case .latest = selector, let hash: Hash32 = try hash(selector),
+            let state: WorldState = try? WorldState(after: hash, in: store)
+        {
+            return state
+        }
+        return try state(after: try header(selector))
     }
 
     /// The state after a block, to be read or changed.

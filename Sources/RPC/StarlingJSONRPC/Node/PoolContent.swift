@@ -57,10 +57,4 @@ extension PoolContent {
         left -= taken.count
         entries.append(Entry(sender: sender, transactions: taken))
     }
-
-    /// The JSON object with a member for each kind. `parked` is left out if it is empty, because go-ethereum has none.
-    package func json(_ part: ([Entry]) -> JSON) -> JSON {
-        let members: [JSON.Member] = [JSON.Member("pending", part(pending)), JSON.Member("queued", part(queued))]
-        return .object(members + (parked.isEmpty ? [] : [JSON.Member("parked", part(parked))]))
-    }
 }

@@ -1,0 +1,126 @@
+package import Chain
+import KeyValue
+package import Primitives
+package import Storage
+
+// Whole blocks, with their senders and receipts. Recent ones are kept in `recentBlocks`.
+extension ChainReader {
+    /// Only blocks this close to the head are cached, so that a client that reads the history doesn't evict them.
+    private static let cachedDepth: UInt64 = 128
+
+    /// The block that a client names; nil if it is unknown.
+    ///
+    /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
+    package func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
+        guard let id: BlockID = try blockID(selector) else { return nil }
+        if let block: Block = try cachedBlock(id) { return block }
+        guard let header: Header = try header(of: id) else { return nil }
+        guard let block: Block = try storedBlock(id, header) else { throw try missingBody(id.number) }
+        if try isWithin(Self.cachedDepth, ofHead: id.number) { recentBlocks.insert(BlockCache.Entry(block)) }
+        return block
+    }
+
+    /// The sender of each transaction of a stored block; nil for an invalid signature.
+    ///
+    /// - Complexity: if the senders aren't stored, this recovers them (about 40 microseconds each) and stores them.
+    package func senders(of block: Block) -> [Address?] {
+        guard !block.transactions.isEmpty else { return [] }
+        if let cached: [Address?] = recentBlocks[block.hash]?.senders { return cached }
+        let senders: [Address?] = storedSenders(of: block) ?? recoverSenders(of: block)
+        recentBlocks.update(block.hash) { $0.senders = senders }
+        return senders
+    }
+
+    /// The receipts of a block.
+    ///
+    /// - Throws: an error if the store doesn't have them.
+    package func receipts(of block: Block) throws(RPCError) -> [Receipt] {
+        try indexedReceipts(of: block).map(\.receipt)
+    }
+
+    /// Like `receipts(of:)`, with each receipt's own gas and the index of its first log.
+    package func indexedReceipts(of block: Block) throws(RPCError) -> [IndexedReceipt] {
+        if let cached: [IndexedReceipt] = recentBlocks[block.hash]?.receipts { return cached }
+        guard let stored = try load({ () throws(StorageError) in try store.receipts(block.hash) }),
+            stored.count == block.transactions.count
+        else {
+            // The genesis block is stored without receipts.
+            if block.transactions.isEmpty { return [] }
+            throw try missingReceipts(block.number)
+        }
+        let receipts: [IndexedReceipt] = IndexedReceipt.all(stored)
+        recentBlocks.update(block.hash) { $0.receipts = receipts }
+        return receipts
+    }
+
+    /// A block with its receipts; nil if it is unknown, or if `matches` is false for all of its logs.
+    ///
+    /// Full bloom filters match by chance, so the body is only read once a log has matched.
+    package func block(
+        _ hash: Hash32, ifAnyLog matches: (Log) -> Bool
+    ) throws(RPCError) -> (block: Block, receipts: [IndexedReceipt])? {
+        var known: [IndexedReceipt]? = recentBlocks[hash]?.receipts
+        let isCached: Bool = known != nil
+        if !isCached {
+            known = try load { () throws(StorageError) in try store.receipts(hash).map(IndexedReceipt.all) }
+        }
+        guard known?.contains(where: { $0.receipt.logs.contains(where: matches) }) ?? true,
+            let block: Block = try block(.hash(hash, mustBeCanonical: false))
+        else { return nil }
+        guard let known, known.count == block.transactions.count else { return (block, try indexedReceipts(of: block)) }
+        if !isCached { recentBlocks.update(hash) { $0.receipts = known } }
+        return (block, known)
+    }
+
+    /// The number and hash of the block that a client names; nil if it is unknown.
+    func blockID(_ selector: BlockSelector) throws(RPCError) -> BlockID? {
+        guard let hash: Hash32 = try hash(selector) else { return nil }
+        let number: UInt64? = try load { () throws(StorageError) in try store.number(of: hash) }
+        return number.map { BlockID(number: $0, hash: hash) }
+    }
+
+    func header(of id: BlockID) throws(RPCError) -> Header? {
+        try load { () throws(StorageError) in try store.header(number: id.number, hash: id.hash) }
+    }
+
+    /// Returns nil if the body isn't stored.
+    func storedBlock(_ id: BlockID, _ header: Header) throws(RPCError) -> Block? {
+        try load { () throws(StorageError) in try store.body(number: id.number, hash: id.hash) }
+            .map { Block(header: header, body: $0) }
+    }
+
+    /// A known block from the cache; nil if it isn't there, or has been pruned since.
+    func cachedBlock(_ id: BlockID) throws(RPCError) -> Block? {
+        guard let block: Block = recentBlocks[id.hash]?.block else { return nil }
+        return try load { () throws(StorageError) in try store.historyStart() } <= id.number ? block : nil
+    }
+
+    /// Whether fewer than `depth` canonical blocks follow this height.
+    func isWithin(_ depth: UInt64, ofHead number: UInt64) throws(RPCError) -> Bool {
+        try load { () throws(StorageError) in try store.canonicalHash(number &+ depth) } == nil
+    }
+
+    func missingBody(_ number: UInt64) throws(RPCError) -> RPCError {
+        try checkStored(number)
+        return .failed("header found, but block body is missing")
+    }
+
+    func missingReceipts(_ number: UInt64) throws(RPCError) -> RPCError {
+        try checkStored(number)
+        return .failed("the receipts of block \(number) are not in the database yet")
+    }
+
+    /// A record that can't be read counts as missing, because the signatures give the same result.
+    private func storedSenders(of block: Block) -> [Address?]? {
+        guard let stored: [Address] = try? store.senders(of: block.id) else { return nil }
+        return stored.count == block.transactions.count ? stored : nil
+    }
+
+    private func recoverSenders(of block: Block) -> [Address?] {
+        let senders: [Address?] = block.transactions.map { $0.recoverSender(in: block.header, config: config) }
+        let valid: [Address] = senders.compactMap { $0 }
+        // The response doesn't depend on this write, and the store reports a full or failing disk itself.
+        if valid.count == senders.count { try? store.backfill(senders: valid, of: block.id) }
+        return senders
+    }
+}
