@@ -80,7 +80,7 @@ struct BlockReadTests {
     @Test(arguments: [0, 20, 200]) func everyMethodUsesTheStoredSenders(depth: Int) async throws {
         let node = try TestNode()
         let block = try await sealTransfers(node)
-        #expect(try node.chain.senders(of: block.id) == block.transactions.map { try $0.sender() })
+        #expect(try SenderTable(node.chain).senders(of: block.id) == block.transactions.map { try $0.sender() })
         try bury(node, under: depth)
         let planted = (5..<8).map { DevAccounts.address($0) }
         try change(node) { $0.put(senders: planted, of: block.id) }
@@ -102,10 +102,10 @@ struct BlockReadTests {
                 return true
             }
         }
-        #expect(try node.chain.senders(of: block.id) == nil)
+        #expect(try SenderTable(node.chain).senders(of: block.id) == nil)
         let senders = try block.transactions.map { try $0.sender() }
         try await expectSenders(senders, of: block, on: node)
-        #expect(try node.chain.senders(of: block.id) == senders)
+        #expect(try SenderTable(node.chain).senders(of: block.id) == senders)
     }
 
     @Test func aReadOnlyStoreServesBlocksWithoutStoredSenders() async throws {
@@ -115,7 +115,7 @@ struct BlockReadTests {
         try change(node) { $0.delete(.senders, from: [], to: nil) }
         store.isFrozen.store(true, ordering: .relaxed)
         try await expectSenders(try block.transactions.map { try $0.sender() }, of: block, on: node)
-        #expect(try node.chain.senders(of: block.id) == nil)
+        #expect(try SenderTable(node.chain).senders(of: block.id) == nil)
     }
 
     @Test func anImpersonatedSenderIsBackfilledToo() async throws {
@@ -133,7 +133,7 @@ struct BlockReadTests {
             batch.putCanonical(block)
         }
         try await expectSenders([sender], of: block, on: node)
-        #expect(try node.chain.senders(of: block.id) == [sender])
+        #expect(try SenderTable(node.chain).senders(of: block.id) == [sender])
     }
 
     @Test(arguments: [(0, true), (200, false)])

@@ -38,7 +38,7 @@ struct BlockItemTests {
 
     @Test func aDamagedRecordIsNeverRead() throws {
         let block = try add(1)
-        #expect(try chain.senders(of: block.id) == senders)
+        #expect(try SenderTable(chain).senders(of: block.id) == senders)
         let (key, record) = try #require(try records().first)
         var damaged = record.indices.map { Array(record[..<$0]) } + [record + [0]]
         for bit in 0..<8 * record.count {
@@ -49,7 +49,7 @@ struct BlockItemTests {
         damaged.append(Array(record[20..<40] + record[..<20] + record[40...]))
         for value in damaged {
             overwrite(key, value)
-            #expect(try chain.senders(of: block.id) == nil)
+            #expect(try SenderTable(chain).senders(of: block.id) == nil)
         }
     }
 
@@ -57,7 +57,7 @@ struct BlockItemTests {
         let (_, second) = (try add(1), try add(2))
         let both = try records()
         overwrite(both[1].key, both[0].value)
-        #expect(try chain.senders(of: second.id) == nil)
+        #expect(try SenderTable(chain).senders(of: second.id) == nil)
     }
 
     @Test func sendersArePrunedAndForgottenWithTheirBlocks() throws {
@@ -67,7 +67,7 @@ struct BlockItemTests {
         try chain.forget(blocks[4].id, in: &batch)
         store.write(batch, durable: false)
         #expect(try records().count == 1)
-        #expect(try chain.senders(of: blocks[3].id) == senders)
+        #expect(try SenderTable(chain).senders(of: blocks[3].id) == senders)
     }
 
     /// A reader has loaded the blocks, and stores their senders after two of them are gone.
@@ -77,9 +77,9 @@ struct BlockItemTests {
         var batch = WriteBatch()
         try chain.forget(blocks[2].id, in: &batch)
         store.write(batch, durable: false)
-        for block in blocks { try chain.backfill(senders: senders, of: block.id) }
+        for block in blocks { try SenderTable(chain).backfill(senders: senders, of: block.id) }
         #expect(try records().count == 1)
-        #expect(try chain.senders(of: blocks[1].id) == senders)
+        #expect(try SenderTable(chain).senders(of: blocks[1].id) == senders)
     }
 
     @Test func singleItemsEqualThoseOfTheWholeBlock() throws {
@@ -94,8 +94,8 @@ struct BlockItemTests {
             Receipt(type: 2, status: .failed, cumulativeGasUsed: 301, logs: [log]),
             Receipt(type: 0, status: .succeeded, cumulativeGasUsed: 70_000, logs: [log]),
         ]
-        #expect(try chain.transaction(at: 0, of: block.id) == nil)
-        #expect(try chain.receipt(at: 0, of: block.id) == nil)
+        #expect(try BlockItems(chain).transaction(at: 0, of: block.id) == nil)
+        #expect(try BlockItems(chain).receipt(at: 0, of: block.id) == nil)
         var batch = WriteBatch()
         batch.put(block: block, receipts: receipts, totalDifficulty: 1)
         store.write(batch, durable: false)
@@ -104,8 +104,8 @@ struct BlockItemTests {
         #expect(indexed.map(\.firstLogIndex) == [0, 2, 2, 3])
         for index in [-1, 0, 1, 2, 3, 4, .max] {
             let exists = transactions.indices.contains(index)
-            #expect(try chain.transaction(at: index, of: block.id) == (exists ? transactions[index] : nil))
-            #expect(try chain.receipt(at: index, of: block.id) == (exists ? indexed[index] : nil))
+            #expect(try BlockItems(chain).transaction(at: index, of: block.id) == (exists ? transactions[index] : nil))
+            #expect(try BlockItems(chain).receipt(at: index, of: block.id) == (exists ? indexed[index] : nil))
         }
     }
 }

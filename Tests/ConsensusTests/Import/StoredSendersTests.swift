@@ -22,9 +22,9 @@ struct StoredSendersTests {
             executor: path == .executedLater ? nil : TransferExecutor())
         #expect(importer.importBlocks([built.block], known: known, now: node.now).failure == nil)
         if path == .executedLater {
-            #expect(try node.chain.senders(of: built.block.id) == nil)
+            #expect(try SenderTable(node.chain).senders(of: built.block.id) == nil)
             #expect(node.importer.advanceState(now: node.now).end == .atHead)
         }
-        #expect(try node.chain.senders(of: built.block.id) == "YXY".map { CliqueFixture.address($0) })
+        #expect(try SenderTable(node.chain).senders(of: built.block.id) == "YXY".map { CliqueFixture.address($0) })
     }
 }

@@ -112,7 +112,7 @@ extension ChainReader {
 
     /// A record that can't be read counts as missing, because the signatures give the same result.
     private func storedSenders(of block: Block) -> [Address?]? {
-        guard let stored: [Address] = try? store.senders(of: block.id) else { return nil }
+        guard let stored: [Address] = try? SenderTable(store).senders(of: block.id) else { return nil }
         return stored.count == block.transactions.count ? stored : nil
     }
 
@@ -120,7 +120,7 @@ extension ChainReader {
         let senders: [Address?] = block.transactions.map { $0.recoverSender(in: block.header, config: config) }
         let valid: [Address] = senders.compactMap { $0 }
         // The response doesn't depend on this write, and the store reports a full or failing disk itself.
-        if valid.count == senders.count { try? store.backfill(senders: valid, of: block.id) }
+        if valid.count == senders.count { try? SenderTable(store).backfill(senders: valid, of: block.id) }
         return senders
     }
 }

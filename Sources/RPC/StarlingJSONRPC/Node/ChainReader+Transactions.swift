@@ -54,7 +54,7 @@ extension ChainReader {
     /// If an old block's senders aren't stored, this recovers only one of them, and stores nothing.
     package func sender(of mined: MinedTransaction) -> Address? {
         if let block: Block = mined.decoded { return senders(of: block)[mined.index] }
-        if let stored: [Address] = try? store.senders(of: mined.block), mined.index < stored.count {
+        if let stored: [Address] = try? SenderTable(store).senders(of: mined.block), mined.index < stored.count {
             return stored[mined.index]
         }
         return mined.transaction.recoverSender(in: mined.header, config: config)
@@ -64,7 +64,7 @@ extension ChainReader {
     package func receipt(of mined: MinedTransaction) throws(RPCError) -> IndexedReceipt {
         if let block: Block = mined.decoded { return try indexedReceipts(of: block)[mined.index] }
         let stored: IndexedReceipt? = try load { () throws(StorageError) in
-            try store.receipt(at: mined.index, of: mined.block)
+            try BlockItems(store).receipt(at: mined.index, of: mined.block)
         }
         guard let stored else { throw try missingReceipts(mined.block.number) }
         return stored
@@ -76,7 +76,9 @@ extension ChainReader {
             return MinedTransaction(
                 transaction: block.transactions[index], index: index, block: id, header: block.header, decoded: block)
         }
-        guard let transaction = try load({ () throws(StorageError) in try store.transaction(at: index, of: id) }),
+        guard
+            let transaction = try load({ () throws(StorageError) in try BlockItems(store).transaction(at: index, of: id)
+                }),
             let header: Header = try header(of: id)
         else { return nil }
         return MinedTransaction(transaction: transaction, index: index, block: id, header: header, decoded: nil)

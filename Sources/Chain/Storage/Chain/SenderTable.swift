@@ -2,8 +2,15 @@ package import Chain
 package import KeyValue
 package import Primitives
 
-// Senders are derived data: a reader that finds no valid record recovers them from the signatures.
-extension ChainStore {
+/// The stored senders of each block's transactions.
+///
+/// They are derived data: a reader that finds no valid record recovers them from the signatures.
+package struct SenderTable: Sendable {
+    private let chain: ChainStore
+    private var store: any KeyValueStore { chain.store }
+
+    package init(_ chain: ChainStore) { self.chain = chain }
+
     /// The sender of each of a block's transactions; nil if they aren't stored, or if the record is damaged.
     package func senders(of block: BlockID) throws(StorageError) -> [Address]? {
         try store.get(Schema.blockKey(block.number, block.hash), in: .senders).flatMap {
@@ -20,7 +27,9 @@ extension ChainStore {
         batch.put(senders: senders, of: block)
         try store.write(batch, durable: false)
         // A batch that removes the block after the write above also deletes the record. This check covers one that came before.
-        if try contains(block.hash), try hasRecord(in: .bodies, number: block.number, hash: block.hash) { return }
+        if try chain.contains(block.hash), try chain.hasRecord(in: .bodies, number: block.number, hash: block.hash) {
+            return
+        }
         batch = WriteBatch()
         batch.delete(.senders, Schema.blockKey(block.number, block.hash))
         try store.write(batch, durable: false)

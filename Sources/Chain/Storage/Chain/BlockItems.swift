@@ -3,8 +3,12 @@ package import KeyValue
 import Primitives
 import RLP
 
-// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.
-extension ChainStore {
+/// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.
+package struct BlockItems: Sendable {
+    private let store: any KeyValueStore
+
+    package init(_ chain: ChainStore) { store = chain.store }
+
     /// The transaction at an index; nil if the body isn't stored or has fewer transactions.
     package func transaction(at index: Int, of block: BlockID) throws(StorageError) -> Transaction? {
         let key: [UInt8] = Schema.blockKey(block.number, block.hash)
