@@ -24,8 +24,8 @@ public struct RPCMethod: Sendable {
 
     /// How a method computes its result.
     package enum Body: Sendable {
-        /// From the chain on disk, on a thread for this kind of work.
-        case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON)
+        /// From the database, on a thread for this kind of work. Returns the text of the result.
+        case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8])
         /// From the running node, or from both.
         case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
         /// As `read` if the first function returns a call, and otherwise as `ask`. That function runs on an event loop.
@@ -71,7 +71,15 @@ public struct RPCMethod: Sendable {
         _ name: String, _ parameters: [String] = [], _ summary: String, work: Work = .lookup,
         read: @escaping @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON
     ) {
-        self.init(name, parameters, summary, changesNode: false, .read(work, read))
+        self.init(name, parameters, summary, changesNode: false, .read(work) { (chain, arguments) throws(RPCError) in try read(chain, arguments).encoded })
+    }
+
+    /// `work` comes last so that a trailing closure never selects this initializer: `[]` is both a `JSON` and a `[UInt8]`.
+    package init(
+        _ name: String, _ parameters: [String] = [], _ summary: String,
+        readText: @escaping @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8], work: Work
+    ) {
+        self.init(name, parameters, summary, changesNode: false, .read(work, readText))
     }
 
     package init(
@@ -100,7 +108,7 @@ public struct RPCMethod: Sendable {
         switch body {
         case .read(let work, let body):
             BlockingCall(self.work(work, for: arguments)) { [chain = context.chain] (_) throws(RPCError) in
-                try body(chain, arguments).encoded
+                try body(chain, arguments)
             }
         case .readOrAsk(let read, _): read(context, arguments)
         case .ask, .write, .together: nil
