@@ -125,8 +125,8 @@ struct ChainJobResult: Sendable {
     var accounts: [Address: PoolAccount] = [:]
     /// The block after which the state is now; nil if there is none.
     var state: BlockID?
-    /// The result of `ChainQueue.Work.change`: the head after it.
-    var change: Result<ChainHead, ExecutionError>?
+    /// The result of `ChainQueue.Work.change`.
+    var change: Result<DevelopmentResult, ExecutionError>?
     /// The result of `ChainQueue.Work.openState`.
     var opened: StateTask.Result?
     /// Why the work on the state has ended; nil for other work.

@@ -29,11 +29,11 @@ struct ChainQueue: Sendable {
         case state
         /// A state from peers takes the place of the present one.
         case openState(StateTask)
-        /// A change of a development chain that no block makes.
+        /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
     }
 
-    typealias ChangeReceiver = ReplyTo<Result<ChainHead, ExecutionError>?>
+    typealias ChangeReceiver = ReplyTo<Result<DevelopmentResult, ExecutionError>?>
 
     /// The receiver of the response to a request of the consensus.
     enum Requester: Sendable {

@@ -6,36 +6,50 @@ import Primitives
 import Storage
 
 extension ChainJob {
-    /// Changes a development chain between two blocks.
+    /// Changes a development chain.
     func make(_ change: DevelopmentChange, _ result: inout ChainJobResult) {
         do throws(ExecutionError) {
             switch change {
+            case .mine(let plan): return result.change = .success(try mine(plan, &result.update))
+            case .mineEmpty(let count, let interval):
+                try EmptyBlockRun(on: head, importer: importer).mine(count, interval: interval)
             case .amend(let accounts): try amend(accounts)
+            case .load(let dump): try amend(by: try dump.diff(to: head, in: store))
             case .restore(let snapshot): try writing { () throws(StorageError) in try restore(snapshot) }
             case .rewind(let hash): try rewind(to: hash)
             case .restart: try restart()
             }
-            var head: ChainHead?
-            try writing { () throws(StorageError) in head = try store.head() }
-            guard let head else { throw .stateNotKept(.zero) }
-            result.change = .success(head)
-            if head.hash != self.head.hash {
-                var outcome: ImportOutcome = ImportOutcome()
-                outcome.newHead = head
-                outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
-                result.update = ChainUpdate(outcome, in: store)
-            }
-            // Whatever has changed, the state is that of the head.
-            result.stateEnd = .atHead
+            result.change = .success(DevelopmentResult(head: try reportHead(&result)))
         } catch {
+            // A run of blocks may have failed halfway.
+            _ = try? reportHead(&result)
             result.change = .failure(error)
         }
+    }
+
+    /// Reads the head from the store, and notes in `result` whether it has moved.
+    private func reportHead(_ result: inout ChainJobResult) throws(ExecutionError) -> ChainHead {
+        var head: ChainHead?
+        try writing { () throws(StorageError) in head = try store.head() }
+        guard let head else { throw .stateNotKept(.zero) }
+        if head.hash != self.head.hash {
+            var outcome: ImportOutcome = ImportOutcome()
+            outcome.newHead = head
+            outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
+            result.update = ChainUpdate(outcome, in: store)
+        }
+        // Whatever has changed, the state is that of the head.
+        result.stateEnd = .atHead
+        return head
     }
 
     private func amend(_ accounts: [AccountChange]) throws(ExecutionError) {
         var state = try WorldState(after: head.hash, in: store)
         try state.amend(accounts)
-        let diff = try state.commit()
+        try amend(by: try state.commit())
+    }
+
+    private func amend(by diff: StateDiff) throws(ExecutionError) {
         var batch = WriteBatch()
         do throws(StateError) { try store.amendState(by: diff, in: &batch) } catch { throw ExecutionError(error) }
         try writing { () throws(StorageError) in try store.store.write(batch, durable: false) }

@@ -1,4 +1,5 @@
 package import Chain
+package import Consensus
 package import DevP2P
 package import Execution
 package import Gossip
@@ -12,12 +13,20 @@ package enum DevelopmentCommand: Sendable {
     case submit(PooledTransaction, sender: Address, ReplyTo<Result<Hash32, PoolError>?>)
     /// Removes all transactions from the pool.
     case clearPool(ReplyTo<Void?>)
-    /// Changes the chain between two blocks. The reply is the head after that; nil if the node stops before.
-    case change(DevelopmentChange, ReplyTo<Result<ChainHead, ExecutionError>?>)
+    /// Makes the pool check transactions against the chosen limits, instead of those that follow from the head.
+    case setLimits(ChosenLimits, ReplyTo<Void?>)
+    /// Changes the chain. The reply is nil if the node stops before that.
+    case change(DevelopmentChange, ReplyTo<Result<DevelopmentResult, ExecutionError>?>)
 }
 
-/// A change of a development chain that no block makes.
+/// A change of a development chain that the rules of other chains don't allow.
 package enum DevelopmentChange: Sendable {
+    /// Mines one block on the head.
+    case mine(MiningPlan)
+    /// Mines a run of empty blocks, `interval` seconds apart. The head must be an empty block, whose fields they inherit.
+    case mineEmpty(count: UInt64, interval: UInt64)
+    /// Replaces the accounts of a dump in the state after the head.
+    case load(StateDump)
     /// Accounts change in the state after the head. The next block builds on that.
     case amend([AccountChange])
     /// The whole chain is again what it was in a snapshot of its store.
@@ -26,4 +35,14 @@ package enum DevelopmentChange: Sendable {
     case rewind(Hash32)
     /// The chain begins anew with its genesis block.
     case restart
+}
+
+/// The result of a `DevelopmentChange`.
+package struct DevelopmentResult: Sendable {
+    /// The head after the change.
+    package let head: ChainHead
+    /// The transactions of the block that was mined.
+    package var mined: [IncludedTransaction] = []
+    /// The candidates that couldn't be executed in that block.
+    package var skipped: [SkippedTransaction] = []
 }

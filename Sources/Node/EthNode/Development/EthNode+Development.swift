@@ -15,6 +15,11 @@ extension EthNode {
             guard isOpen else { return node.reply(nil, to: receiver) }
             transactions.clear(&node)
             node.reply((), to: receiver)
+        case .setLimits(let limits, let receiver):
+            guard isOpen else { return node.reply(nil, to: receiver) }
+            transactions.chosenLimits = limits
+            transactions.updatePool(&node)
+            node.reply((), to: receiver)
         case .change(let change, let receiver):
             guard isOpen else { return node.reply(nil, to: receiver) }
             chain.enqueue(change, for: receiver)

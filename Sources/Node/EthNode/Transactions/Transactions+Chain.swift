@@ -78,8 +78,11 @@ extension Transactions {
     }
 
     func poolHead(_ node: ChainContext) -> PoolHead {
-        node.configuration.poolHead(
+        var head: PoolHead = node.configuration.poolHead(
             after: node.head, isConfirmed: confirmedHead == node.head.hash, unixTime: node.unixTime.unixSeconds)
+        head.gasLimit = chosenLimits.gasLimit ?? head.gasLimit
+        head.baseFee = chosenLimits.baseFee ?? head.baseFee
+        return head
     }
 
     /// The senders whose accounts a `ChainJob` reads after a new head, in no defined order.

@@ -30,6 +30,8 @@ struct Transactions: Sendable {
     var readyLog = ReadyLog()
     /// The block that a consensus client has made the head. If it is the head, it is as new as the chain is.
     var confirmedHead: Hash32?
+    /// What the user of a development chain has chosen for the next block.
+    var chosenLimits: ChosenLimits = ChosenLimits()
     private var isClosed = false
 
     init(_ configuration: EthConfiguration, head: ChainHead, localID: NodeID, random: NodeRandom, now: Instant) {

@@ -11,6 +11,8 @@ struct FeeHistory: Scan {
     static let maxPercentiles = 100
 
     private let percentiles: [Double]
+    /// The next block of a development chain, whose base fee the user may have chosen.
+    private let nextBlock: BlockOverrides?
     /// The blocks that aren't read yet; nil if none was asked for.
     private var numbers: ClosedRange<UInt64>?
     private var oldest: UInt64 = 0
@@ -22,10 +24,11 @@ struct FeeHistory: Scan {
 
     /// - Throws: if the percentiles aren't ascending numbers from 0 to 100, or if there are more than `maxPercentiles`.
     init(
-        _ chain: ChainReader, percentiles: [Double], count: UInt64, newest selector: BlockSelector
+        _ chain: ChainReader, percentiles: [Double], count: UInt64, newest selector: BlockSelector,
+        nextBlock: BlockOverrides? = nil
     ) throws(RPCError) {
         try Self.check(percentiles)
-        self.percentiles = percentiles
+        (self.percentiles, self.nextBlock) = (percentiles, nextBlock)
         guard count > 0 else { return }
         let head = try chain.head().number
         if case .number(let number) = selector, number > head {
@@ -73,7 +76,8 @@ struct FeeHistory: Scan {
         if !percentiles.isEmpty { rewards.append(.array(try tips(hash, chain))) }
         guard isLast else { return }
         let next = chain.config.isLondon(number &+ 1) ? GasRules.nextBaseFee(parent: header, config: chain.config) : nil
-        baseFees.append(.quantity(next ?? .zero))
+        let chosen: UInt256? = nextBlock?.number == number &+ 1 ? nextBlock?.baseFee : nil
+        baseFees.append(.quantity(chosen ?? next ?? .zero))
         // As in go-ethereum, by the rules of the last block's own time.
         let nextBlob = header.excessBlobGas.flatMap { _ in
             BlobGas.nextPrice(parent: header, time: header.timestamp, config: chain.config)

@@ -1,8 +1,9 @@
 import Applications
 import Chain
 import Execution
-import Primitives
+package import Primitives
 package import StarlingJSONRPC
+import Storage
 
 extension RPCMethod {
     package static let ethCalls: [RPCMethod] = [
@@ -10,35 +11,27 @@ extension RPCMethod {
             "eth_call", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
             "Executes a call on top of a block, with optional overrides, and returns its output."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try CallArguments(arguments)
-            if let answer = try await call.query(context) { return .data(answer) }
-            guard context.hasOwnEVM else {
-                return .data(try await call.dryRun(context) { (run) throws(RPCError) in try run.output() })
-            }
-            return .data(
-                try await call.run(context) { (site, request) throws(RPCError) in
-                    try site.output(of: request)
-                })
+            try await EthCall.answer(arguments, context)
         },
         RPCMethod(
             "eth_estimateGas", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
             "Estimates the gas limit that a transaction needs. Exact for transfers, and up to 1.5% too high for contracts."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try await CallArguments(arguments).inNextBlock(context)
             guard context.hasOwnEVM else {
-                return .quantity(try await call.dryRun(context) { (run) throws(RPCError) in try run.gasNeeded() })
+                return try await CallArguments.dryRun(arguments, context) { (run) throws(RPCError) in
+                    .quantity(try run.gasNeeded())
+                }
             }
-            return .quantity(
-                try await call.run(context) { (site, request) throws(RPCError) in
-                    var estimate = GasEstimate(request, on: site)
-                    return try estimate.gasNeeded()
-                })
+            return try await CallArguments.estimate(arguments, context) { (site, request) throws(RPCError) in
+                var estimate = GasEstimate(request, on: site)
+                return .quantity(try estimate.gasNeeded())
+            }
         },
         RPCMethod(
             "eth_createAccessList", ["transaction", "block?", "stateOverrides?"],
             "Returns the EIP-2930 access list of a call, and the gas that the call uses with that list."
         ) { (context, arguments) async throws(RPCError) in
-            try await CallArguments(arguments).run(context) { (site, request) throws(RPCError) in
+            try await CallArguments.estimate(arguments, context) { (site, request) throws(RPCError) in
                 var search = try AccessListSearch(request, on: site)
                 return try search.json()
             }
@@ -53,10 +46,16 @@ extension RPCMethod {
                     0, "blobs: this node doesn't compute KZG proofs; pass blobVersionedHashes instead")
             }
             let (tips, pooled) = (context.tips, await context.node.nextNonce(of: call.sender))
+            let block: CallBlock = try await context.blockForEstimate(nil)
+            let minGasPrice: UInt256 = await context.node.development?.minGasPrice ?? .zero
             return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
                 try call.checkChain(chain.config)
-                var filled = try call.filled(at: try chain.head(), tips, chain)
-                var site = try CallSite(at: .latest, chain, limits)
+                var site = try CallSite(in: block, for: call, chain, limits)
+                // The fees must cover a base fee that the user of a development chain has chosen.
+                var head: ChainHead = try chain.head()
+                head.header.baseFeePerGas = head.header.baseFeePerGas.map { max($0, site.context.baseFee ?? .zero) }
+                var filled = try call.filled(at: head, tips, chain)
+                if call.gasPrice == nil { filled.gasPrice = filled.gasPrice.map { max($0, minGasPrice) } }
                 let mined = try site.account(call.sender).nonce
                 let nonce = call.nonce ?? max(mined, pooled ?? 0)
                 if call.gas == nil {
@@ -73,10 +72,17 @@ extension RPCMethod {
             "Simulates blocks of calls (`blockStateCalls`), each with `blockOverrides` and `stateOverrides`. "
                 + "Supports `traceTransfers`, `validation` and `returnFullTransactions`.",
             .write { (context, arguments) async throws(RPCError) in
-                let request = try arguments.value(0) { (value) throws(ArgumentError) in try SimulationRequest(value) }
-                let (selector, maxBytes) = (try arguments.block(1), context.options.maxResponseBytes)
+                let maxBytes: Int = context.options.maxResponseBytes
+                let next: BlockOverrides? = await context.node.development?.nextBlock
                 return try await context.compute { (chain, limits) throws(RPCError) in
+                    var request = try arguments.value(0) { (value) throws(ArgumentError) in
+                        try SimulationRequest(value)
+                    }
+                    let selector: BlockSelector = try arguments.block(1)
                     let site = try CallSite(at: selector, chain, limits)
+                    if let next, selector == .latest || selector == .pending, next.number == site.header.number + 1 {
+                        request.begin(with: next)
+                    }
                     var simulation = try Simulation(request, on: site, maxBytes: maxBytes)
                     return try simulation.text()
                 }
@@ -84,12 +90,70 @@ extension RPCMethod {
     ]
 }
 
-/// The parameters that calls have in common.
+/// The paths of `eth_call`.
+package enum EthCall {
+    /// Whether `call` can answer a request. If so, nothing has to be awaited before it runs.
+    package static func isPlain(_ arguments: RPCArguments, _ context: RPCContext) -> Bool {
+        context.hasOwnEVM && arguments.selector != .pending && application(arguments, context) == nil
+    }
+
+    /// Parses and executes a call on a mined block with the built-in EVM. It blocks, so it must run on a worker thread.
+    package static func call(
+        _ arguments: RPCArguments, chain: ChainReader, limits: CallLimits
+    ) throws(RPCError) -> JSON {
+        let call: CallArguments = try CallArguments(arguments)
+        var site: CallSite = try call.site(in: .mined(call.selector), chain, limits)
+        return .data(try site.output(of: call.request))
+    }
+
+    fileprivate static func answer(_ arguments: RPCArguments, _ context: RPCContext) async throws(RPCError) -> JSON {
+        if isPlain(arguments, context) {
+            return try await context.compute(arguments.recipient) { (chain, limits) throws(RPCError) in
+                try call(arguments, chain: chain, limits: limits)
+            }
+        }
+        if let name = application(arguments, context) {
+            guard arguments[2] == nil, arguments[3] == nil else {
+                throw .failed("an application query doesn't support overrides")
+            }
+            let call: CallArguments = try await context.read { (_) throws(RPCError) in try CallArguments(arguments) }
+            return .data(try await ApplicationMethods.query(name, call.request.input, at: call.selector, context))
+        }
+        guard context.hasOwnEVM else {
+            return try await CallArguments.dryRun(arguments, context) { (run) throws(RPCError) in
+                .data(try run.output())
+            }
+        }
+        let block: CallBlock = try await context.blockForCall(.pending)
+        return try await CallArguments.run(arguments, in: block, context) { (site, request) throws(RPCError) in
+            .data(try site.output(of: request))
+        }
+    }
+
+    /// The name of the application that a call is for; nil if it is for another account.
+    private static func application(_ arguments: RPCArguments, _ context: RPCContext) -> String? {
+        guard let applications = context.chain.applications, let address = arguments.recipient,
+            applications.hasApplication(at: address)
+        else { return nil }
+        return address.applicationName
+    }
+}
+
+// What must be known before a call goes to a worker thread. Invalid values are nil here: the worker reports them when it parses the call.
+extension RPCArguments {
+    package var recipient: Address? { try? self[0]?["to"]?.fixedBytes("common.Address") }
+
+    fileprivate var selector: BlockSelector? { self[1].flatMap { try? BlockSelector($0) } }
+}
+
+/// The parameters that calls have in common. They can be large, so they are parsed on a worker thread.
 private struct CallArguments {
+    typealias Body = @Sendable (inout CallSite, CallRequest) throws(RPCError) -> JSON
+
     let request: CallRequest
     let selector: BlockSelector
     let accounts: StateOverrides?
-    var block: BlockOverrides?
+    let block: BlockOverrides?
 
     init(_ arguments: RPCArguments) throws(RPCError) {
         request = try arguments.call(0)
@@ -98,48 +162,61 @@ private struct CallArguments {
         block = try arguments.optional(3) { (value) throws(ArgumentError) in try BlockOverrides(value) }
     }
 
-    /// On a development chain, an estimate is for the next block, whose time the user may have chosen.
-    func inNextBlock(_ context: RPCContext) async -> CallArguments {
-        guard block == nil, selector == .latest || selector == .pending, let chain = context.node.development else {
-            return self
-        }
-        var call = self
-        call.block = await chain.nextBlock
-        return call
+    /// The state and context of a block, with the client's overrides.
+    func site(in base: CallBlock, _ chain: ChainReader, _ limits: CallLimits) throws(RPCError) -> CallSite {
+        try request.checkChain(chain.config)
+        var site: CallSite = try CallSite(in: base, for: request, chain, limits)
+        try site.apply(block, accounts)
+        return site
     }
 
-    /// The answer of the application that the call is for; nil if it is for another account.
-    func query(_ context: RPCContext) async throws(RPCError) -> [UInt8]? {
-        guard let address = request.to, context.chain.applications?.hasApplication(at: address) == true,
-            let name = address.applicationName
-        else { return nil }
-        guard accounts == nil, block == nil else { throw .failed("an application query doesn't support overrides") }
-        return try await ApplicationMethods.query(name, request.input, at: selector, context)
-    }
-
-    /// Has the node's own EVM work on the call.
-    func run<Value: Sendable>(
-        _ context: RPCContext, _ body: @escaping @Sendable (inout CallSite, CallRequest) throws(RPCError) -> Value
-    ) async throws(RPCError) -> Value {
-        try await context.compute(request.to) { [self] (chain, limits) throws(RPCError) in
-            try request.checkChain(chain.config)
-            var site = try CallSite(at: selector, chain, limits)
-            try site.apply(block, accounts)
-            return try body(&site, request)
+    /// Runs a call with the built-in EVM.
+    static func run(
+        _ arguments: RPCArguments, in block: CallBlock, _ context: RPCContext, _ body: @escaping Body
+    ) async throws(RPCError) -> JSON {
+        try await context.compute(arguments.recipient) { (chain, limits) throws(RPCError) in
+            let call: CallArguments = try CallArguments(arguments)
+            var site: CallSite = try call.site(in: block, chain, limits)
+            return try body(&site, call.request)
         }
     }
 
-    /// Has another executor work on the call.
-    func dryRun<Value: Sendable>(
-        _ context: RPCContext, _ body: @escaping @Sendable (DryRun) throws(RPCError) -> Value
-    ) async throws(RPCError) -> Value {
-        guard accounts == nil, block == nil, request.authorizations == nil, request.blobHashes == nil else {
-            throw .failed(
-                "overrides, authorizations and blobs need the built-in EVM, but the node runs with another executor")
-        }
+    /// The same for a call that prepares a transaction.
+    static func estimate(
+        _ arguments: RPCArguments, _ context: RPCContext, _ body: @escaping Body
+    ) async throws(RPCError) -> JSON {
+        try await run(arguments, in: try await context.blockForEstimate(arguments.selector), context, body)
+    }
+
+    /// Runs a call with an external executor.
+    static func dryRun(
+        _ arguments: RPCArguments, _ context: RPCContext, _ body: @escaping @Sendable (DryRun) throws(RPCError) -> JSON
+    ) async throws(RPCError) -> JSON {
         let executor = context.node.profile.executor
-        return try await context.execute(request.to) { [request, selector] (chain) throws(RPCError) in
-            try body(try DryRun(request, at: selector, chain, executor))
+        return try await context.execute(arguments.recipient) { (chain) throws(RPCError) in
+            let call: CallArguments = try CallArguments(arguments)
+            let request: CallRequest = call.request
+            guard call.accounts == nil, call.block == nil, request.authorizations == nil, request.blobHashes == nil
+            else {
+                throw .failed(
+                    "overrides, authorizations and blobs need the built-in EVM, but the node runs with another executor"
+                )
+            }
+            return try body(try DryRun(request, at: call.selector, chain, executor))
         }
+    }
+}
+
+extension SimulationRequest {
+    /// Makes the first simulated block resemble the next block of a development chain, in the fields that the client has left out.
+    fileprivate mutating func begin(with next: BlockOverrides) {
+        guard var first = blocks.first?.overrides, first.number ?? next.number == next.number else { return }
+        // A timestamp that the client has given for a later block may be before that of the chain's next block.
+        if blocks.allSatisfy({ $0.overrides.time == nil }) { first.time = next.time }
+        first.gasLimit = first.gasLimit ?? next.gasLimit
+        first.feeRecipient = first.feeRecipient ?? next.feeRecipient
+        first.randomness = first.randomness ?? next.randomness
+        if isValidating { first.baseFee = first.baseFee ?? next.baseFee }
+        blocks[0].overrides = first
     }
 }

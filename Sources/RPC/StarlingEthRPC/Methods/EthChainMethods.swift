@@ -30,7 +30,8 @@ extension RPCMethod {
         RPCMethod("eth_coinbase", [], "Returns the node's validator address, or an error if it doesn't produce blocks.")
         {
             (context, _) async throws(RPCError) in
-            guard let producer = context.node.profile.producer else {
+            guard let producer = await context.node.development?.nextBlock.feeRecipient ?? context.node.profile.producer
+            else {
                 throw .failed("this node doesn't produce blocks")
             }
             return .data(producer)

@@ -6,10 +6,13 @@ import Storage
 extension RPCMethod {
     package static let ethFees: [RPCMethod] = [
         RPCMethod("eth_baseFee", [], "Returns the next block's base fee in wei, or null before London.") {
-            (chain, _) throws(RPCError) in
-            let head = try chain.head().header
-            guard chain.config.isLondon(head.number + 1) else { return nil }
-            return .optional(GasRules.nextBaseFee(parent: head, config: chain.config)) { .quantity($0) }
+            (context, _) async throws(RPCError) in
+            if let next = await context.node.development?.nextBlock { return .optional(next.baseFee) { .quantity($0) } }
+            return try await context.read { (chain) throws(RPCError) in
+                let head = try chain.head().header
+                guard chain.config.isLondon(head.number + 1) else { return nil }
+                return .optional(GasRules.nextBaseFee(parent: head, config: chain.config)) { .quantity($0) }
+            }
         },
         RPCMethod("eth_blobBaseFee", [], "Returns the latest block's blob base fee in wei, or null before Cancun.") {
             (chain, _) throws(RPCError) in
@@ -19,10 +22,13 @@ extension RPCMethod {
             "eth_gasPrice", [], "Returns a suggested gas price in wei: the base fee plus a priority fee."
         ) { (context, _) async throws(RPCError) in
             let tips = context.tips
+            let nextBaseFee: UInt256 = await context.node.development?.nextBlock.baseFee ?? .zero
+            let minimum: UInt256 = await context.node.development?.minGasPrice ?? .zero
             return .quantity(
                 try await context.read { (chain) throws(RPCError) in
                     let head = try chain.head()
-                    return try tips.suggestion(for: head, chain) &+ (head.header.baseFeePerGas ?? .zero)
+                    let baseFee: UInt256 = max(head.header.baseFeePerGas ?? .zero, nextBaseFee)
+                    return max(try tips.suggestion(for: head, chain) &+ baseFee, minimum)
                 })
         },
         RPCMethod(
@@ -41,8 +47,9 @@ extension RPCMethod {
         ) { (context, arguments) async throws(RPCError) in
             let percentiles = try arguments.percentiles(2)
             let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))
+            let next: BlockOverrides? = await context.node.development?.nextBlock
             let scan = try await context.read { (chain) throws(RPCError) in
-                try FeeHistory(chain, percentiles: percentiles, count: count, newest: newest)
+                try FeeHistory(chain, percentiles: percentiles, count: count, newest: newest, nextBlock: next)
             }
             return try await context.complete(scan).json
         },

@@ -51,7 +51,7 @@ extension RPCMethod {
         },
         RPCMethod("eth_mining", [], "Returns whether the node produces blocks.") {
             (context, _) async throws(RPCError) in
-            .bool(context.node.profile.isSealing)
+            .bool(await context.node.development?.isAutomining ?? context.node.profile.isSealing)
         },
         RPCMethod("eth_hashrate", [], "Always returns zero, because blocks are sealed with signatures.") {
             (_, _) async throws(RPCError) in .quantity(0)

@@ -11,6 +11,8 @@ struct ChainNews: Sendable {
     private static let maxBytes = 1 << 20
     /// When to look again for the receipts of a block.
     private static let pause = Duration.seconds(1)
+    /// When to check again whether a rewind has finished.
+    private static let rewindPause: Duration = .milliseconds(10)
 
     private let chain: ChainReader
     private let topics: [String: Topic]
@@ -21,16 +23,24 @@ struct ChainNews: Sendable {
     ///
     /// - Parameter topics: all of one feed.
     static func read(
-        after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader
+        after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader, _ rewinds: RewindLog?
     ) throws(RPCError) -> News {
         var (trail, news) = (trail, ChainNews(chain: chain, topics: topics))
-        try chain.load { () throws(StorageError) in try trail.catchUp(chain.store) }
+        // On a development chain, one call can mine any number of blocks after a log.
+        if rewinds == nil || topics.first?.value.key.subject == .newHeads {
+            try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
+        }
         for _ in 0..<maxBlocks where news.bytes < maxBytes {
             var next = trail
-            let step = try chain.load { () throws(StorageError) in try next.advance(chain.store) }
-            guard let step else { return News(place: .block(trail), results: news.results) }
-            guard try news.add(step) else {
-                return News(place: .block(trail), results: news.results, again: pause)
+            switch try chain.load({ () throws(StorageError) in try next.move(chain.store, rewinds) }) {
+            case .atHead: return News(place: .block(next), results: news.results)
+            case .blocked: return News(place: .block(next), results: news.results, again: rewindPause)
+            case .removed(let block):
+                for (id, filter) in topics.compactMapValues(\.filter) {
+                    news.add(block.texts(matching: filter), to: id)
+                }
+            case .step(let step):
+                guard try news.add(step) else { return News(place: .block(trail), results: news.results, again: pause) }
             }
             trail = next
         }

@@ -1,9 +1,10 @@
 package import Chain
-package import Primitives
-package import Storage
+import Primitives
+import StarlingJSONRPC
+import Storage
 
-/// A place in the canonical chain, from which a reader goes on block by block. After a reorganization it first goes back to the
-/// common ancestor. So it passes over no block, and meets none twice.
+/// A cursor that follows the canonical chain block by block. After a reorganization or a rewind it first returns to the common
+/// ancestor, so it misses no block and repeats none.
 package struct ChainTrail: Hashable, Sendable {
     package enum Step: Sendable {
         /// The block has joined the canonical chain.
@@ -12,19 +13,71 @@ package struct ChainTrail: Hashable, Sendable {
         case left(Header)
     }
 
-    /// A reader that is further behind goes on from here. Otherwise a download of the whole chain would be told block by block.
+    /// The result of moving the cursor.
+    enum Move {
+        case step(Step)
+        /// A rewind of a development chain has removed a block with logs.
+        case removed(RewindLog.RemovedBlock)
+        case atHead
+        /// A rewind is changing the database, so the cursor can't move yet.
+        case blocked
+    }
+
+    /// A cursor that is further behind skips to this distance. Otherwise a sync of the whole chain would be reported block by block.
     private static let maxDistance: UInt64 = 10_000
 
     /// The last block that the reader knows.
-    package private(set) var number: UInt64
-    package private(set) var hash: Hash32
+    private var number: UInt64
+    private var hash: Hash32
+    /// The number of rewinds in the `RewindLog` that the cursor has followed.
+    private var followedRewinds: Int
 
-    init(_ head: ChainHead) { (number, hash) = (head.number, head.hash) }
+    /// Creates a cursor at the head.
+    ///
+    /// - Parameter rewinds: nil unless it is a development chain.
+    init(atHeadOf chain: ChainReader, _ rewinds: RewindLog?) throws(RPCError) {
+        while true {
+            let count: Int = rewinds?.count ?? 0
+            if case .wait? = rewinds?.next(after: count), case .follow(let last, _)? = rewinds?.next(after: count - 1) {
+                (number, hash, followedRewinds) = (last.ancestor.number, last.ancestor.hash, count)
+                return
+            }
+            let read: Result<ChainHead, RPCError> = Result { () throws(RPCError) in try chain.head() }
+            guard rewinds?.count ?? 0 == count else { continue }
+            let head: ChainHead = try read.get()
+            (number, hash, followedRewinds) = (head.number, head.hash, count)
+            return
+        }
+    }
+
+    /// Moves by one block. The cursor may also have moved if the result is `atHead` or `blocked`.
+    mutating func move(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) -> Move {
+        while true {
+            switch rewinds?.next(after: followedRewinds) ?? .nothing {
+            case .wait: return .blocked
+            case .follow(let rewind, let index):
+                followedRewinds = index
+                if let removed = rewind.lastRemoved(upTo: number) {
+                    (number, hash) = (removed.block.number - 1, removed.block.header.parentHash)
+                    return .removed(removed)
+                }
+                if number > rewind.ancestor.number { (number, hash) = (rewind.ancestor.number, rewind.ancestor.hash) }
+                followedRewinds += 1
+            case .nothing:
+                var moved: ChainTrail = self
+                let step: Result<Step?, StorageError> = Result { () throws(StorageError) in try moved.advance(store) }
+                // What was read is worthless if a rewind has begun meanwhile.
+                guard rewinds?.count ?? 0 == followedRewinds else { continue }
+                self = moved
+                return try step.get().map(Move.step) ?? .atHead
+            }
+        }
+    }
 
     /// Goes to the next block.
     ///
     /// - Returns: nil at the head of the chain.
-    package mutating func advance(_ store: ChainStore) throws(StorageError) -> Step? {
+    private mutating func advance(_ store: ChainStore) throws(StorageError) -> Step? {
         while true {
             guard try store.canonicalHash(number) == hash else {
                 if let header = try store.header(hash), number > 0 {
@@ -33,7 +86,7 @@ package struct ChainTrail: Hashable, Sendable {
                 }
                 // The store has forgotten the block.
                 guard let head = try store.head() else { return nil }
-                self = ChainTrail(head)
+                (number, hash) = (head.number, head.hash)
                 continue
             }
             guard let next = try store.canonicalHash(number + 1), let header = try store.header(next) else {
@@ -46,11 +99,33 @@ package struct ChainTrail: Hashable, Sendable {
         }
     }
 
-    /// Passes over blocks if there are too many before the head.
-    mutating func catchUp(_ store: ChainStore) throws(StorageError) {
-        guard let head = try store.head()?.number, head > number, head - number > Self.maxDistance,
+    /// Skips blocks if the head is too far ahead.
+    mutating func catchUp(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) {
+        guard case .nothing = rewinds?.next(after: followedRewinds) ?? .nothing,
+            let head = try store.head()?.number, head > number, head - number > Self.maxDistance,
             let next = try store.canonicalHash(head - Self.maxDistance)
         else { return }
         (number, hash) = (head - Self.maxDistance, next)
+    }
+}
+
+extension RewindLog.RemovedBlock {
+    /// The matching logs with `removed` set, the last one first.
+    func texts(matching filter: LogFilter) -> [[UInt8]] {
+        guard filter.concerns(block.header) else { return [] }
+        var texts: [[UInt8]] = []
+        var logIndex: Int = 0
+        for (index, receipt) in receipts.enumerated() {
+            let position: TransactionPosition = TransactionPosition(block: block, index: index)
+            for log in receipt.logs {
+                defer { logIndex += 1 }
+                guard filter.matches(log), case .object(let members) = JSON.log(log, logIndex, in: position) else {
+                    continue
+                }
+                texts.append(
+                    JSON.object(members.map { $0.name == "removed" ? JSON.Member($0.name, true) : $0 }).encoded)
+            }
+        }
+        return texts.reversed()
     }
 }

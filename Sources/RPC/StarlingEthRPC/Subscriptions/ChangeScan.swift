@@ -6,6 +6,7 @@ import Storage
 struct ChangeScan: Scan {
     /// What is beyond these is told at the next poll.
     private static let (maxCount, maxBytes) = (20_000, 25_000_000)
+    private static let maxSteps: Int = 200_000
 
     /// Nil for blocks.
     private let filter: LogFilter?
@@ -14,25 +15,38 @@ struct ChangeScan: Scan {
     /// The result, after the last step.
     private(set) var text = [UInt8(ascii: "[")]
     private var count = 0
-    private var hasBegun = false
+    private var steps: Int = 0
+    private let rewinds: RewindLog?
 
-    init(_ filter: LogFilter?, after trail: ChainTrail) { (self.filter, self.trail) = (filter, trail) }
+    init(_ filter: LogFilter?, after trail: ChainTrail, _ rewinds: RewindLog?) {
+        (self.filter, self.trail, self.rewinds) = (filter, trail, rewinds)
+    }
 
     var heldBytes: Int { text.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
-        if !hasBegun {
-            hasBegun = true
-            try chain.load { () throws(StorageError) in try trail.catchUp(chain.store) }
+        // On a development chain, one call can mine any number of blocks after a log.
+        if steps == 0, rewinds == nil || filter == nil {
+            try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
         }
-        var next = trail
-        let step = try chain.load { () throws(StorageError) in try next.advance(chain.store) }
-        guard let step, count < Self.maxCount, text.count < Self.maxBytes, try add(step, chain) else {
-            text.append(UInt8(ascii: "]"))
-            return true
+        steps += 1
+        if count < Self.maxCount, text.count < Self.maxBytes, steps <= Self.maxSteps, try move(chain) { return false }
+        text.append(UInt8(ascii: "]"))
+        return true
+    }
+
+    /// - Returns: false if there is nothing more to report for now.
+    private mutating func move(_ chain: ChainReader) throws(RPCError) -> Bool {
+        var next: ChainTrail = trail
+        switch try chain.load({ () throws(StorageError) in try next.move(chain.store, rewinds) }) {
+        case .step(let step): guard try add(step, chain) else { return false }
+        case .removed(let block): for log in filter.map(block.texts) ?? [] { add(log) }
+        case .atHead, .blocked:
+            trail = next
+            return false
         }
         trail = next
-        return false
+        return true
     }
 
     /// - Returns: false if the block isn't complete yet.

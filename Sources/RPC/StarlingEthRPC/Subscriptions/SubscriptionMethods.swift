@@ -76,7 +76,7 @@ extension RPCContext {
     fileprivate func changes(_ filter: PolledFilter) async throws(RPCError) -> (text: [UInt8], place: Place) {
         switch filter.place {
         case .block(let trail):
-            let scan = try await complete(ChangeScan(filter.filter, after: trail))
+            let scan = try await complete(ChangeScan(filter.filter, after: trail, node.development?.rewinds))
             return (scan.text, .block(scan.trail))
         case .transaction(let count):
             let ready = await node.readyTransactions(after: count)

@@ -100,9 +100,10 @@ package final class Subscriptions: SubscriptionSource {
     func place(of feed: Subject.Feed) async throws(RPCError) -> Place {
         switch feed {
         case .heads, .logs:
-            let chain = chain
-            return .block(
-                ChainTrail(try await threads.run(for: Caller()) { (_) throws(RPCError) in try chain.head() }))
+            let (chain, rewinds): (ChainReader, RewindLog?) = (chain, node.development?.rewinds)
+            return try await threads.run(for: Caller()) { (_) throws(RPCError) in
+                .block(try ChainTrail(atHeadOf: chain, rewinds))
+            }
         case .transactions: return .transaction(await node.readyTransactions(after: nil).count)
         case .sync: return .sync(isSyncing: try await node.snapshot().chain?.status.sync != nil)
         }
@@ -170,9 +171,9 @@ package final class Subscriptions: SubscriptionSource {
     private func news(after place: Place, for topics: [String: Topic]) async throws(RPCError) -> News {
         switch place {
         case .block(let trail):
-            let chain = chain
+            let (chain, rewinds): (ChainReader, RewindLog?) = (chain, node.development?.rewinds)
             return try await threads.run(for: Caller()) { (_) throws(RPCError) in
-                try ChainNews.read(after: trail, for: topics, chain)
+                try ChainNews.read(after: trail, for: topics, chain, rewinds)
             }
         case .transaction(let count): return try await poolNews(after: count, for: topics)
         case .sync(let wasSyncing):

@@ -1,6 +1,7 @@
 package import Chain
 package import Execution
 package import Primitives
+package import Storage
 
 /// What a client changes of the block in which its calls are executed.
 package struct BlockOverrides: Sendable {
@@ -16,8 +17,21 @@ package struct BlockOverrides: Sendable {
     /// Only a simulated block has these two.
     package var beaconRoot: Hash32?
     package var withdrawals: [Withdrawal]?
+    /// Clients can't set these two. They make a call see the block as the child of another one.
+    private var parentHash: Hash32?
+    package private(set) var excessBlobGas: UInt64?
 
     package init() {}
+
+    /// The fields that follow from a block's parent and its timestamp.
+    package init(after parent: ChainHead, time: UInt64, config: ChainConfig) {
+        (number, self.time, parentHash) = (parent.number + 1, time, parent.hash)
+        let fork: Fork = config.fork(number: parent.number + 1, time: time)
+        if fork >= .london { baseFee = GasRules.nextBaseFee(parent: parent.header, config: config) }
+        if fork >= .cancun {
+            excessBlobGas = BlobGas.nextExcess(parent: parent.header, time: time, config: config) ?? 0
+        }
+    }
 
     package init(_ json: JSON) throws(ArgumentError) {
         let object = try ObjectReader(json, "an object of block overrides")
@@ -51,6 +65,8 @@ package struct BlockOverrides: Sendable {
         if let difficulty { context.difficulty = difficulty }
         if let randomness { context.randomness = randomness }
         if let baseFee { context.baseFee = baseFee }
+        if let parentHash { context.parentHash = parentHash }
+        if let excessBlobGas { context.excessBlobGas = excessBlobGas }
     }
 }
 

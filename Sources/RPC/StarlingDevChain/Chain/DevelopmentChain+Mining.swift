@@ -1,0 +1,118 @@
+import Chain
+import Consensus
+import EthNode
+import Execution
+import Primitives
+import StarlingJSONRPC
+import Storage
+
+// Automine, interval mining, and mining on request.
+extension DevelopmentChain {
+    /// The most blocks of one request. Each takes about 2 KB of memory or disk.
+    private static let maxBlocks: UInt64 = 1_000_000
+    /// The lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one, and more in several runs, which bounds the state in memory.
+    private static let runLengths: ClosedRange<UInt64> = 16...512
+
+    /// Changes when blocks are mined. Turning automine on mines the transactions that are waiting.
+    package func setMining(_ change: @Sendable (inout Mining) -> Void) async {
+        await lock()
+        defer { unlock() }
+        let former: Duration? = mining.interval
+        change(&mining)
+        do throws(RPCError) { try await automine() } catch { log?.write("automine failed: \(error.message)") }
+        guard mining.interval != former else { return }
+        ticking?.cancel()
+        ticking = mining.interval.map { interval in
+            Task { [weak self] in
+                while (try? await Task.sleep(for: interval)) != nil, let self { await self.tick() }
+            }
+        }
+    }
+
+    func setLogging(_ flag: Bool) { isLogging = flag }
+
+    private func tick() async {
+        do throws(RPCError) {
+            try await mine()
+        } catch {
+            if error != .stopping { log?.write("interval mining failed: \(error.message)") }
+        }
+    }
+
+    /// With automine on, mines blocks until no executable transaction is left. The caller holds the lock.
+    ///
+    /// - Returns: the transactions that remain because they can't be executed.
+    @discardableResult
+    func automine() async throws(RPCError) -> [SkippedTransaction] {
+        while mining.isInstant {
+            let candidates: [RecoveredTransaction] = try await node.candidates()
+            guard !candidates.isEmpty else { break }
+            let result: DevelopmentResult = try await mineBlock(candidates, allowsEmpty: false)
+            if result.mined.isEmpty { return result.skipped }
+        }
+        return []
+    }
+
+    /// Mines blocks with the pool's transactions, even if they are empty.
+    ///
+    /// - Parameters:
+    ///   - interval: the seconds from each of these blocks to the next; nil or 0 to follow the clock.
+    ///   - timestamp: that of the first block; nil for the one that is due.
+    ///   - delaysFirst: whether the time also advances by `interval` before the first block, as in anvil.
+    func mine(
+        _ count: UInt64 = 1, interval: UInt64? = nil, at timestamp: UInt64? = nil, delaysFirst: Bool = false
+    ) async throws(RPCError) {
+        guard count <= Self.maxBlocks else {
+            throw .failed("\(count) blocks exceed the limit of \(Self.maxBlocks) for one call")
+        }
+        await lock()
+        defer { unlock() }
+        guard count > 0 else { return }
+        let chosen: UInt64? = interval == 0 ? nil : interval
+        let step: UInt64 = chosen ?? settings.clock.interval ?? 1
+        var clock: DevelopmentClock = settings.clock
+        if let timestamp { try clock.choose(timestamp, after: head.timestamp) }
+        if delaysFirst, let chosen { try clock.advance(by: chosen, after: head.timestamp, now: Self.now) }
+        let span: UInt64 = min(step, 2 * DevelopmentClock.latest / max(1, count - 1)) * (count - 1)
+        try DevelopmentClock.check(clock.timestamp(after: head.timestamp, now: Self.now) + span)
+        settings.clock = clock
+        let (first, last): (UInt64, UInt64) = (head.number + 1, head.number + count)
+        while head.number < last {
+            guard !Task.isCancelled else { throw .stopping }
+            let length: UInt64 = min(last - head.number, Self.runLengths.upperBound)
+            if head.number >= first, Self.runLengths.contains(length), try await staysEmpty() {
+                try await apply(.mineEmpty(count: length, interval: step))
+                settings.clock.passed(head.timestamp, isChosen: chosen != nil, now: Self.now)
+                continue
+            }
+            if head.number >= first, let chosen {
+                try settings.clock.choose(head.timestamp + chosen, after: head.timestamp)
+            }
+            try await mineBlock(try await node.candidates(), allowsEmpty: true)
+        }
+        try await automine()
+    }
+
+    /// Whether the blocks after the head will be empty. Waiting transactions may become executable as long as prices fall.
+    private func staysEmpty() async throws(RPCError) -> Bool {
+        guard head.header.transactionsRoot == .emptyTrieRoot else { return false }
+        if nextBlock.baseFee == head.header.baseFeePerGas, head.header.excessBlobGas ?? 0 == 0 { return true }
+        return try await !node.hasReadyTransactions()
+    }
+
+    @discardableResult
+    private func mineBlock(
+        _ candidates: [RecoveredTransaction], allowsEmpty: Bool
+    ) async throws(RPCError) -> DevelopmentResult {
+        var plan: MiningPlan = settings.plan(after: head, now: Self.now)
+        try DevelopmentClock.check(plan.timestamp)
+        let log: TransactionLog? = isLogging ? log : nil
+        (plan.transactions, plan.allowsEmptyBlock, plan.explainsFailures) = (candidates, allowsEmpty, log != nil)
+        let result: DevelopmentResult = try await apply(.mine(plan))
+        guard allowsEmpty || !result.mined.isEmpty else { return result }
+        for mined in result.mined { log?.write(TransactionLog.line(for: mined, inBlock: head.number)) }
+        settings.mined(head, now: Self.now)
+        try await updatePool()
+        return result
+    }
+}

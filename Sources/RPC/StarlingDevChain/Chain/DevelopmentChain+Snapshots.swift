@@ -1,0 +1,77 @@
+import Chain
+import EthNode
+import KeyValue
+package import Primitives
+package import StarlingJSONRPC
+import Storage
+
+// Snapshots, and the other ways back to an earlier block.
+extension DevelopmentChain {
+    /// Each snapshot retains the data that has changed since.
+    private static let maxSnapshots: Int = 10_000
+
+    /// Saves the chain, the pool and the settings. Returns the id for `revert`.
+    package func snapshot() async throws(RPCError) -> UInt64 {
+        await lock()
+        defer { unlock() }
+        guard snapshots.count < Self.maxSnapshots else {
+            throw .failed("the limit of \(Self.maxSnapshots) snapshots is reached: revert to one of them first")
+        }
+        let snapshot: Snapshot = Snapshot(
+            id: lastSnapshot + 1, store: try node.read { (chain) throws(StorageError) in try chain.store.snapshot() },
+            pool: try await node.pooled(), settings: settings, time: Self.now, ancestor: head.id)
+        snapshots.append(snapshot)
+        lastSnapshot = snapshot.id
+        return snapshot.id
+    }
+
+    /// Restores a snapshot, and deletes it and all later ones. Returns false if there is no such snapshot.
+    func revert(to id: UInt64) async throws(RPCError) -> Bool {
+        await lock()
+        defer { unlock() }
+        guard let index = snapshots.firstIndex(where: { $0.id == id }) else { return false }
+        let snapshot: Snapshot = snapshots[index]
+        snapshots.removeSubrange(index...)
+        try await node.clearPool()
+        try await rewind(to: snapshot.ancestor, by: .restore(snapshot.store))
+        settings = snapshot.settings
+        settings.clock.discount(Self.now - snapshot.time)
+        try await updatePool()
+        await node.resubmit(snapshot.pool)
+        return true
+    }
+
+    /// Makes an earlier block the head again, as eth-ape does after each test. Snapshots and settings stay.
+    package func rewind(to hash: Hash32) async throws(RPCError) {
+        await lock()
+        defer { unlock() }
+        let number: UInt64? = try node.read { (chain) throws(StorageError) in
+            try chain.isCanonical(hash) ? try chain.number(of: hash) : nil
+        }
+        guard let number else { throw .failed("block \(hash) isn't in the chain") }
+        try await rewind(to: BlockID(number: number, hash: hash), by: .rewind(hash))
+        try await automine()
+    }
+
+    /// Resets the chain to the genesis block. Snapshots, impersonated accounts and the settings of blocks are cleared.
+    func restart() async throws(RPCError) {
+        await lock()
+        defer { unlock() }
+        (snapshots, impersonated, impersonatesAll) = ([], [], false)
+        try await node.clearPool()
+        let genesis: Hash32? = try node.read { (chain) throws(StorageError) in try chain.canonicalHash(0) }
+        try await rewind(to: BlockID(number: 0, hash: genesis ?? .zero), by: .restart)
+        settings = BlockSettings(after: head, coinbase: defaultCoinbase, now: Self.now)
+        try await updatePool()
+    }
+
+    /// Makes a change that abandons the blocks after `ancestor`, and records it for filters and subscriptions.
+    private func rewind(to ancestor: BlockID, by change: DevelopmentChange) async throws(RPCError) {
+        rewinds.begin(to: ancestor, removing: try node.blocksWithLogs(after: ancestor.number))
+        defer { rewinds.end() }
+        for index in snapshots.indices where snapshots[index].ancestor.number > ancestor.number {
+            snapshots[index].ancestor = ancestor
+        }
+        try await apply(change)
+    }
+}

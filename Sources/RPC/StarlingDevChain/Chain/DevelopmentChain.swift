@@ -1,0 +1,191 @@
+package import Chain
+import Consensus
+import DequeModule
+import EthNode
+import EthService
+import Execution
+import Gossip
+import KeyValue
+package import NodeNIO
+package import Primitives
+package import StarlingJSONRPC
+import Storage
+
+/// The chain of `starling dev`: it mines on request, and lets its user change the state, the time and the history.
+///
+/// It controls a node with the `Development` consensus. Operations run one at a time, in the order of the calls.
+package actor DevelopmentChain: DevelopmentControl {
+    /// When blocks are mined.
+    package struct Mining: Hashable, Sendable {
+        /// Automine: whether executable transactions are mined at once.
+        package var isInstant: Bool
+        /// The time between blocks that are mined without a request; nil if there are none.
+        package var interval: Duration?
+
+        package init(isInstant: Bool, interval: Duration?) { (self.isInstant, self.interval) = (isInstant, interval) }
+    }
+
+    struct Snapshot {
+        let id: UInt64
+        let store: any KeyValueReader
+        let pool: [PoolEntry]
+        let settings: BlockSettings
+        /// The system time at which it was taken.
+        let time: Int64
+        /// A block that is both in the snapshot and in the chain: the snapshot's head, unless the chain was rewound below that.
+        var ancestor: BlockID
+    }
+
+    /// An account that counts as impersonated in the current task, for `eth_sendUnsignedTransaction`.
+    @TaskLocal static var unsignedSender: Address?
+
+    package nonisolated let rewinds: RewindLog = RewindLog()
+    let node: DevelopmentNode
+    let config: ChainConfig
+    let defaultCoinbase: Address
+    let log: TransactionLog?
+    var isLogging: Bool = true
+    var head: ChainHead
+    var settings: BlockSettings
+    var mining: Mining = Mining(isInstant: false, interval: nil)
+    var ticking: Task<Void, Never>?
+    var snapshots: [Snapshot] = []
+    var lastSnapshot: UInt64 = 0
+    var impersonated: Set<Address> = []
+    var impersonatesAll: Bool = false
+    /// The limits that the pool was last given.
+    private var poolLimits: ChosenLimits = ChosenLimits()
+    // An actor is reentrant, so operations that await the node need this lock.
+    private var isBusy: Bool = false
+    private var waiting: Deque<CheckedContinuation<Void, Never>> = []
+
+    /// - Parameters:
+    ///   - service: runs a node with the `Development` consensus.
+    ///   - log: writes a line of output for each mined transaction. It may block.
+    /// - Throws: `NodeServiceError.notRunning`; a `StorageError` if the chain can't be read.
+    package init(_ service: NodeService, log: (@Sendable (String) -> Void)? = nil) async throws {
+        let (store, configuration, head) = try await service.chain { ($0.chainStore, $0.configuration, $0.status.head) }
+        node = DevelopmentNode(service: service, store: store)
+        (self.head, config, self.log) = (head, configuration.genesis.config, log.map(TransactionLog.init))
+        defaultCoinbase = configuration.producer ?? .zero
+        settings = BlockSettings(after: head, coinbase: defaultCoinbase, now: Self.now)
+    }
+
+    /// The system time in seconds since the Unix epoch.
+    static var now: Int64 { NodeClock.systemTime() / 1_000_000_000 }
+
+    func lock() async {
+        if isBusy { await withCheckedContinuation { waiting.append($0) } }
+        isBusy = true
+    }
+
+    func unlock() {
+        if let next = waiting.popFirst() { next.resume() } else { isBusy = false }
+    }
+
+    /// Changes the chain. The caller holds the lock.
+    @discardableResult
+    func apply(_ change: DevelopmentChange) async throws(RPCError) -> DevelopmentResult {
+        do throws(RPCError) {
+            let result: DevelopmentResult = try await node.change(change)
+            head = result.head
+            return result
+        } catch {
+            // A change that fails halfway may have moved the head.
+            head = (try? node.store.head()) ?? head
+            throw error
+        }
+    }
+
+    /// Tells the pool the gas limit and base fee of the next block, if they have changed.
+    func updatePool() async throws(RPCError) {
+        guard settings.limits != poolLimits else { return }
+        try await node.setLimits(settings.limits)
+        poolLimits = settings.limits
+    }
+
+    // MARK: The next block
+
+    package var nextBlock: BlockOverrides { settings.fields(after: head, config: config, now: Self.now) }
+    package var isAutomining: Bool { mining.isInstant }
+    package var minGasPrice: UInt256 { settings.minGasPrice }
+
+    package func pendingBlock() async throws(RPCError) -> PendingBlock {
+        await lock()
+        defer { unlock() }
+        return PendingBlock(parent: head.header, fields: nextBlock, transactions: try await node.candidates())
+    }
+
+    /// Changes the settings of the next blocks. `change` also gets the head and the system time.
+    @discardableResult
+    func configure<Value: Sendable>(
+        _ change: @Sendable (inout BlockSettings, ChainHead, Int64) throws(RPCError) -> Value
+    ) async throws(RPCError) -> Value {
+        await lock()
+        defer { unlock() }
+        let value: Value = try change(&settings, head, Self.now)
+        try await updatePool()
+        try await automine()
+        return value
+    }
+
+    // MARK: Transactions
+
+    /// Adds a transaction to the pool. With automine it is in a block when this returns, unless it waits for an earlier nonce.
+    ///
+    /// - Parameter sender: nil for the account that has signed it.
+    /// - Throws: the pool's reason, as the client gets it.
+    package func submit(_ transaction: PooledTransaction, from sender: Address? = nil) async throws(RPCError) -> Hash32
+    {
+        await lock()
+        defer { unlock() }
+        try settings.checkFees(of: transaction.transaction, in: mining.isInstant ? nextBlock : nil, config: config)
+        let hash: Hash32 = try await node.submit(transaction, from: sender)
+        guard let skipped = try await automine().first(where: { $0.transaction.hash == hash }) else { return hash }
+        try await node.remove { $0.hash == hash }
+        throw .failed("\(skipped.error)")
+    }
+
+    /// Removes transactions from the pool, and returns whether there were any.
+    @discardableResult
+    func drop(where isDropped: @Sendable (PoolEntry) -> Bool) async throws(RPCError) -> Bool {
+        await lock()
+        defer { unlock() }
+        return try await node.remove(where: isDropped)
+    }
+
+    /// Whether transactions are executed in the name of an account without its signature.
+    func isImpersonated(_ address: Address) -> Bool {
+        impersonatesAll || impersonated.contains(address) || address == Self.unsignedSender
+    }
+
+    func impersonate(_ address: Address, _ flag: Bool) {
+        if flag { impersonated.insert(address) } else { impersonated.remove(address) }
+    }
+
+    func impersonateAll(_ flag: Bool) { impersonatesAll = flag }
+
+    // MARK: State
+
+    /// Changes an account without mining a block.
+    func amend(_ account: AccountChange) async throws(RPCError) {
+        await lock()
+        defer { unlock() }
+        try await apply(.amend([account]))
+        try await automine()
+    }
+
+    /// Replaces the accounts of a dump without mining a block, and moves the clock forward to the dump's time.
+    func load(_ dump: StateDump) async throws(RPCError) {
+        await lock()
+        defer { unlock() }
+        try DevelopmentClock.check(dump.timestamp)
+        try await apply(.load(dump))
+        settings.clock.catchUp(with: dump.timestamp, now: Self.now)
+        try await automine()
+    }
+}
+
+extension RPCContext {
+    var developmentChain: DevelopmentChain? { node.development as? DevelopmentChain }
+}

@@ -1,0 +1,36 @@
+import Primitives
+package import StarlingJSONRPC
+
+// The methods that test suites expect of anvil, Hardhat and Ganache. Only a development chain has them; other nodes refuse them by name.
+extension RPCMethod {
+    package static let development: [RPCMethod] = Array([time, mining, nextBlock, pool, history, state].joined())
+
+    /// The namespaces of these methods.
+    package static let developmentNamespaces = Set(development.map { String($0.namespace) }).sorted()
+
+    /// One method under each of its names.
+    static func named(
+        _ names: String..., parameters: [String], _ summary: String,
+        _ body: @escaping @Sendable (DevelopmentChain, RPCArguments, RPCContext) async throws(RPCError) -> JSON
+    ) -> [RPCMethod] {
+        names.map { name in
+            RPCMethod(name, parameters, summary) { (context, arguments) async throws(RPCError) in
+                guard let chain = context.developmentChain else { throw .developmentMethod(name) }
+                return try await body(chain, arguments, context)
+            }
+        }
+    }
+
+    /// The methods of several calls of `named`, as one list.
+    static func list(_ methods: [RPCMethod]...) -> [RPCMethod] { Array(methods.joined()) }
+}
+
+extension RPCArguments {
+    /// An amount, which may also be a JSON number.
+    func amount(_ index: Int) throws(RPCError) -> UInt256 {
+        try value(index) { (value) throws(ArgumentError) in
+            if case .number(let text) = value, let number = UInt256(text) { return number }
+            return try value.bigQuantity()
+        }
+    }
+}
