@@ -73,7 +73,7 @@ struct MiningTests {
         try await Dev.run(store: store) { dev in
             try await dev.call("hardhat_mine", "600,12")
             try await dev.send()
-            for number: UInt64 in [1, 300, 600] {
+            for number: UInt64 in [0, 1, 2, 300, 511, 512, 513, 599, 600] {
                 let block = try await dev.block(UInt256(number).hexQuantity)
                 let query = "{'to':'\(SystemContracts.blockHashes)','data':'\(Dev.word(number))'}"
                 #expect(try await dev.call("eth_call", query) == block["hash"])
@@ -95,6 +95,24 @@ struct MiningTests {
             if (2...550).contains(header.number) { #expect(header.timestamp == parent.timestamp + 12) }
         }
         #expect(Set(headers.map(\.stateRoot)).count < 10)
+    }
+
+    @Test("a run of empty blocks drains the queue of withdrawal requests")
+    func requestsInRun() async throws {
+        try await Dev.run { dev in
+            let queue = "'\(SystemContracts.withdrawals)'"
+            try await dev.call("evm_mine")
+            // Slot 3 is the tail of the queue. A block takes 16 requests.
+            try await dev.call("anvil_setStorageAt", "\(queue),'0x3','0x30'")
+            try await dev.call("hardhat_mine", "30")
+            var hasRequests: [Bool] = []
+            let none = try await dev.block("0x1")["requestsHash"]
+            for number in ["0x2", "0x3", "0x4", "0x5", "0x6", "latest"] {
+                hasRequests.append(try await dev.block(number)["requestsHash"] != none)
+            }
+            #expect(hasRequests == [true, true, true, false, false, false])
+            #expect(try await dev.text("eth_getStorageAt", "\(queue),'0x3'") == Dev.word(0))
+        }
     }
 
     @Test("a transaction that waits for a lower base fee is mined within a run of blocks")

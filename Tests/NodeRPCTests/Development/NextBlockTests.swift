@@ -102,7 +102,7 @@ struct NextBlockTests {
             #expect(Self.words(seen) == names.map { UInt256(block[$0]?.string ?? "") })
             #expect(
                 Self.words(seen).prefix(6) == [
-                    4_000_000_000, 1, UInt256("\(Dev.bob)"), 42, 100_000_000, 100_000_000_000,
+                    4_000_000_000, 1, UInt256("\(Dev.bob)") ?? .zero, 42, 100_000_000, 100_000_000_000,
                 ])
             // The coinbase and the gas limit last; the others are for one block.
             try await dev.call("evm_mine")

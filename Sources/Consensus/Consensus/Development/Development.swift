@@ -7,7 +7,7 @@ package import Storage
 
 /// The consensus of a development chain: one node makes the blocks when its user says so, and nobody else has them.
 ///
-/// Whoever runs the node sends the requests of a `ChainPort`, as for `External`. Any header that follows from its parent is valid, also
+/// The program that runs the node mines with `DevelopmentCommand`. Any header that follows from its parent is valid, also
 /// ahead of the clock. So no genesis file can choose this consensus, and its node must have no peers.
 package struct Development: ConsensusDriver {
     package typealias Message = NoMessages

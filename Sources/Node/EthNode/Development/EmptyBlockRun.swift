@@ -8,10 +8,15 @@ import Storage
 
 /// Mines consecutive empty blocks on a development chain, with one trie update for all of them.
 ///
-/// Every block makes its system calls, which record block hashes (EIP-2935) and timestamps (EIP-4788). Hashing and storing those writes
-/// costs several times more than the rest of an empty block, so they are committed together with the last block. The earlier blocks keep
-/// the state root from before the run. The state after the last block is the same as if each had been committed separately.
+/// Most of the cost of an empty block is in its system calls and in hashing their writes. A run therefore executes its first blocks
+/// only until the request queues (EIP-7002, EIP-7251) have drained, and then its last block. For the blocks in between, it writes the
+/// block hashes (EIP-2935) directly, and records no beacon roots (EIP-4788), which are all zero here.
+///
+/// All writes are committed with the last block. The earlier blocks keep the state root from before the run.
 struct EmptyBlockRun {
+    /// The length of the ring buffer of EIP-2935.
+    private static let historyWindow: UInt64 = 8191
+
     private let start: ChainHead
     private let store: ChainStore
     private let config: ChainConfig
@@ -30,19 +35,42 @@ struct EmptyBlockRun {
         let unchanged: StateDiff = try state.commit()
         let body: BlockBody = BlockBody(transactions: [], withdrawals: start.header.withdrawalsRoot.map { _ in [] })
         var parent: ChainHead = start
+        var outcome: ExecutionOutcome = ExecutionOutcome()
+        var (isIdle, keepsHashes): (Bool, Bool) = (false, false)
+        var hashes: [Hash32: UInt256] = [:]
         for index in 0..<count {
             var header: Header = try header(after: parent, interval: interval)
-            let outcome: ExecutionOutcome = try executor.execute(
-                [], on: &state, in: BlockContext(header, author: header.beneficiary), config: config)
             let isLast: Bool = index == count - 1
+            let slot: Hash32 = UInt256(parent.number % Self.historyWindow).bigEndian
+            if isLast { try state.amend([AccountChange(SystemContracts.blockHashes, slots: hashes)]) }
+            if isLast || !isIdle {
+                (outcome, isIdle) = try execute(header, on: &state)
+                header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
+                header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
+                // False before Prague, and if the user has replaced the contract.
+                keepsHashes = try state.slot(slot, of: SystemContracts.blockHashes).bigEndian == parent.hash
+            } else if keepsHashes {
+                hashes[slot] = UInt256(bigEndian: parent.hash)
+            }
             let diff: StateDiff = isLast ? try state.commit() : unchanged
             header.stateRoot = diff.root
-            header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
-            header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
             let block: Block = Block(header: header, body: body)
             try write(block, diff, accessList: outcome.accessList, durable: isLast)
             parent = ChainHead(hash: block.hash, header: header, totalDifficulty: start.totalDifficulty)
         }
+    }
+
+    /// Makes a block's system calls. `isIdle` is whether those at its end had no effect, so that later blocks needn't repeat them.
+    private func execute(
+        _ header: Header, on state: inout WorldState
+    ) throws(ExecutionError) -> (outcome: ExecutionOutcome, isIdle: Bool) {
+        let context: BlockContext = BlockContext(header, author: header.beneficiary)
+        var outcome: ExecutionOutcome = ExecutionOutcome()
+        try executor.begin(on: &state, in: context, config: config)
+        let root: Hash32 = try state.root()
+        try executor.end(&outcome, withdrawals: [], on: &state, in: context, config: config)
+        // An access list (EIP-7928) differs from block to block.
+        return (outcome, try state.root() == root && outcome.requests?.isEmpty != false && outcome.accessList == nil)
     }
 
     private func header(after parent: ChainHead, interval: UInt64) throws(ExecutionError) -> Header {

@@ -8,7 +8,7 @@ import Storage
 
 // Automine, interval mining, and mining on request.
 extension DevelopmentChain {
-    /// The most blocks of one request. Each takes about 2 KB of memory or disk.
+    /// The most blocks of one request. Each takes about 3 KB of memory or disk.
     private static let maxBlocks: UInt64 = 1_000_000
     /// The lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one, and more in several runs, which bounds the state in memory.
     private static let runLengths: ClosedRange<UInt64> = 16...512
