@@ -135,9 +135,9 @@ private struct Outgoing {
             gas = given
         } else {
             let request = request
+            let block: CallBlock = try await context.blockForEstimate(nil)
             gas = try await context.compute(request.to) { (chain, limits) throws(RPCError) in
-                var site = try CallSite(at: .latest, chain, limits)
-                try site.apply(next, nil)
+                let site: CallSite = try CallSite(in: block, for: request, chain, limits)
                 var estimate = GasEstimate(request, on: site)
                 return try estimate.gasNeeded()
             }

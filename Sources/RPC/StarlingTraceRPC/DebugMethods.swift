@@ -35,11 +35,20 @@ extension RPCMethod {
                 let (call, selector, request) = (
                     try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true)
                 )
-                guard selector != .pending else { throw .failed("tracing on top of pending is not supported") }
+                guard selector != .pending || request.index == nil else {
+                    throw .failed("txIndex is not supported with the pending block")
+                }
+                let block: CallBlock = try await context.blockForCall(selector)
                 let maxBytes = context.options.maxResponseBytes
                 return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
                     try call.checkChain(chain.config)
-                    var site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
+                    var site: CallSite
+                    if case .mined = block {
+                        site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
+                    } else {
+                        site = try CallSite(in: block, for: call, chain, limits)
+                        try site.apply(request.block, request.accounts)
+                    }
                     return try Replay.trace(call, request, on: &site, maxBytes: maxBytes)
                 }
             }),

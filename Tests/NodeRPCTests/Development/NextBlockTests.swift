@@ -148,6 +148,9 @@ struct NextBlockTests {
             #expect(try await dev.call("eth_fillTransaction", check)["tx"]?["nonce"]?.string == "0x1")
             let replacement = Dev.request(",'data':'0x01','nonce':'0x0'")
             #expect(try await dev.error("eth_estimateGas", replacement) == "execution reverted")
+            #expect(try await dev.call("debug_traceCall", "\(check),'pending'")["failed"] == .bool(false))
+            #expect(try await dev.call("debug_traceCall", "\(check),'latest'")["failed"] == .bool(true))
+            try await dev.send(",'data':'0x01'")
             #expect(try await dev.head("number") == 0)
         }
     }

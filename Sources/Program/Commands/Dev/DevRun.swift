@@ -37,7 +37,7 @@ struct DevRun {
         do {
             try await service.register(configuration)
             try await service.start()
-            let chain = try await DevelopmentChain(service)
+            let chain = try await DevelopmentChain(service) { OutputDescriptor.standardOutput.writeLine($0) }
             let server = RPCServer(
                 access: try await RunningNode(service, developing: chain), host: command.host, port: Int(command.port),
                 options: options)
