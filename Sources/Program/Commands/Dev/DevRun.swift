@@ -45,7 +45,7 @@ struct DevRun {
         do {
             try await service.register(configuration)
             try await service.start()
-            let chain = try await DevelopmentChain(service)
+            let chain = try await DevelopmentChain(service) { OutputDescriptor.standardOutput.writeLine($0) }
             var node: RunningNode = try await RunningNode(service, developing: chain)
             node.profile.enableDevelopment(of: genesis, accounts: setup.listedKeys)
             let server = RPCServer(access: node, host: command.host, port: Int(command.port), options: options)

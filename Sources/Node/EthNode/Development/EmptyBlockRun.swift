@@ -1,0 +1,107 @@
+import Chain
+import Consensus
+import EthCrypto
+import Execution
+import KeyValue
+import Primitives
+import Storage
+
+/// Mines consecutive empty blocks on a development chain, with one trie update for all of them.
+///
+/// Most of the cost of an empty block is in its system calls and in hashing their writes. A run therefore executes its first blocks
+/// only until the request queues (EIP-7002, EIP-7251) have drained, and then its last block. For the blocks in between, it writes the
+/// block hashes (EIP-2935) directly, and records no beacon roots (EIP-4788), which are all zero here.
+///
+/// All writes are committed with the last block. The earlier blocks keep the state root from before the run.
+struct EmptyBlockRun {
+    /// The length of the ring buffer of EIP-2935.
+    private static let historyWindow: UInt64 = 8191
+
+    private let start: ChainHead
+    private let store: ChainStore
+    private let config: ChainConfig
+    private let executor: any BlockExecutor
+
+    /// - Parameter head: an empty block, whose gas limit and coinbase the new blocks inherit.
+    init(on head: ChainHead, importer: ChainImporter) throws(ExecutionError) {
+        guard let executor = importer.executor else { throw .notExecuting }
+        guard head.header.transactionsRoot == .emptyTrieRoot else { throw .refused("the head isn't an empty block") }
+        (start, store, config, self.executor) = (head, importer.chain, importer.config, executor)
+    }
+
+    /// - Parameter interval: the seconds between two blocks.
+    func mine(_ count: UInt64, interval: UInt64) throws(ExecutionError) {
+        var state: WorldState = try WorldState(after: start.hash, in: store)
+        let unchanged: StateDiff = try state.commit()
+        let body: BlockBody = BlockBody(transactions: [], withdrawals: start.header.withdrawalsRoot.map { _ in [] })
+        var parent: ChainHead = start
+        var outcome: ExecutionOutcome = ExecutionOutcome()
+        var (isIdle, keepsHashes): (Bool, Bool) = (false, false)
+        var hashes: [Hash32: UInt256] = [:]
+        for index in 0..<count {
+            var header: Header = try header(after: parent, interval: interval)
+            let isLast: Bool = index == count - 1
+            let slot: Hash32 = UInt256(parent.number % Self.historyWindow).bigEndian
+            if isLast { try state.amend([AccountChange(SystemContracts.blockHashes, slots: hashes)]) }
+            if isLast || !isIdle {
+                (outcome, isIdle) = try execute(header, on: &state)
+                header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
+                header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
+                // False before Prague, and if the user has replaced the contract.
+                keepsHashes = try state.slot(slot, of: SystemContracts.blockHashes).bigEndian == parent.hash
+            } else if keepsHashes {
+                hashes[slot] = UInt256(bigEndian: parent.hash)
+            }
+            let diff: StateDiff = isLast ? try state.commit() : unchanged
+            header.stateRoot = diff.root
+            let block: Block = Block(header: header, body: body)
+            try write(block, diff, accessList: outcome.accessList, durable: isLast)
+            parent = ChainHead(hash: block.hash, header: header, totalDifficulty: start.totalDifficulty)
+        }
+    }
+
+    /// Makes a block's system calls. `isIdle` is whether those at its end had no effect, so that later blocks needn't repeat them.
+    private func execute(
+        _ header: Header, on state: inout WorldState
+    ) throws(ExecutionError) -> (outcome: ExecutionOutcome, isIdle: Bool) {
+        let context: BlockContext = BlockContext(header, author: header.beneficiary)
+        var outcome: ExecutionOutcome = ExecutionOutcome()
+        try executor.begin(on: &state, in: context, config: config)
+        let root: Hash32 = try state.root()
+        try executor.end(&outcome, withdrawals: [], on: &state, in: context, config: config)
+        // An access list (EIP-7928) differs from block to block.
+        return (outcome, try state.root() == root && outcome.requests?.isEmpty != false && outcome.accessList == nil)
+    }
+
+    private func header(after parent: ChainHead, interval: UInt64) throws(ExecutionError) -> Header {
+        var header: Header = parent.header
+        (header.parentHash, header.mixHash) = (parent.hash, parent.hash)
+        (header.number, header.timestamp) = (parent.number + 1, parent.timestamp + interval)
+        let fork: Fork = config.fork(number: header.number, time: header.timestamp)
+        // Another fork may have other header fields. Development chains don't schedule any.
+        guard fork == config.fork(number: start.number, time: start.timestamp) else { throw .unsupportedFork(fork) }
+        header.baseFeePerGas = ChosenLimits().baseFee(after: parent.header, config: config)
+        if header.excessBlobGas != nil {
+            header.excessBlobGas =
+                BlobGas.nextExcess(parent: parent.header, time: header.timestamp, config: config) ?? 0
+        }
+        return header
+    }
+
+    /// Stores a block as the new head, in one atomic batch.
+    private func write(_ block: Block, _ diff: StateDiff, accessList: [UInt8]?, durable: Bool) throws(ExecutionError) {
+        var batch: WriteBatch = WriteBatch()
+        batch.put(block: block, receipts: [], totalDifficulty: start.totalDifficulty)
+        if let accessList { batch.put(accessList: accessList, number: block.number, hash: block.hash) }
+        batch.putCanonical(block)
+        batch.putHead(block.hash)
+        batch.put(.finalized, block.hash)
+        let id: BlockID = BlockID(number: block.number, hash: block.hash)
+        do throws(StateError) {
+            try store.put(diff, after: id, parent: block.header.parentHash, isHead: true, into: &batch)
+        } catch {
+            throw ExecutionError(error)
+        }
+        do throws(StorageError) { try store.store.write(batch, durable: durable) } catch { throw .storage(error) }
+    }
+}
