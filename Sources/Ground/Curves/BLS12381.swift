@@ -4,12 +4,25 @@ package enum BLS12381 {
     package static func addG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G1Curve.self) }
     package static func addG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G2Curve.self) }
     /// The sum of points, each multiplied with its number.
-    package static func multiplyG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiply(input, G1Curve.self) }
-    package static func multiplyG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiply(input, G2Curve.self) }
+    package static func multiplyG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG1(input, until: nil) }
+    package static func multiplyG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG2(input, until: nil) }
+
+    /// As `multiplyG1(_:)`, but polls `isCancelled` after every 128 points, and returns nil once that is true.
+    package static func multiplyG1(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> [UInt8]? {
+        multiply(input, G1Curve.self, until: isCancelled)
+    }
+
+    /// As `multiplyG2(_:)`, but polls `isCancelled` after every 128 points, and returns nil once that is true.
+    package static func multiplyG2(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> [UInt8]? {
+        multiply(input, G2Curve.self, until: isCancelled)
+    }
 
     /// Whether the product of the pairings is one.
-    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? {
-        input.isEmpty ? nil : pairingIsOne(encoded: input)
+    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? { pairingCheck(input, until: nil) }
+
+    /// As `pairingCheck(_:)`, but polls `isCancelled` every few pairs, and returns nil once that is true.
+    package static func pairingCheck(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool? {
+        input.isEmpty ? nil : pairingIsOne(encoded: input, until: isCancelled)
     }
 
     /// The point of G1 that an element of the field is mapped to.
@@ -37,17 +50,25 @@ package enum BLS12381 {
         return (a + b).encoded
     }
 
-    private static func multiply<C: Curve>(_ input: UnsafeRawBufferPointer, _: C.Type) -> [UInt8]?
+    private static func multiply<C: Curve>(
+        _ input: UnsafeRawBufferPointer, _: C.Type, until isCancelled: (() -> Bool)?
+    ) -> [UInt8]?
     where C.Coordinate: EncodedField {
         let size = AffinePoint<C>.encodedCount, step = size + 32
         guard !input.isEmpty, input.count % step == 0 else { return nil }
         var points: [AffinePoint<C>] = []
         var numbers: [[UInt64]] = []
+        var earlier: Point<C> = .zero
         for start in stride(from: 0, to: input.count, by: step) {
+            if let isCancelled, points.count == 128 {
+                guard !isCancelled() else { return nil }
+                earlier += Point.sum(of: points, times: numbers)
+                (points, numbers) = ([], [])
+            }
             guard let point = AffinePoint<C>(encodedMember: input.part(start, size)) else { return nil }
             points.append(point)
             numbers.append(Limbs.reduce(Limbs.read(input.part(start + size, 32)), modulo: C.order))
         }
-        return Point.sum(of: points, times: numbers).affine.encoded
+        return (earlier + Point.sum(of: points, times: numbers)).affine.encoded
     }
 }

@@ -20,7 +20,12 @@ package enum BN254 {
     }
 
     /// Whether the product of the pairings is one; nil if the input is invalid.
-    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? { pairingIsOne(encoded: input) }
+    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? { pairingCheck(input, until: nil) }
+
+    /// As `pairingCheck(_:)`, but polls `isCancelled` every few pairs, and returns nil once that is true.
+    package static func pairingCheck(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool? {
+        pairingIsOne(encoded: input, until: isCancelled)
+    }
 
     /// Calls the function with as many bytes as it reads.
     private static func withPadding(

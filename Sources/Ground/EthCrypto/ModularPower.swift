@@ -17,10 +17,43 @@ package enum ModularPower {
             || (BN_is_odd(divisor) == 1
                 ? BN_mod_exp(result, base, exponent, divisor, numbers.context) == 1
                 : numbers.evenPower(result, base, exponent, divisor))
-        guard isDone else { return nil }
-        return [UInt8](unsafeUninitializedCapacity: modulus.count) { bytes, count in
-            BN_bn2binpad(result, bytes.baseAddress, Int32(modulus.count))
-            count = modulus.count
+        return isDone ? bytes(of: result, count: modulus.count) : nil
+    }
+
+    /// As `power(_:_:modulo:)`, but takes `stepBytes` of the exponent at a time, which doubles the work.
+    ///
+    /// - Parameter isCancelled: polled before each step. The result is nil once it returns true.
+    package static func power(
+        _ base: UnsafeRawBufferPointer, _ exponent: UnsafeRawBufferPointer, modulo modulus: UnsafeRawBufferPointer,
+        stepBytes: Int, until isCancelled: () -> Bool
+    ) -> [UInt8]? {
+        var result: [UInt8]? = power(
+            base, UnsafeRawBufferPointer(rebasing: exponent.prefix(stepBytes)), modulo: modulus)
+        for start in stride(from: stepBytes, to: exponent.count, by: stepBytes) {
+            // b^(e·256^n + d) = (b^e)^(256^n) · b^d
+            let digits: UnsafeRawBufferPointer = UnsafeRawBufferPointer(rebasing: exponent[start...].prefix(stepBytes))
+            let shift: [UInt8] = [1] + [UInt8](repeating: 0, count: digits.count)
+            guard let earlier = result, !isCancelled(), let low = power(base, digits, modulo: modulus),
+                let high = earlier.withUnsafeBytes({ a in shift.withUnsafeBytes { power(a, $0, modulo: modulus) } })
+            else { return nil }
+            result = product(high, low, modulo: modulus)
+        }
+        return result
+    }
+
+    private static func product(_ a: [UInt8], _ b: [UInt8], modulo modulus: UnsafeRawBufferPointer) -> [UInt8]? {
+        let numbers: Numbers = Numbers()
+        guard let a = a.withUnsafeBytes({ numbers.read($0) }), let b = b.withUnsafeBytes({ numbers.read($0) }),
+            let divisor = numbers.read(modulus), let result = numbers.new()
+        else { return nil }
+        let isDone: Bool = BN_is_zero(divisor) == 1 || BN_mod_mul(result, a, b, divisor, numbers.context) == 1
+        return isDone ? bytes(of: result, count: modulus.count) : nil
+    }
+
+    private static func bytes(of number: OpaquePointer, count: Int) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: count) { bytes, initialized in
+            BN_bn2binpad(number, bytes.baseAddress, Int32(count))
+            initialized = count
         }
     }
 }

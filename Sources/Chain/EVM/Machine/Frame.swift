@@ -73,6 +73,8 @@ struct Frame {
     var checkpoint = 0
     /// The gas at the beginning.
     var gasLimit: UInt64 = 0
+    /// The remaining gas below which the interpreter polls for cancellation; 0 if the run can't be cancelled.
+    var pollThreshold: UInt64 = 0
 
     /// Room for a frame above another one.
     static func allocate(above below: FramePointer?) -> FramePointer {

@@ -149,7 +149,7 @@ extension Interpreter {
         if let cost = precompile.gas(input), cost <= gas {
             // It counts as read once it is paid (EIP-7928).
             if fork >= .amsterdam { _ = try journal.load(call.codeAccount) }
-            if let output = precompile.run(input) {
+            if let output = cost > Self.maxGasAtOnce ? try runInSteps(precompile, input) : precompile.run(input) {
                 output.withUnsafeBytes { returnData.replace(with: $0) }
                 ended.gas = gas - cost
             } else {
@@ -160,5 +160,25 @@ extension Interpreter {
         }
         if ended.ending != .returned { journal.roll(backTo: checkpoint) }
         try finish(call, ended)
+    }
+
+    /// The maximum gas of a precompile that a cancellable run computes without polling.
+    private static let maxGasAtOnce: UInt64 = 2_000_000
+
+    @inline(never)
+    private func runInSteps(_ precompile: Precompile, _ input: UnsafeRawBufferPointer) throws(Stop) -> [UInt8]? {
+        guard let isOver, let run = precompile.runInSteps else { return precompile.run(input) }
+        var isCancelled: Bool = false
+        let output: [UInt8]?
+        do throws(Interruption) {
+            output = try run(input) {
+                isCancelled = isCancelled || isOver()
+                return isCancelled
+            }
+        } catch {
+            throw .interrupted(error)
+        }
+        guard !isCancelled else { throw .interrupted(.cancelled) }
+        return output
     }
 }

@@ -17,7 +17,6 @@ extension Interpreter {
         var frame = frame
         var now = frame.pointee.registers
         var floor = frame.pointee.floor
-        var jumpsLeft = Interpreter.patience
         let instructions = instructions
         while true {
             if Watch.isOn {
@@ -100,13 +99,10 @@ extension Interpreter {
                 guard isTaken else { break }
                 guard frame.pointee.codeMemory.isJumpDestination(target) else { throw .halted(.invalidJump) }
                 now.counter = frame.pointee.codeMemory.start + Int(target.limbs.0)
-                jumpsLeft -= 1
-                if jumpsLeft == 0 {
-                    jumpsLeft = Interpreter.patience
-                    try askWhetherOver()
-                }
+                if now.gas < frame.pointee.pollThreshold { try poll(frame, gas: now.gas) }
 
             default:
+                if now.gas < frame.pointee.pollThreshold { try poll(frame, gas: now.gas) }
                 frame.pointee.registers = now
                 try perform(instruction.operation, code, frame)
                 guard depth > 0 else { return }

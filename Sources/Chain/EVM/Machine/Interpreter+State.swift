@@ -131,7 +131,9 @@ extension Interpreter {
             watchCost(of: frame)
             let from = frame.pointee.call.address
             tracer.entered(
-                TracedFrame(kind: .selfDestruct, depth: depth, from: from, to: heir, input: [], gas: 0, value: balance))
+                TracedFrame(
+                    kind: .selfDestruct, depth: depth, from: from, to: heir, input: memory[MemoryRange()], gas: 0,
+                    value: balance))
             tracer.left(Outcome(.returned, gasLeft: 0), gasUsed: 0)
         }
         try end(.returned, UnsafeRawBufferPointer(start: nil, count: 0))

@@ -23,11 +23,9 @@ final class Interpreter {
     var outcome: Outcome?
     /// The gas before the last instruction and the constant part of its cost, until the tracer knows what it has cost.
     var lastStep: (gas: UInt64, cost: UInt64)?
-    /// Calls until `isOver` is asked.
-    private var callsLeft = Interpreter.patience
 
-    /// Jumps, or calls, from one question to `isOver` to the next: some 100,000 instructions.
-    static let patience = 10_000
+    /// The gas between two polls of `isOver`, about a millisecond. Gas is the one measure that every kind of work counts toward.
+    static let gasPerPoll: UInt64 = 100_000
 
     init(_ machine: Machine) {
         environment = machine.environment
@@ -66,18 +64,20 @@ final class Interpreter {
         throw reason
     }
 
-    func askWhetherOver() throws(Stop) {
+    /// Throws if the run is cancelled, and otherwise schedules the frame's next poll.
+    ///
+    /// - Parameter gas: the frame's remaining gas.
+    @inline(never)
+    func poll(_ frame: FramePointer, gas: UInt64) throws(Stop) {
         if let isOver, isOver() { throw .interrupted(.cancelled) }
+        frame.pointee.pollThreshold = gas - min(gas, Self.gasPerPoll)
     }
 
     /// Adds a frame above the running one.
     func push(_ call: Call, _ code: ContractCode, gas: UInt64, _ stateGas: StateGas, checkpoint: Int) throws(Stop) {
-        callsLeft -= 1
-        if callsLeft == 0 {
-            callsLeft = Interpreter.patience
-            try askWhetherOver()
-        }
         let frame = makeFrame()
+        // Each frame starts a new interval, so nested calls would otherwise never reach a poll.
+        if isOver != nil { try poll(frame, gas: gas) }
         let memoryStart =
             top.map { $0.pointee.memoryStart + Int($0.pointee.registers.memorySize) } ?? call.input.count
         frame.pointee.registers = Registers(

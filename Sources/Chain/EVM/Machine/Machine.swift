@@ -4,7 +4,7 @@ package struct Machine {
     /// What all messages of the transaction have changed.
     package let journal: Journal
     package var tracer: (any Tracer)?
-    /// Asked from time to time whether the run shall end; it throws `cancelled` then.
+    /// Polled at each call, and after about 100,000 gas, also within precompiles. Once it returns true, the run throws `cancelled`.
     package var isOver: (() -> Bool)?
 
     package init(_ environment: Environment, _ journal: Journal) {

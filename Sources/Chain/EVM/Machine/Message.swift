@@ -84,4 +84,6 @@ package enum Interruption: Error, Hashable, Sendable {
     case stateUnavailable
     /// Nobody waits for the result any more, or it has taken too long.
     case cancelled
+    /// A run that must stay cancellable has called MODEXP with operands so long that a single step would take seconds.
+    case uninterruptible
 }

@@ -3,6 +3,7 @@
 ///     rounds (4 bytes, big-endian) | h (64) | m (128) | t (16) | whether the block is the last (1)
 enum Blake2 {
     private static let byteCount = 213
+    private static let roundsPerStep: UInt32 = 1 << 17
 
     /// 1 for each round. An input of another length costs nothing, and fails.
     static func gas(_ input: UnsafeRawBufferPointer) -> UInt64? {
@@ -27,7 +28,8 @@ enum Blake2 {
         10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0,
     ]
 
-    static func run(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
+    /// - Parameter isCancelled: polled every `roundsPerStep` rounds. The result is nil once it returns true.
+    static func run(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> [UInt8]? {
         guard input.count == byteCount, let last = input.last, last <= 1 else { return nil }
         func word(_ offset: Int) -> UInt64 {
             UInt64(littleEndian: input.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
@@ -41,24 +43,31 @@ enum Blake2 {
         var v14: UInt64 = last == 1 ? ~0x1f83_d9ab_fb41_bd6b : 0x1f83_d9ab_fb41_bd6b
         var v15: UInt64 = 0x5be0_cd19_137e_2179
         // The message in the order in which the rounds read it, so that they look nothing up.
-        withUnsafeTemporaryAllocation(of: UInt64.self, capacity: schedule.count) { words in
-            guard let first = words.baseAddress else { return }
+        let isComplete: Bool = withUnsafeTemporaryAllocation(of: UInt64.self, capacity: schedule.count) { words in
+            guard let first = words.baseAddress else { return false }
             for (place, index) in schedule.enumerated() { first[place] = word(68 + 8 * Int(index)) }
             let end = first + schedule.count
             var m = first
-            for _ in 0..<rounds(input) {
-                defer { m = m + 16 == end ? first : m + 16 }
-                // The columns, then the diagonals.
-                mix(&v0, &v4, &v8, &v12, m[0], m[1])
-                mix(&v1, &v5, &v9, &v13, m[2], m[3])
-                mix(&v2, &v6, &v10, &v14, m[4], m[5])
-                mix(&v3, &v7, &v11, &v15, m[6], m[7])
-                mix(&v0, &v5, &v10, &v15, m[8], m[9])
-                mix(&v1, &v6, &v11, &v12, m[10], m[11])
-                mix(&v2, &v7, &v8, &v13, m[12], m[13])
-                mix(&v3, &v4, &v9, &v14, m[14], m[15])
+            var roundsLeft: UInt32 = rounds(input)
+            while true {
+                for _ in 0..<min(roundsLeft, roundsPerStep) {
+                    defer { m = m + 16 == end ? first : m + 16 }
+                    // The columns, then the diagonals.
+                    mix(&v0, &v4, &v8, &v12, m[0], m[1])
+                    mix(&v1, &v5, &v9, &v13, m[2], m[3])
+                    mix(&v2, &v6, &v10, &v14, m[4], m[5])
+                    mix(&v3, &v7, &v11, &v15, m[6], m[7])
+                    mix(&v0, &v5, &v10, &v15, m[8], m[9])
+                    mix(&v1, &v6, &v11, &v12, m[10], m[11])
+                    mix(&v2, &v7, &v8, &v13, m[12], m[13])
+                    mix(&v3, &v4, &v9, &v14, m[14], m[15])
+                }
+                guard roundsLeft > roundsPerStep else { return true }
+                if let isCancelled, isCancelled() { return false }
+                roundsLeft -= roundsPerStep
             }
         }
+        guard isComplete else { return nil }
         return bytes(
             (h(0) ^ v0 ^ v8, h(1) ^ v1 ^ v9, h(2) ^ v2 ^ v10, h(3) ^ v3 ^ v11),
             (h(4) ^ v4 ^ v12, h(5) ^ v5 ^ v13, h(6) ^ v6 ^ v14, h(7) ^ v7 ^ v15))

@@ -34,7 +34,12 @@ struct ModExp: Sendable {
         complexity: { length in length <= 32 ? 16 : 2 * eip2565.complexity(length) },
         iterationsPerByte: 16, divisor: 1, minimum: 500, maxLength: 1_024)
 
-    var contract: Precompile { Precompile("MODEXP", gas: gas, run: run) }
+    var contract: Precompile { Precompile("MODEXP", gas: gas, run: run, inSteps: runInSteps) }
+
+    /// The gas that one step of `runInSteps` should cost.
+    private static let gasPerStep: UInt64 = 1_000_000
+    /// The maximum gas of one step. A step takes at least one byte of the exponent, so a long modulus makes it expensive.
+    private static let maxGasPerStep: UInt64 = 100_000_000
 
     @Sendable
     private func gas(_ bytes: UnsafeRawBufferPointer) -> UInt64? {
@@ -58,7 +63,31 @@ struct ModExp: Sendable {
     }
 
     @Sendable
-    private func run(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
+    private func run(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? { withOperands(bytes, ModularPower.power) }
+
+    @Sendable
+    private func runInSteps(
+        _ bytes: UnsafeRawBufferPointer, _ isCancelled: @escaping () -> Bool
+    ) throws(Interruption) -> [UInt8]? {
+        let cost: UInt64 = gas(bytes) ?? .max
+        var isTooExpensive: Bool = false
+        let output: [UInt8]? = withOperands(bytes) { base, exponent, modulus in
+            let digits: UnsafeRawBufferPointer = UnsafeRawBufferPointer(rebasing: exponent.drop { $0 == 0 })
+            let steps: UInt64 = max(1, min(UInt64(digits.count), cost / Self.gasPerStep))
+            isTooExpensive = cost / steps > Self.maxGasPerStep
+            guard !isTooExpensive else { return nil }
+            let stepBytes: Int = max(1, digits.count / Int(steps))
+            return ModularPower.power(base, digits, modulo: modulus, stepBytes: stepBytes, until: isCancelled)
+        }
+        guard !isTooExpensive else { throw .uninterruptible }
+        return output
+    }
+
+    /// Calls `power` with the base, the exponent and the modulus, unless their lengths decide the result.
+    private func withOperands(
+        _ bytes: UnsafeRawBufferPointer,
+        _ power: (UnsafeRawBufferPointer, UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> [UInt8]?
+    ) -> [UInt8]? {
         let input = PrecompileInput(bytes)
         let lengths = Lengths(input)
         guard max(lengths.base, lengths.exponent, lengths.modulus) <= maxLength else { return nil }
@@ -71,7 +100,7 @@ struct ModExp: Sendable {
         return input.withBytes(start, base) { baseBytes in
             input.withBytes(start + base, exponent) { exponentBytes in
                 input.withBytes(start + base + exponent, modulus) { modulusBytes in
-                    ModularPower.power(baseBytes, exponentBytes, modulo: modulusBytes)
+                    power(baseBytes, exponentBytes, modulusBytes)
                 }
             }
         }

@@ -9,14 +9,37 @@ package struct Precompile: Sendable {
     package let gas: @Sendable (UnsafeRawBufferPointer) -> UInt64?
     /// The output; nil if the input is invalid, which takes all gas. It is called only if the gas has been paid.
     package let run: @Sendable (UnsafeRawBufferPointer) -> [UInt8]?
+    /// Computes the same output as `run` in steps of some milliseconds. Only precompiles have it whose work isn't linear in the size
+    /// of their input, or is slow for each byte.
+    let runInSteps: SteppedRun?
+
+    /// Polls `isCancelled` between steps, and returns nil once that is true.
+    typealias SteppedRun =
+        @Sendable (UnsafeRawBufferPointer, _ isCancelled: @escaping () -> Bool) throws(Interruption) -> [UInt8]?
 
     package init(
         _ name: String, gas: @escaping @Sendable (UnsafeRawBufferPointer) -> UInt64?,
         run: @escaping @Sendable (UnsafeRawBufferPointer) -> [UInt8]?
     ) {
+        self.init(name, gas: gas, run: run, inSteps: nil)
+    }
+
+    /// - Parameter run: polls its second argument, if there is one, as a `SteppedRun` does.
+    init(
+        _ name: String, gas: @escaping @Sendable (UnsafeRawBufferPointer) -> UInt64?,
+        cancellable run: @escaping @Sendable (UnsafeRawBufferPointer, (() -> Bool)?) -> [UInt8]?
+    ) {
+        self.init(name, gas: gas, run: { run($0, nil) }, inSteps: { run($0, $1) })
+    }
+
+    init(
+        _ name: String, gas: @escaping @Sendable (UnsafeRawBufferPointer) -> UInt64?,
+        run: @escaping @Sendable (UnsafeRawBufferPointer) -> [UInt8]?, inSteps: SteppedRun?
+    ) {
         self.name = name
         self.gas = gas
         self.run = run
+        runInSteps = inSteps
     }
 
     /// The precompiled contract at an address; nil if there is none at this fork.

@@ -21,24 +21,26 @@ extension Precompile {
         (0x07, .istanbul, Precompile("BN254_MUL", gas: price(6_000), run: BN254.multiply)),
         (
             0x08, .byzantium,
-            Precompile("BN254_PAIRING", gas: price(100_000, per: 192, 80_000), run: pairing(BN254.pairingCheck))
+            Precompile("BN254_PAIRING", gas: price(100_000, per: 192, 80_000), cancellable: pairing(BN254.pairingCheck))
         ),
         (
             0x08, .istanbul,
-            Precompile("BN254_PAIRING", gas: price(45_000, per: 192, 34_000), run: pairing(BN254.pairingCheck))
+            Precompile("BN254_PAIRING", gas: price(45_000, per: 192, 34_000), cancellable: pairing(BN254.pairingCheck))
         ),
 
-        (0x09, .istanbul, Precompile("BLAKE2F", gas: Blake2.gas, run: Blake2.run)),
+        (0x09, .istanbul, Precompile("BLAKE2F", gas: Blake2.gas, cancellable: Blake2.run)),
         (0x0a, .cancun, Precompile("KZG_POINT_EVALUATION", gas: price(50_000), run: PointEvaluation.run)),
 
         // EIP-2537.
         (0x0b, .prague, Precompile("BLS12_G1ADD", gas: price(375), run: BLS12381.addG1)),
-        (0x0c, .prague, Precompile("BLS12_G1MSM", gas: MultiplicationPrices.g1.gas, run: BLS12381.multiplyG1)),
+        (0x0c, .prague, Precompile("BLS12_G1MSM", gas: MultiplicationPrices.g1.gas, cancellable: BLS12381.multiplyG1)),
         (0x0d, .prague, Precompile("BLS12_G2ADD", gas: price(600), run: BLS12381.addG2)),
-        (0x0e, .prague, Precompile("BLS12_G2MSM", gas: MultiplicationPrices.g2.gas, run: BLS12381.multiplyG2)),
+        (0x0e, .prague, Precompile("BLS12_G2MSM", gas: MultiplicationPrices.g2.gas, cancellable: BLS12381.multiplyG2)),
         (
             0x0f, .prague,
-            Precompile("BLS12_PAIRING_CHECK", gas: price(37_700, per: 384, 32_600), run: pairing(BLS12381.pairingCheck))
+            Precompile(
+                "BLS12_PAIRING_CHECK", gas: price(37_700, per: 384, 32_600), cancellable: pairing(BLS12381.pairingCheck)
+            )
         ),
         (0x10, .prague, Precompile("BLS12_MAP_FP_TO_G1", gas: price(5_500), run: BLS12381.mapToG1)),
         (0x11, .prague, Precompile("BLS12_MAP_FP2_TO_G2", gas: price(23_800), run: BLS12381.mapToG2)),
@@ -66,9 +68,9 @@ extension Precompile {
 
     /// The output of a pairing check is the number 1 or 0.
     private static func pairing(
-        _ check: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool?
-    ) -> @Sendable (UnsafeRawBufferPointer) -> [UInt8]? {
-        { check($0).map { word($0 ? 1 : 0) } }
+        _ check: @escaping @Sendable (UnsafeRawBufferPointer, (() -> Bool)?) -> Bool?
+    ) -> @Sendable (UnsafeRawBufferPointer, (() -> Bool)?) -> [UInt8]? {
+        { check($0, $1).map { word($0 ? 1 : 0) } }
     }
 
     /// A number below 256 as 32 bytes.

@@ -43,7 +43,7 @@ extension Interpreter {
         let from = call.kind == .delegateCall ? call.address : call.caller
         tracer.entered(
             TracedFrame(
-                kind: call.kind, depth: depth, from: from, to: to, input: [UInt8](memory[call.input]), gas: gas,
+                kind: call.kind, depth: depth, from: from, to: to, input: memory[call.input], gas: gas,
                 value: call.value))
     }
 }

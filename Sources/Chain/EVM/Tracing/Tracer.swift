@@ -39,7 +39,8 @@ package struct TracedFrame {
     package var from: Address
     /// The called account, the new contract, or the heir.
     package var to: Address
-    package var input: [UInt8]
+    /// Valid only during `entered`. It isn't copied, because a call pays no gas for the size of its input.
+    package var input: UnsafeRawBufferPointer
     package var gas: UInt64
     package var value: UInt256
 }

@@ -8,6 +8,8 @@ public struct EVMExecutor: ContractExecutor {
     package var timer: (@Sendable (Duration) -> @Sendable () -> Bool)?
     /// Whether contracts may send transactions, against EIP-3607: on a development chain, where their user sends in any name.
     package var acceptsContracts = false
+    /// Polled during system calls. A simulation needs it, because its client can replace the code of the system contracts.
+    package var isSystemCallCancelled: (@Sendable () -> Bool)?
     /// Whether the time for the block that is being made is over. The transaction that runs then goes on to its end, which its gas brings soon.
     private var isLate: (@Sendable () -> Bool)?
 
@@ -60,7 +62,8 @@ public struct EVMExecutor: ContractExecutor {
     public func callAsSystem(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> TransactionResult {
-        TransactionResult(try SystemCall(contract, input, in: context, config: config).run(on: &state))
+        let call: SystemCall = SystemCall(contract, input, in: context, config: config)
+        return TransactionResult(try call.run(on: &state, until: isSystemCallCancelled))
     }
 
     /// Makes a call of the system with its changes, and notes what it has read.
@@ -69,7 +72,8 @@ public struct EVMExecutor: ContractExecutor {
     func applySystemCall(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> [UInt8]? {
-        let effect = try SystemCall(contract, input, in: context, config: config).run(on: &state)
+        let call: SystemCall = SystemCall(contract, input, in: context, config: config)
+        let effect: TransactionEffect = try call.run(on: &state, until: isSystemCallCancelled)
         state.apply(effect.records)
         return effect.ending == .returned ? effect.output : nil
     }

@@ -33,6 +33,8 @@ final class StateLoan: StateSource {
         switch interruption {
         case .stateUnavailable: failure ?? .executorFailed("the state can't be read")
         case .cancelled: .executorFailed("the execution was cancelled")
+        case .uninterruptible:
+            .refused("MODEXP operands too long: one byte of the exponent may cost at most 100 million gas in a call")
         }
     }
 

@@ -21,12 +21,14 @@ struct SystemCall {
     }
 
     /// The state is only read.
-    func run(on state: inout WorldState) throws(ExecutionError) -> TransactionEffect {
+    func run(on state: inout WorldState, until isCancelled: (() -> Bool)?) throws(ExecutionError) -> TransactionEffect {
         try StateLoan.with(&state, in: context) { (source) throws(Interruption) in
             let journal = Journal(source, at: environment.fork)
             if let contract = message.recipient { journal.warm(contract) }
             for address in Precompile.addresses(at: environment.fork) { journal.warm(address) }
-            let outcome = try Machine(environment, journal).run(message)
+            var machine: Machine = Machine(environment, journal)
+            machine.isOver = isCancelled
+            let outcome = try machine.run(message)
             return TransactionEffect(
                 ending: outcome.ending, output: outcome.output,
                 gasUsed: message.gas - min(outcome.gasLeft, message.gas),

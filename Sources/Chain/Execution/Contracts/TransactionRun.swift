@@ -141,6 +141,8 @@ extension TransactionRun {
 
     /// The account that has signed an authorization; nil if it is invalid. Then only this one has no effect.
     func valid(_ authorization: Authorization, on journal: Journal) throws(Interruption) -> Address? {
+        // Thousands of signature recoveries may precede the first instruction.
+        if let isOver = options.isOver, isOver() { throw .cancelled }
         guard authorization.chainID.isZero || authorization.chainID == UInt256(environment.chainID),
             authorization.nonce < .max, let authority = try? authorization.authority()
         else { return nil }

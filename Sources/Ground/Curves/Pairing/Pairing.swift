@@ -7,12 +7,20 @@ extension PairingCurves {
     }
 
     /// As `pairingIsOne`, with points as bytes, one pair after the other; nil if one isn't in its group.
-    static func pairingIsOne(encoded input: UnsafeRawBufferPointer) -> Bool?
+    ///
+    /// - Parameter isCancelled: polled after every 32 pairs. The result is nil once it returns true.
+    static func pairingIsOne(encoded input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool?
     where G1Curve.Coordinate: EncodedField, G2Curve.Coordinate: EncodedField {
         let first = AffinePoint<G1Curve>.encodedCount, second = AffinePoint<G2Curve>.encodedCount
         guard input.count % (first + second) == 0 else { return nil }
         var pairs: [Pair] = []
+        var earlier: Fp12<Base>?
         for start in stride(from: 0, to: input.count, by: first + second) {
+            if let isCancelled, start > 0, start.isMultiple(of: 32 * (first + second)) {
+                let (product, areInGroup) = millerLoop(pairs)
+                guard areInGroup, !isCancelled() else { return nil }
+                (earlier, pairs) = (product * (earlier ?? .one), [])
+            }
             guard let a = AffinePoint<G1Curve>(encodedMember: input.part(start, first)),
                 let b = AffinePoint<G2Curve>(encoded: input.part(start + first, second))
             else { return nil }
@@ -24,7 +32,7 @@ extension PairingCurves {
             }
         }
         let (product, areInGroup) = millerLoop(pairs)
-        return areInGroup ? finalPower(product) == .one : nil
+        return areInGroup ? finalPower(earlier.map { $0 * product } ?? product) == .one : nil
     }
 
     /// Miller's loop, for all pairs at once: they share the squares. Only points of the second group end where it says
