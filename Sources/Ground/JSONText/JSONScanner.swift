@@ -109,6 +109,7 @@ struct JSONScanner {
                 guard let string = String(validating: units.isEmpty ? run : units + run, as: UTF8.self) else {
                     throw expected("valid UTF-8")
                 }
+                guard Self.isStreamSafe(string) else { throw expected("at most 30 consecutive combining marks") }
                 offset += 1
                 return string
             case UInt8(ascii: "\\"):
@@ -121,6 +122,25 @@ struct JSONScanner {
             }
         }
         throw expected("a closing '\"'")
+    }
+
+    /// Whether a string has at most 30 consecutive combining marks, as in Unicode's Stream-Safe Text Format (UAX #15, section 13).
+    ///
+    /// Swift normalizes a string to compare or hash it, which takes quadratic time in the length of such a run.
+    private static func isStreamSafe(_ string: String) -> Bool {
+        // Both counts are O(1) for ASCII.
+        guard string.utf8.count > 60, string.utf16.count != string.utf8.count else { return true }
+        var run: Int = 0
+        for scalar in string.unicodeScalars {
+            switch scalar.value {
+            case ..<0x300: run = 0
+            // These Tibetan vowels have class 0, but decompose into two marks.
+            case 0xf73, 0xf75, 0xf81: run += 2
+            default: run = scalar.properties.canonicalCombiningClass == .notReordered ? 0 : run + 1
+            }
+            if run > 30 { return false }
+        }
+        return true
     }
 
     /// Skips to the next quote, backslash or control character. Most of the bytes of a request pass through this loop.

@@ -1,13 +1,27 @@
 package import Primitives
 
-/// Reads the members of an object by name. An error says which member is wrong.
+/// Reads the members of an object by name, each in constant time. An error says which member is wrong.
+///
+/// If a name occurs more than once, its last value counts.
 package struct ObjectReader {
-    private let json: JSON
+    /// Up to this number of members, a linear search is faster than an index.
+    private static let maxUnindexed: Int = 16
+
+    private let members: [JSON.Member]
+    /// The position of each name's last member; nil for a small object.
+    private let index: [String: Int]?
 
     /// - Parameter what: what is expected, for the error if it isn't an object.
     package init(_ json: JSON, _ what: String) throws(ArgumentError) {
-        guard case .object = json else { throw .wrongKind(what) }
-        self.json = json
+        guard case .object(let members) = json else { throw .wrongKind(what) }
+        self.members = members
+        guard members.count > Self.maxUnindexed else {
+            index = nil
+            return
+        }
+        var index: [String: Int] = [:]
+        for (position, member) in members.enumerated() { index[member.name] = position }
+        self.index = index
     }
 
     /// As the other one; null is an object without members.
@@ -15,14 +29,21 @@ package struct ObjectReader {
         try self.init(json == .null ? .object([]) : json, what)
     }
 
-    /// The names of the members, in their order.
+    private func position(of name: String) -> Int? {
+        if let index { index[name] } else { members.lastIndex { $0.name == name } }
+    }
+
+    /// The value of a member; nil if it is missing.
+    package subscript(name: String) -> JSON? { position(of: name).map { members[$0].value } }
+
+    /// The distinct names, in their order. With repetitions, a caller would decode one large value many times.
     package var names: [String] {
-        if case .object(let members) = json { members.map(\.name) } else { [] }
+        members.indices.filter { position(of: members[$0].name) == $0 }.map { members[$0].name }
     }
 
     /// Refuses members that aren't known, for objects in which a wrong name would change the result.
     package func allow(_ known: Set<String>) throws(ArgumentError) {
-        if let unknown = names.first(where: { !known.contains($0) }) {
+        if let unknown = members.first(where: { !known.contains($0.name) })?.name {
             throw ArgumentError("unknown field '\(unknown)'")
         }
     }
@@ -31,7 +52,7 @@ package struct ObjectReader {
     package func optional<Value>(
         _ name: String, _ read: (JSON) throws(ArgumentError) -> Value
     ) throws(ArgumentError) -> Value? {
-        guard let value = json[name], value != .null else { return nil }
+        guard let value = self[name], value != .null else { return nil }
         do throws(ArgumentError) {
             return try read(value)
         } catch {
