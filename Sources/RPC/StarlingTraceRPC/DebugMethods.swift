@@ -32,9 +32,9 @@ extension RPCMethod {
             "Traces a call on top of a block, or before its transaction `txIndex`. "
                 + "Supports `stateOverrides` and `blockOverrides`.",
             .write { (context, arguments) async throws(RPCError) in
-                let (call, selector, request) = (
-                    try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true)
-                )
+                let (call, selector, request) = try await context.decode { () throws(RPCError) in
+                    (try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true))
+                }
                 guard selector != .pending else { throw .failed("tracing on top of pending is not supported") }
                 let maxBytes = context.options.maxResponseBytes
                 return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
@@ -53,7 +53,9 @@ extension RPCMethod {
             "debug_traceBlock", ["block", "options?"],
             "Traces all transactions of an RLP-encoded block. The node must have its parent.",
             .write { (context, arguments) async throws(RPCError) in
-                let (encoded, request) = (try arguments.bytes(0), try arguments.trace(1))
+                let (encoded, request) = try await context.decode { () throws(RPCError) in
+                    (try arguments.bytes(0), try arguments.trace(1))
+                }
                 let maxBytes = context.options.maxResponseBytes
                 return try await context.compute { (chain, limits) throws(RPCError) in
                     let block: Block
@@ -61,6 +63,7 @@ extension RPCMethod {
                         throw .failed("could not decode block: \(error)")
                     }
                     var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes)
+                    replay.limitGas()
                     return try replay.traces(request)
                 }
             }),

@@ -12,6 +12,8 @@ struct Replay {
     private(set) var index = 0
     private var logCount = 0
     private let maxBytes: Int
+    /// The gas that the remaining transactions may use; nil for a block that the node has validated.
+    private var gasLeft: UInt64?
 
     /// - Parameter maxBytes: the size of all traces together.
     /// - Throws: which blocks have a state if the parent doesn't.
@@ -21,16 +23,23 @@ struct Replay {
         let parent = try chain.header(.hash(block.header.parentHash, mustBeCanonical: false))
         site = try CallSite(after: parent, chain, limits)
         site.context = BlockContext(block.header, author: chain.author(block.header))
-        do throws(ExecutionError) {
-            try EVMExecutor().begin(on: &site.state, in: site.context, config: site.config)
-        } catch {
-            throw .internalError("\(error)")
+        try limits.runSystemCalls { (executor) throws(ExecutionError) in
+            try executor.begin(on: &site.state, in: site.context, config: site.config)
+        } failure: {
+            .internalError("\($0)")
         }
+    }
+
+    /// Limits the gas of a block that a client has supplied. Its transactions can claim any gas at a price of zero, and gas is what
+    /// bounds the EVM's memory. A valid block's gas limit is close to its parent's, so it stays below this limit.
+    mutating func limitGas() {
+        guard site.limits.gasCap > 0 else { return }
+        gasLeft = 2 * min(site.header.gasLimit, .max / 4) + min(site.limits.gasCap, .max / 4)
     }
 
     /// Executes the transactions before the one at `index`.
     mutating func advance(to index: Int) throws(RPCError) {
-        while self.index < min(index, block.transactions.count) { _ = try next(nil, heldBytes: 0) }
+        while self.index < min(index, block.transactions.count) { _ = try next(nil) }
     }
 
     /// The traces of all transactions, each with its hash.
@@ -49,7 +58,7 @@ struct Replay {
     mutating func roots() throws(RPCError) -> [Hash32] {
         var roots: [Hash32] = []
         while index < block.transactions.count {
-            _ = try next(nil, heldBytes: 0)
+            _ = try next(nil)
             do throws(ExecutionError) { roots.append(try site.state.root()) } catch { throw .internalError("\(error)") }
         }
         return roots
@@ -57,16 +66,19 @@ struct Replay {
 
     /// The trace of the next transaction.
     mutating func trace(_ request: TraceRequest, heldBytes: Int = 0) throws(RPCError) -> [UInt8] {
-        let tracer = request.tracer(at: site.fork, logCount: logCount)
+        let tracer = request.tracer(at: site.fork, logCount: logCount, budget: Self.budget(maxBytes, heldBytes))
         site.limits = site.limits.renewed(time: request.time)
-        let result = try next(tracer, heldBytes: heldBytes)
+        let result = try next(tracer)
         return try Self.text(tracer, result, heldBytes: heldBytes, maxBytes)
     }
 
-    private mutating func next(
-        _ tracer: (any ResultTracer)?, heldBytes: Int
-    ) throws(RPCError) -> TransactionResult {
+    private mutating func next(_ tracer: (any ResultTracer)?) throws(RPCError) -> TransactionResult {
         let transaction = block.transactions[index]
+        if let gasLeft, transaction.gasLimit > gasLeft {
+            throw .failed(
+                "transaction \(transaction.hash) failed: gas limit reached (have \(gasLeft), want \(transaction.gasLimit))"
+            )
+        }
         do throws(CallFailure) {
             let recovered: RecoveredTransaction
             do throws(ExecutionError) {
@@ -78,13 +90,12 @@ struct Replay {
             } catch {
                 throw CallFailure(error)
             }
-            let maxBytes = maxBytes - heldBytes
-            let result = try site.replay(recovered, tracer) { tracer.map { $0.heldBytes > maxBytes } ?? false }
+            let result = try site.replay(recovered, tracer)
             index += 1
+            gasLeft = gasLeft.map { $0 - min($0, result.gasUsed) }
             logCount += result.logs.count
             return result
         } catch {
-            if let tracer, tracer.heldBytes > maxBytes - heldBytes { throw Self.tooLarge(maxBytes) }
             throw error.answer { "transaction \(transaction.hash) failed: \($0)" }
         }
     }
@@ -93,15 +104,12 @@ struct Replay {
     static func trace(
         _ call: CallRequest, _ request: TraceRequest, on site: inout CallSite, maxBytes: Int
     ) throws(RPCError) -> [UInt8] {
-        let tracer = request.tracer(at: site.fork, logCount: 0)
+        let tracer = request.tracer(at: site.fork, logCount: 0, budget: budget(maxBytes, 0))
         site.limits = site.limits.renewed(time: request.time)
         let result: TransactionResult
         do throws(CallFailure) {
-            result = try site.run(call, gasLimit: site.limits.gasLimit(of: call), tracer) {
-                tracer.heldBytes > maxBytes
-            }
+            result = try site.run(call, gasLimit: site.limits.gasLimit(of: call), tracer)
         } catch {
-            if tracer.heldBytes > maxBytes { throw tooLarge(maxBytes) }
             throw error.answer { "tracing failed: \($0)" }
         }
         return try text(tracer, result, heldBytes: 0, maxBytes)
@@ -111,8 +119,14 @@ struct Replay {
         _ tracer: any ResultTracer, _ result: TransactionResult, heldBytes: Int, _ maxBytes: Int
     ) throws(RPCError) -> [UInt8] {
         let text = tracer.text(of: result)
+        try tracer.budget.check()
         guard heldBytes + text.count <= maxBytes else { throw tooLarge(maxBytes) }
         return text
+    }
+
+    /// - Parameter heldBytes: the size of the block's earlier traces.
+    private static func budget(_ maxBytes: Int, _ heldBytes: Int) -> TraceBudget {
+        TraceBudget(bytes: maxBytes - heldBytes, error: tooLarge(maxBytes))
     }
 
     private static func tooLarge(_ maxBytes: Int) -> RPCError {

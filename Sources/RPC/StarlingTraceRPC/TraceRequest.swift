@@ -71,7 +71,7 @@ struct TraceRequest: Sendable {
             return .prestate(options)
         case "4byteTracer": return .selectors
         default:
-            let shown = name.count <= 32 ? "'\(name)'" : "given as JavaScript"
+            let shown = name.utf8.count <= 32 ? "'\(name)'" : "given as JavaScript"
             throw ArgumentError(
                 "the tracer \(shown) isn't supported: use callTracer, prestateTracer or 4byteTracer, or omit it for an opcode trace"
             )
@@ -79,12 +79,12 @@ struct TraceRequest: Sendable {
     }
 
     /// - Parameter logCount: the number of logs that the block has before the transaction.
-    func tracer(at fork: Fork, logCount: Int) -> any ResultTracer {
+    func tracer(at fork: Fork, logCount: Int, budget: TraceBudget) -> any ResultTracer {
         switch kind {
-        case .instructions(let options): StructLogger(options)
-        case .calls(let options): CallTracer(options, logCount: logCount)
-        case .prestate(let options): PrestateTracer(options, fork)
-        case .selectors: SelectorTracer(fork)
+        case .instructions(let options): StructLogger(options, budget: budget)
+        case .calls(let options): CallTracer(options, logCount: logCount, budget: budget)
+        case .prestate(let options): PrestateTracer(options, fork, budget: budget)
+        case .selectors: SelectorTracer(fork, budget: budget)
         }
     }
 }

@@ -1,7 +1,7 @@
-package import Chain
+import Chain
 import EVM
 import EthCrypto
-package import Execution
+import Execution
 package import Primitives
 package import StarlingJSONRPC
 
@@ -40,11 +40,13 @@ package struct StateOverrides: Sendable {
     /// Changes the state as a transaction before the calls would.
     ///
     /// - Parameter precompiles: those that are elsewhere (`Environment.movedPrecompiles`). An account that is changed has none.
-    package func apply(
-        to state: inout WorldState, _ precompiles: inout [Address: Address], at fork: Fork
+    func apply(
+        to state: inout WorldState, _ precompiles: inout [Address: Address], at fork: Fork, within limits: CallLimits
     ) throws(RPCError) {
         var destinations: Set<Address> = []
         for (address, account) in accounts {
+            // Each account and each slot is a database read.
+            try limits.check()
             // Texts of go-ethereum.
             guard !destinations.contains(address) else {
                 throw .failed("account \(address.checksummed) has already been overridden by a precompile")
@@ -64,11 +66,12 @@ package struct StateOverrides: Sendable {
                 throw .failed("account \(address.checksummed) has both 'state' and 'stateDiff'")
             }
             do throws(ExecutionError) {
-                try account.apply(to: &state, at: address)
+                try account.apply(to: &state, at: address, until: { limits.isOver })
             } catch {
                 throw .internalError("\(error)")
             }
         }
+        try limits.check()
         state.finishTransaction(removingEmpty: false)
     }
 }
@@ -95,7 +98,9 @@ extension StateOverrides.Account {
         return slots
     }
 
-    fileprivate func apply(to state: inout WorldState, at address: Address) throws(ExecutionError) {
+    fileprivate func apply(
+        to state: inout WorldState, at address: Address, until isCancelled: () -> Bool
+    ) throws(ExecutionError) {
         guard nonce != nil || code != nil || balance != nil || self.state != nil || stateDiff != nil else { return }
         var account = try state.account(address) ?? Chain.Account()
         if let nonce { account.nonce = nonce }
@@ -106,6 +111,9 @@ extension StateOverrides.Account {
         }
         try state.setAccount(account, at: address)
         if let code { try state.setCode(code, of: address) }
-        for slot in self.state ?? stateDiff ?? [] { try state.setSlot(slot.key, of: address, to: slot.value) }
+        for slot in self.state ?? stateDiff ?? [] {
+            guard !isCancelled() else { return }
+            try state.setSlot(slot.key, of: address, to: slot.value)
+        }
     }
 }

@@ -26,6 +26,7 @@ struct AccessListSearch {
         var excluded = Set(Precompile.addresses(at: site.fork))
         excluded.formUnion([call.sender, call.to ?? Address(ofContractBy: call.sender, nonce: call.nonce ?? nonce)])
         for authorization in authorizations {
+            try site.limits.check()
             guard authorization.chainID.isZero || authorization.chainID == UInt256(site.config.chainID),
                 authorization.nonce < .max, let authority = try? authorization.authority()
             else { continue }
@@ -36,10 +37,12 @@ struct AccessListSearch {
 
     mutating func json() throws(RPCError) -> JSON {
         let gasLimit = site.limits.gasLimit(of: call)
-        var uses = AccessListTracer(call.accessList ?? [], excluded).uses
+        // One budget for all runs, since each keeps the entries of the run before.
+        let budget: TraceBudget = TraceBudget(bytes: site.limits.maxResponseBytes)
+        var uses = AccessListTracer(call.accessList ?? [], excluded, budget: budget).uses
         while true {
             call.accessList = Self.entries(uses)
-            let tracer = AccessListTracer(call.accessList ?? [], excluded)
+            let tracer = AccessListTracer(call.accessList ?? [], excluded, budget: budget)
             let result: TransactionResult
             do throws(CallFailure) {
                 result = try site.run(call, gasLimit: gasLimit, tracer)

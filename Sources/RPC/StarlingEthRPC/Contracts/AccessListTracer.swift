@@ -3,13 +3,18 @@ package import EVM
 package import Primitives
 
 /// Notes the accounts and slots that a call uses.
-final class AccessListTracer: QuietTracer {
+final class AccessListTracer: BudgetedTracer {
+    /// The size of an address or a slot in the response.
+    private static let entryBytes: Int = 76
+
+    let budget: TraceBudget
     private(set) var uses: [Address: Set<Hash32>] = [:]
     private let excluded: Set<Address>
 
     /// - Parameter entries: what counts as used from the beginning.
-    init(_ entries: [AccessListEntry], _ excluded: Set<Address>) {
+    init(_ entries: [AccessListEntry], _ excluded: Set<Address>, budget: TraceBudget) {
         self.excluded = excluded
+        self.budget = budget
         for entry in entries where !excluded.contains(entry.address) {
             uses[entry.address, default: []].formUnion(entry.storageKeys)
         }
@@ -18,15 +23,31 @@ final class AccessListTracer: QuietTracer {
     let watchesSteps = true
 
     func step(_ step: TracedStep) {
-        if let slot = step.usedSlot { uses[step.address, default: []].insert(slot.bigEndian) }
-        if let address = step.usedAccount, !excluded.contains(address) { uses[address, default: []].formUnion([]) }
+        if let slot = step.usedSlot?.bigEndian {
+            guard add(step.address), uses[step.address]?.contains(slot) == false, budget.reserve(Self.entryBytes)
+            else { return }
+            uses[step.address]?.insert(slot)
+        } else if let address = step.usedAccount, !excluded.contains(address) {
+            add(address)
+        }
+    }
+
+    /// Returns whether the list has the address now.
+    @discardableResult
+    private func add(_ address: Address) -> Bool {
+        guard uses[address] == nil else { return true }
+        guard budget.reserve(Self.entryBytes) else { return false }
+        uses[address] = []
+        return true
     }
 }
 
-/// A tracer that needs only some of the events.
-package protocol QuietTracer: Tracer {}
+/// A tracer that runs for a client. It reserves what it allocates in its budget first, and implements only the events that it needs.
+package protocol BudgetedTracer: Tracer {
+    var budget: TraceBudget { get }
+}
 
-extension QuietTracer {
+extension BudgetedTracer {
     package func step(_ step: TracedStep) {}
     package func stepped(cost: UInt64, halt: Halt?) {}
     package func entered(_ frame: TracedFrame) {}

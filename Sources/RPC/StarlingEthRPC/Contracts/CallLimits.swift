@@ -5,19 +5,23 @@ package import StarlingJSONRPC
 /// How much a call may take of the node's own EVM.
 package struct CallLimits: Sendable {
     /// Maximum gas of a call; 0 for no limit.
-    let gasCap: UInt64
+    package let gasCap: UInt64
     /// Maximum time of a call; zero for no limit.
     package let time: Duration
+    /// Maximum size of a call's result in bytes.
+    package let maxResponseBytes: Int
     /// Whether nobody waits for the result any more.
     private let isAbandoned: @Sendable () -> Bool
     private let start = ContinuousClock.now
 
     init(_ options: RPCOptions, isAbandoned: @escaping @Sendable () -> Bool) {
         (gasCap, time, self.isAbandoned) = (options.gasCap, options.callTime, isAbandoned)
+        maxResponseBytes = options.maxResponseBytes
     }
 
     private init(_ limits: CallLimits, time: Duration) {
         (gasCap, self.time, isAbandoned) = (limits.gasCap, time, limits.isAbandoned)
+        maxResponseBytes = limits.maxResponseBytes
     }
 
     /// The same limits for a call that begins now, perhaps with a time of its own.
@@ -31,6 +35,26 @@ package struct CallLimits: Sendable {
 
     private var isLate: Bool { time > .zero && start.duration(to: .now) > time }
 
+    /// Whether `check` would throw.
+    var isOver: Bool { isAbandoned() || isLate }
+
+    /// Runs `body` with an executor whose system calls end at the deadline.
+    ///
+    /// - Parameter failure: converts the errors that the limits haven't caused.
+    package func runSystemCalls<Value>(
+        _ body: (EVMExecutor) throws(ExecutionError) -> Value, failure: (ExecutionError) -> RPCError
+    ) throws(RPCError) -> Value {
+        try check()
+        var executor: EVMExecutor = EVMExecutor()
+        executor.isSystemCallCancelled = { isOver }
+        do throws(ExecutionError) {
+            return try body(executor)
+        } catch {
+            try check()
+            throw failure(error)
+        }
+    }
+
     /// Throws if the time is over, or if nobody waits any more.
     package func check() throws(RPCError) {
         if isAbandoned() { throw .stopping }
@@ -39,16 +63,20 @@ package struct CallLimits: Sendable {
 
     /// Runs `body`, which ends when the function that it gets returns true.
     ///
-    /// - Parameter isEnough: another reason to end it.
-    package func run<Value>(
-        until isEnough: @escaping () -> Bool, _ body: (_ isOver: @escaping () -> Bool) throws(ExecutionError) -> Value
+    /// - Parameter budget: the tracer's. Exceeding it also ends the run with an error.
+    func run<Value>(
+        within budget: TraceBudget?, _ body: (_ isOver: @escaping () -> Bool) throws(ExecutionError) -> Value
     ) throws(CallFailure) -> Value {
         do throws(RPCError) { try check() } catch { throw .failed(error) }
-        do throws(ExecutionError) {
-            return try body { isAbandoned() || isLate || isEnough() }
-        } catch {
+        let result: Result<Value, ExecutionError> = Result { () throws(ExecutionError) in
+            try body { budget?.isExhausted == true || isOver }
+        }
+        do throws(RPCError) { try budget?.check() } catch { throw .failed(error) }
+        switch result {
+        case .success(let value): return value
+        case .failure(let failure):
             do throws(RPCError) { try check() } catch { throw .failed(error) }
-            throw CallFailure(error)
+            throw CallFailure(failure)
         }
     }
 }

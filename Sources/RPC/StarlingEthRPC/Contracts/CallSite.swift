@@ -1,6 +1,6 @@
 import Applications
 package import Chain
-package import EVM
+import EVM
 package import Execution
 package import Primitives
 package import StarlingJSONRPC
@@ -52,7 +52,7 @@ package struct CallSite {
             try block.apply(to: &context)
             blobBaseFee = block.blobBaseFee
         }
-        try accounts?.apply(to: &state, &precompiles, at: fork)
+        try accounts?.apply(to: &state, &precompiles, at: fork, within: limits)
     }
 
     /// What a call returns (eth_call).
@@ -70,11 +70,8 @@ package struct CallSite {
     /// Executes a call outside a block, and leaves the state as it is.
     ///
     /// If it pays nothing, contracts read that the block takes nothing, as in go-ethereum.
-    ///
-    /// - Parameter isEnough: says whether the run may end early; it is then a failure.
     package mutating func run(
-        _ call: CallRequest, gasLimit: UInt64, _ tracer: (any Tracer)? = nil,
-        until isEnough: @escaping () -> Bool = { false }
+        _ call: CallRequest, gasLimit: UInt64, _ tracer: (any BudgetedTracer)? = nil
     ) throws(CallFailure) -> TransactionResult {
         let prices = (context.baseFee, blobBaseFee)
         defer { (context.baseFee, blobBaseFee) = prices }
@@ -82,7 +79,7 @@ package struct CallSite {
         if call.blobHashes != nil, call.maxFeePerBlobGas?.isZero ?? true { blobBaseFee = .zero }
         let transaction = try checked(call, nonce: call.nonce ?? 0, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer) { return result }
-        return try execute(transaction, tracer, until: isEnough) { (site, options) throws(ExecutionError) in
+        return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
             options.isDryRun = true
             return try EVMExecutor().execute(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
@@ -91,7 +88,7 @@ package struct CallSite {
 
     /// Executes a call as the next transaction of a simulated block.
     package mutating func append(
-        _ call: CallRequest, nonce: UInt64, gasLimit: UInt64, _ tracer: any Tracer
+        _ call: CallRequest, nonce: UInt64, gasLimit: UInt64, _ tracer: any BudgetedTracer
     ) throws(CallFailure) -> TransactionResult {
         let transaction = try checked(call, nonce: nonce, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
@@ -104,10 +101,10 @@ package struct CallSite {
 
     /// Executes a transaction of the chain again.
     package mutating func replay(
-        _ transaction: RecoveredTransaction, _ tracer: (any Tracer)?, until isEnough: @escaping () -> Bool
+        _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?
     ) throws(CallFailure) -> TransactionResult {
         if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
-        return try execute(transaction, tracer, until: isEnough) { (site, options) throws(ExecutionError) in
+        return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
             try EVMExecutor().perform(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
         }
@@ -117,7 +114,7 @@ package struct CallSite {
     ///
     /// - Parameter isKept: whether the state gets the changes.
     private mutating func executeByApplication(
-        _ transaction: RecoveredTransaction, _ tracer: (any Tracer)?, isKept: Bool = false
+        _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?, isKept: Bool = false
     ) throws(CallFailure) -> TransactionResult? {
         guard let applications = chain.applications, applications.isForApplication(transaction.transaction) else {
             return nil
@@ -134,7 +131,7 @@ package struct CallSite {
     }
 
     private mutating func execute(
-        _ transaction: RecoveredTransaction, _ tracer: (any Tracer)?, until isEnough: @escaping () -> Bool = { false },
+        _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?,
         _ body: (inout CallSite, inout EVMExecutor.Options) throws(ExecutionError) -> TransactionResult
     ) throws(CallFailure) -> TransactionResult {
         var options = EVMExecutor.Options()
@@ -143,9 +140,9 @@ package struct CallSite {
         options.blobBaseFee = blobBaseFee
         options.blockHash = blockHash
         let limits = limits
-        return try limits.run(until: isEnough) { (isOver) throws(ExecutionError) in
+        return try limits.run(within: tracer?.budget) { (isOver) throws(ExecutionError) in
             options.isOver = isOver
-            try (tracer as? any ResultTracer)?.begin(transaction, on: &state, in: context)
+            try (tracer as? any ResultTracer)?.begin(transaction, on: &state, in: context, until: isOver)
             return try body(&self, &options)
         }
     }

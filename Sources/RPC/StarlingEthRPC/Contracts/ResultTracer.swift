@@ -2,22 +2,21 @@ import EVM
 package import Execution
 
 /// A tracer that makes a JSON value of a transaction.
-package protocol ResultTracer: QuietTracer {
-    /// The memory of what it has collected, in bytes, roughly.
-    var heldBytes: Int { get }
-
+package protocol ResultTracer: BudgetedTracer {
     /// Called before the transaction, with the state as it is then.
     func begin(
-        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        until isCancelled: () -> Bool
     ) throws(ExecutionError)
 
-    /// The text of the JSON value, after the transaction.
+    /// Returns the text of the JSON value. Call it once, after the transaction. The text is incomplete if it exhausts the budget.
     func text(of result: TransactionResult) -> [UInt8]
 }
 
 extension ResultTracer {
     package func begin(
-        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        until isCancelled: () -> Bool
     ) throws(ExecutionError) {}
 }
 

@@ -63,11 +63,12 @@ struct SimulatedBlock {
         site.context = BlockContext(draft, author: header.beneficiary, config: config)
         site.blobBaseFee = plan.overrides.blobBaseFee
         site.precompiles = [:]
-        try plan.accounts?.apply(to: &site.state, &site.precompiles, at: site.fork)
-        try system { (executor) throws(ExecutionError) in
+        try plan.accounts?.apply(to: &site.state, &site.precompiles, at: site.fork, within: site.limits)
+        try system(site.limits) { (executor) throws(ExecutionError) in
             try executor.begin(on: &site.state, in: site.context, config: config)
         }
-        var (logIndex, heldBytes) = (0, 0)
+        var logIndex: Int = 0
+        let budget: TraceBudget = TraceBudget(bytes: maxBytes)
         for call in plan.calls {
             try call.checkChain(config)
             let available = header.gasLimit - min(outcome.gasUsed, header.gasLimit)
@@ -78,7 +79,7 @@ struct SimulatedBlock {
             }
             let nonce = if let nonce = call.nonce { nonce } else { try site.account(call.sender).nonce }
             let gasLimit = min(wanted, gasLeft)
-            let tracer = TransferTracer(tracesTransfers: request.tracesTransfers, firstIndex: logIndex)
+            let tracer = TransferTracer(tracesTransfers: request.tracesTransfers, firstIndex: logIndex, budget: budget)
             let result: TransactionResult
             do throws(CallFailure) {
                 result = try site.append(call, nonce: nonce, gasLimit: gasLimit, tracer)
@@ -95,8 +96,7 @@ struct SimulatedBlock {
             calls.append(
                 Call(transaction: transaction, result: result, isCapped: gasLimit < wanted, logs: tracer.logs))
             outcome.add(transaction, try receipt(result, transaction, &site.state))
-            heldBytes += 2 * (result.output.count + transaction.size + tracer.logs.reduce(0) { $0 + $1.log.data.count })
-            guard heldBytes <= maxBytes else { throw .responseTooLarge }
+            guard budget.reserve(result.ending.responseBytes + 2 * transaction.size) else { throw .responseTooLarge }
         }
     }
 
@@ -113,15 +113,15 @@ struct SimulatedBlock {
     }
 
     private func system<Value>(
-        _ body: (EVMExecutor) throws(ExecutionError) -> Value
+        _ limits: CallLimits, _ body: (EVMExecutor) throws(ExecutionError) -> Value
     ) throws(RPCError) -> Value {
-        do throws(ExecutionError) { return try body(EVMExecutor()) } catch { throw .failed(error.description) }
+        try limits.runSystemCalls(body) { .failed($0.description) }
     }
 
     /// Ends the block, and computes its roots.
     mutating func finish(on site: inout CallSite) throws(RPCError) -> (block: Block, json: JSON) {
         let withdrawals = header.withdrawalsRoot.map { _ in plan.overrides.withdrawals ?? [] }
-        header.stateRoot = try system { (executor) throws(ExecutionError) in
+        header.stateRoot = try system(site.limits) { (executor) throws(ExecutionError) in
             try executor.end(
                 &outcome, withdrawals: withdrawals ?? [], on: &site.state, in: site.context, config: config)
             return try site.state.root()
@@ -161,6 +161,17 @@ struct SimulatedBlock {
             members.append("error", RPCError(code: -32015, message: why + cap).json)
         }
         return .object(members)
+    }
+}
+
+extension TransactionResult.Ending {
+    /// The size of the output in the response.
+    fileprivate var responseBytes: Int {
+        switch self {
+        case .returned(let output): 2 * output.count
+        case .reverted(let output): TraceBudget.size(ofRevert: output)
+        case .halted: 0
+        }
     }
 }
 

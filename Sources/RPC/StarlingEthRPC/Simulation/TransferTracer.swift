@@ -4,7 +4,7 @@ import Primitives
 
 /// The logs of a simulated transaction. If the client wants it, each transfer of ether is one, too, in the form of ERC-20 with the
 /// address of ERC-7528.
-final class TransferTracer: QuietTracer {
+final class TransferTracer: BudgetedTracer {
     private static let ether = Address(hex: "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee") ?? .zero
     /// Keccak-256 of `Transfer(address,address,uint256)`.
     private static let transfer =
@@ -13,13 +13,19 @@ final class TransferTracer: QuietTracer {
     /// With their index in the block.
     typealias Entry = (index: Int, log: Log)
 
+    let budget: TraceBudget
     private let tracesTransfers: Bool
     private(set) var logs: [Entry] = []
     /// For each open call, how many logs there were before it.
     private var starts: [Int] = []
     private(set) var nextIndex: Int
 
-    init(tracesTransfers: Bool, firstIndex: Int) { (self.tracesTransfers, nextIndex) = (tracesTransfers, firstIndex) }
+    init(tracesTransfers: Bool, firstIndex: Int, budget: TraceBudget) {
+        (self.tracesTransfers, nextIndex, self.budget) = (tracesTransfers, firstIndex, budget)
+    }
+
+    /// The size of a log in the response, with its block's and its transaction's fields.
+    private static func size(of log: Log) -> Int { 360 + 69 * log.topics.count + 2 * log.data.count }
 
     let watchesSteps = false
 
@@ -36,11 +42,13 @@ final class TransferTracer: QuietTracer {
 
     func left(_ outcome: Outcome, gasUsed: UInt64) {
         guard let start = starts.popLast(), outcome.ending != .returned else { return }
+        for entry in logs[start...] { budget.release(Self.size(of: entry.log)) }
         logs.removeSubrange(start...)
     }
 
     /// An index isn't used again if the call is undone, as in go-ethereum.
     func logged(_ log: Log) {
+        guard budget.reserve(Self.size(of: log)) else { return }
         logs.append((nextIndex, log))
         nextIndex += 1
     }

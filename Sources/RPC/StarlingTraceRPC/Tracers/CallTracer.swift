@@ -13,11 +13,28 @@ final class CallTracer: ResultTracer {
     }
 
     private struct Call {
+        /// Its `input` is no longer valid.
         let frame: TracedFrame
+        let input: [UInt8]
         var gasUsed: UInt64 = 0
         var outcome: Outcome?
-        var logs: [JSON] = []
+        var logs: [CallLog] = []
         var childCount = 0
+    }
+
+    private struct CallLog {
+        let log: Log
+        /// Its index in the block.
+        let index: Int
+        /// The number of subcalls before it.
+        let position: Int
+
+        var json: JSON {
+            [
+                "address": .data(log.address), "topics": .array(log.topics.map { .data($0) }), "data": .data(log.data),
+                "index": .quantity(index), "position": .quantity(position),
+            ]
+        }
     }
 
     private struct OpenCall {
@@ -33,44 +50,46 @@ final class CallTracer: ResultTracer {
     private var open: [OpenCall] = []
     private var logCount: Int
     private var gasLimit: UInt64 = 0
-    private(set) var heldBytes = 0
+    let budget: TraceBudget
 
     /// - Parameter logCount: the number of logs that the block has before the transaction.
-    init(_ options: Options, logCount: Int) { (self.options, self.logCount) = (options, logCount) }
+    init(_ options: Options, logCount: Int, budget: TraceBudget) {
+        (self.options, self.logCount, self.budget) = (options, logCount, budget)
+    }
 
     let watchesSteps = false
 
     func begin(
-        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+        _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        until isCancelled: () -> Bool
     ) throws(ExecutionError) {
         gasLimit = transaction.transaction.gasLimit
     }
 
     func entered(_ frame: TracedFrame) {
-        let isShown = frame.depth == 0 || !options.showsOnlyTopCall
+        let isShown = (frame.depth == 0 || !options.showsOnlyTopCall) && budget.reserve(256 + 2 * frame.input.count)
         if isShown, let parent = open.last?.index { calls[parent].childCount += 1 }
         open.append(OpenCall(index: isShown ? calls.count : nil, logCount: logCount))
         guard isShown else { return }
-        calls.append(Call(frame: frame))
-        heldBytes += 512 + 2 * frame.input.count
+        calls.append(Call(frame: frame, input: [UInt8](frame.input)))
     }
 
     func left(_ outcome: Outcome, gasUsed: UInt64) {
         guard let call = open.popLast() else { return }
         if outcome.ending != .returned { logCount = call.logCount }
         guard let index = call.index else { return }
+        let isReverted: Bool = outcome.ending == .reverted
+        guard budget.reserve(isReverted ? TraceBudget.size(ofRevert: outcome.output) : 2 * outcome.output.count) else {
+            return
+        }
         (calls[index].outcome, calls[index].gasUsed) = (outcome, gasUsed)
-        heldBytes += 2 * outcome.output.count
     }
 
     func logged(_ log: Log) {
         defer { logCount += 1 }
         guard options.showsLogs, let call = open.last?.index else { return }
-        calls[call].logs.append([
-            "address": .data(log.address), "topics": .array(log.topics.map { .data($0) }), "data": .data(log.data),
-            "index": .quantity(logCount), "position": .quantity(calls[call].childCount),
-        ])
-        heldBytes += 512 + 2 * log.data.count
+        guard budget.reserve(256 + 69 * log.topics.count + 2 * log.data.count) else { return }
+        calls[call].logs.append(CallLog(log: log, index: logCount, position: calls[call].childCount))
     }
 
     /// Without recursion, since calls are up to 1,024 deep.
@@ -107,7 +126,7 @@ final class CallTracer: ResultTracer {
             JSON.Member("gasUsed", .quantity(call.gasUsed)),
         ]
         if ending == .returned || !isCreation { members.append("to", .data(frame.to)) }
-        members.append("input", .data(frame.input))
+        members.append("input", .data(call.input))
         switch ending {
         case .returned:
             if !output.isEmpty { members.append("output", .data(output)) }
@@ -118,7 +137,7 @@ final class CallTracer: ResultTracer {
         case .halted(let halt): members.append("error", .string("\(halt)"))
         case nil: break
         }
-        if !hasFailed, !call.logs.isEmpty { members.append("logs", .array(call.logs)) }
+        if !hasFailed, !call.logs.isEmpty { members.append("logs", .array(call.logs.map(\.json))) }
         if frame.kind != .staticCall { members.append("value", .quantity(frame.value)) }
         members.append("type", .string(frame.kind.rawValue))
         return members

@@ -18,7 +18,8 @@ final class PrestateTracer: ResultTracer {
     private struct Entry {
         /// Nil if there is none.
         var stored: Account?
-        var code: [UInt8]
+        /// Shared with the EVM, and copied only for the result.
+        var code: ContractCode
         var slots: [UInt256: UInt256] = [:]
 
         var account: Account { stored ?? Account() }
@@ -40,28 +41,38 @@ final class PrestateTracer: ResultTracer {
     private var created: Set<Address> = []
     private var destroyed: Set<Address> = []
     private var journal: Journal?
-    private(set) var heldBytes = 0
+    let budget: TraceBudget
 
-    init(_ options: Options, _ fork: Fork) { (self.options, self.fork) = (options, fork) }
+    init(_ options: Options, _ fork: Fork, budget: TraceBudget) {
+        (self.options, self.fork, self.budget) = (options, fork, budget)
+    }
 
     let watchesSteps = true
 
     func begin(
-        _ recovered: RecoveredTransaction, on state: inout WorldState, in context: BlockContext
+        _ recovered: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+        until isCancelled: () -> Bool
     ) throws(ExecutionError) {
         let transaction = recovered.transaction
-        let recipient = transaction.to ?? Address(ofContractBy: recovered.sender, nonce: transaction.nonce)
+        // A call's own nonce isn't checked. The EVM derives the address from the account's.
+        let nonce: UInt64 = try state.account(recovered.sender)?.nonce ?? 0
+        let recipient = transaction.to ?? Address(ofContractBy: recovered.sender, nonce: nonce)
         if transaction.to == nil { created.insert(recipient) }
-        var addresses = [recovered.sender, recipient, context.author]
-        addresses += transaction.authorizations.compactMap { try? $0.authority() }
-        if let target = try state.code(of: recipient).delegationTarget { addresses.append(target) }
-        for address in addresses {
-            add(
-                Entry(stored: try state.account(address), code: try state.code(of: address)), at: address)
+        for address in [recovered.sender, recipient, context.author] { try add(address, from: &state) }
+        if fork >= .prague, let target = entries[recipient]?.code.delegation { try add(target, from: &state) }
+        for authorization in transaction.authorizations where !isCancelled() {
+            if let authority = try? authorization.authority() { try add(authority, from: &state) }
         }
     }
 
     func step(_ step: TracedStep) {
+        guard !budget.isExhausted else { return }
+        // The transaction's own authorizations may have delegated its recipient.
+        if journal == nil, let target = delegate(of: step.address, step.journal),
+            let entry = entry(of: target, step.journal)
+        {
+            add(entry, at: target)
+        }
         (journal, use) = (step.journal, Use())
         if let slot = step.usedSlot {
             if options.showsStorage, entries[step.address]?.slots[slot] == nil {
@@ -73,7 +84,8 @@ final class PrestateTracer: ResultTracer {
             if step.instruction == 0xff, fork < .cancun || created.contains(step.address) {
                 use.destroyed = step.address
             }
-            if step.instruction != 0xff, let target = entry(of: address, step.journal)?.code.delegationTarget {
+            // Only the four call instructions follow a delegation.
+            if (0xf1...0xfa).contains(step.instruction), let target = delegate(of: address, step.journal) {
                 note(target, step.journal)
             }
         }
@@ -83,17 +95,20 @@ final class PrestateTracer: ResultTracer {
         guard halt.map({ !$0.isBeforeExecution }) ?? true else { return }
         for (address, entry) in use.accounts { add(entry, at: address) }
         if let address = use.destroyed { destroyed.insert(address) }
-        if let slot = use.slot, entries[slot.account]?.slots.updateValue(slot.value, forKey: slot.key) == nil {
-            heldBytes += 160
-        }
+        if let slot = use.slot, budget.reserve(160) { entries[slot.account]?.slots[slot.key] = slot.value }
         use = Use()
     }
 
     func entered(_ frame: TracedFrame) {
-        guard frame.kind == .create || frame.kind == .create2, let journal else { return }
+        guard frame.kind == .create || frame.kind == .create2, !budget.isExhausted, let journal else { return }
         created.insert(frame.to)
         guard entries[frame.to] == nil else { return }
-        add(entry(of: frame.to, journal) ?? Entry(stored: nil, code: []), at: frame.to)
+        add(entry(of: frame.to, journal) ?? Entry(stored: nil, code: .empty), at: frame.to)
+    }
+
+    /// The account whose code runs for an address now (EIP-7702). The transaction may have changed it, so `entries` can't tell.
+    private func delegate(of address: Address, _ journal: Journal) -> Address? {
+        fork >= .prague ? (try? journal.code(of: address))?.delegation : nil
     }
 
     private func note(_ address: Address, _ journal: Journal) {
@@ -104,13 +119,20 @@ final class PrestateTracer: ResultTracer {
     /// Nil if the state can't be read; then the transaction ends with an error anyway.
     private func entry(of address: Address, _ journal: Journal) -> Entry? {
         if let entry = entries[address] { return entry }
-        return try? Entry(stored: journal.account(address), code: journal.code(of: address).bytes)
+        return try? Entry(stored: journal.account(address), code: journal.code(of: address))
     }
 
     private func add(_ entry: Entry, at address: Address) {
-        guard entries[address] == nil else { return }
+        guard entries[address] == nil, budget.reserve(512) else { return }
         entries[address] = entry
-        heldBytes += 512 + (options.showsCode ? 2 * entry.code.count : 0)
+    }
+
+    private func add(_ address: Address, from state: inout WorldState) throws(ExecutionError) {
+        guard entries[address] == nil else { return }
+        let account: Account? = try state.account(address)
+        add(
+            Entry(stored: account, code: ContractCode(try state.code(of: address), hash: account?.codeHash)),
+            at: address)
     }
 
     // MARK: The result
@@ -144,9 +166,11 @@ final class PrestateTracer: ResultTracer {
         return JSON.object([.init("post", Self.object(after)), .init("pre", Self.object(before))]).encoded
     }
 
-    private func members(_ account: Account, code: [UInt8], slots: [UInt256: UInt256]) -> [JSON.Member] {
+    private func members(_ account: Account, code: ContractCode, slots: [UInt256: UInt256]) -> [JSON.Member] {
         var members = [JSON.Member("balance", .quantity(account.balance))]
-        if options.showsCode, !code.isEmpty { members.append("code", .data(code)) }
+        if options.showsCode, code.count > 0, budget.reserve(2 * code.count) {
+            members.append("code", .data(code.bytes))
+        }
         if account.hasCode { members.append("codeHash", .data(account.codeHash)) }
         if account.nonce > 0 { members.append("nonce", .number("\(account.nonce)")) }
         return members + storage(slots)
@@ -158,8 +182,8 @@ final class PrestateTracer: ResultTracer {
         if let balance = change.balance, balance != entry.account.balance {
             members.append("balance", .quantity(balance))
         }
-        if let code = change.code, code != entry.code {
-            if options.showsCode { members.append("code", .data(code)) }
+        if let code = change.code, code != entry.code.bytes {
+            if options.showsCode, budget.reserve(2 * code.count) { members.append("code", .data(code)) }
             members.append("codeHash", .data(ContractCode(code).hash))
         }
         if let nonce = change.nonce, nonce != entry.account.nonce { members.append("nonce", .number("\(nonce)")) }
@@ -179,9 +203,4 @@ final class PrestateTracer: ResultTracer {
     private static func object(_ accounts: [Address: [JSON.Member]]) -> JSON {
         .object(accounts.sorted { $0.key < $1.key }.map { JSON.Member($0.key.description, .object($0.value)) })
     }
-}
-
-extension [UInt8] {
-    /// The contract whose code an account runs as its own (EIP-7702).
-    fileprivate var delegationTarget: Address? { isDelegation ? Address(self[3...]) : nil }
 }

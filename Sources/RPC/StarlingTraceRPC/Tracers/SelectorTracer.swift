@@ -9,11 +9,11 @@ import StarlingJSONRPC
 final class SelectorTracer: ResultTracer {
     private let fork: Fork
     private var counts: [String: Int] = [:]
+    let budget: TraceBudget
 
-    init(_ fork: Fork) { self.fork = fork }
+    init(_ fork: Fork, budget: TraceBudget) { (self.fork, self.budget) = (fork, budget) }
 
     let watchesSteps = false
-    var heldBytes: Int { 64 * counts.count }
 
     func entered(_ frame: TracedFrame) {
         switch frame.kind {
@@ -21,7 +21,9 @@ final class SelectorTracer: ResultTracer {
         case .call, .callCode, .delegateCall, .staticCall: break
         }
         guard frame.input.count >= 4, Precompile.at(frame.to, fork) == nil else { return }
-        counts["0x\(Hex.encode(frame.input[..<4]))-\(frame.input.count - 4)", default: 0] += 1
+        let key: String = "0x\(Hex.encode(frame.input[..<4]))-\(frame.input.count - 4)"
+        guard counts[key] != nil || budget.reserve(64) else { return }
+        counts[key, default: 0] += 1
     }
 
     func text(of result: TransactionResult) -> [UInt8] {

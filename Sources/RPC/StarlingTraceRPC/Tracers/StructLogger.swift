@@ -23,15 +23,24 @@ final class StructLogger: ResultTracer {
     private var isSkipping = false
     /// The slots that each contract has used until now.
     private var storage: [Address: [UInt256: UInt256]] = [:]
+    /// The upper bound that was reserved for the current entry, plus the size of the entries before it.
+    private var reservedEnd: Int = 0
+    let budget: TraceBudget
 
-    init(_ options: Options) { self.options = options }
+    /// The size of a 32-byte word in a JSON array: the digits, `0x`, the quotes and a comma.
+    private static let wordBytes: Int = 69
+
+    init(_ options: Options, budget: TraceBudget) { (self.options, self.budget) = (options, budget) }
 
     let watchesSteps = true
-    var heldBytes: Int { entries.count }
 
     func step(_ step: TracedStep) {
         (depth, isSkipping) = (step.depth, options.limit > 0 && entries.count > options.limit)
         guard !isSkipping else { return }
+        let size: Int = maxSize(of: step)
+        isSkipping = !budget.reserve(size)
+        guard !isSkipping else { return }
+        reservedEnd = entries.count + size
         if !entries.isEmpty { entries.append(UInt8(ascii: ",")) }
         entries += #"{"pc":\#(step.counter),"op":"\#(InstructionNames[step.instruction])","gas":\#(step.gas)"#.utf8
         rest.removeAll(keepingCapacity: true)
@@ -39,11 +48,17 @@ final class StructLogger: ResultTracer {
         if options.showsReturnData, !step.returnData.isEmpty {
             rest += #","returnData":"0x\#(Hex.encode(step.returnData))""#.utf8
         }
-        if options.showsMemory, !step.memory.isEmpty {
-            write("memory", stride(from: 0, to: step.memory.count, by: 32).lazy.map { Self.word(step.memory, at: $0) })
-        }
+        if options.showsMemory, !step.memory.isEmpty { write(memory: step.memory) }
         if options.showsStorage, let slot = step.usedSlot { write(slot, of: step) }
         if step.refund != 0 { rest += #","refund":\#(UInt64(bitPattern: step.refund))"#.utf8 }
+    }
+
+    /// An upper bound for the size of an instruction's entry.
+    private func maxSize(of step: TracedStep) -> Int {
+        var words: Int = options.showsStack ? step.stack.count : 0
+        if options.showsMemory { words += step.memory.count / 32 }
+        if options.showsStorage, step.usedSlot != nil { words += 2 * ((storage[step.address]?.count ?? 0) + 1) }
+        return 320 + Self.wordBytes * words + (options.showsReturnData ? 2 * step.returnData.count : 0)
     }
 
     func stepped(cost: UInt64, halt: Halt?) {
@@ -52,6 +67,7 @@ final class StructLogger: ResultTracer {
         if let halt, halt.isBeforeExecution { entries += #","error":"\#(halt)""#.utf8 }
         entries += rest
         entries.append(UInt8(ascii: "}"))
+        budget.release(reservedEnd - entries.count)
     }
 
     func text(of result: TransactionResult) -> [UInt8] {
@@ -61,12 +77,14 @@ final class StructLogger: ResultTracer {
             case .reverted(let output): (true, output)
             case .halted: (true, [])
             }
+        guard budget.reserve(2 * output.count) else { return [] }
         var text = Array(
             #"{"gas":\#(result.gasUsed),"failed":\#(hasFailed),"returnValue":"0x\#(Hex.encode(output))""#.utf8)
         text += #","structLogs":["#.utf8
-        text += entries
-        text += "]}".utf8
-        return text
+        // In place, because a copy would double the memory.
+        entries.insert(contentsOf: text, at: 0)
+        entries += "]}".utf8
+        return entries
     }
 
     private func write(_ name: String, _ values: some Sequence<String>) {
@@ -81,9 +99,10 @@ final class StructLogger: ResultTracer {
         rest.append(UInt8(ascii: "]"))
     }
 
-    private static func word(_ memory: UnsafeRawBufferPointer, at offset: Int) -> String {
-        let bytes = memory[offset..<min(offset + 32, memory.count)]
-        return "0x" + Hex.encode(bytes) + String(repeating: "0", count: 2 * (32 - bytes.count))
+    /// The EVM's memory is a whole number of words.
+    private func write(memory: UnsafeRawBufferPointer) {
+        let words: StrideTo<Int> = stride(from: 0, to: memory.count, by: 32)
+        write("memory", words.lazy.map { "0x" + Hex.encode(memory[$0..<$0 + 32]) })
     }
 
     /// All slots that the contract has used, with the one that the instruction reads or writes.
