@@ -101,8 +101,9 @@ private let referenceHead: String = """
 
     ### Blocks and history
 
-    - The node builds no pending block, so `pending` means `latest`. The exception is `eth_getTransactionCount`, where `pending` includes the
-      account's transactions in the pool.
+    - In `eth_call`, `eth_estimateGas`, `eth_createAccessList` and `debug_traceCall`, `pending` is the context of the next block, without
+      the pool's transactions. `starling dev` [includes them](../guides/dev-node.md#the-pending-block). In other methods, and with an
+      external executor, `pending` means `latest`, except that `eth_getTransactionCount` counts pooled transactions.
     - `safe` and `finalized` are set by the consensus. Until the consensus has set a tag, a request for that tag returns error -39001
       (`safe block not found`). Clique has no finality, so on a Clique chain these requests always fail.
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice

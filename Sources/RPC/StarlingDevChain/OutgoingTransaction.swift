@@ -65,10 +65,12 @@ struct OutgoingTransaction {
         let next: BlockOverrides? = await context.node.development?.nextBlock
         let fork: Fork = config.fork(after: head)
         let (validated, type): (CallRequest, TransactionType) = try request.validated(at: fork)
-        let filled: CallRequest = try validated.withFees(
+        var filled: CallRequest = try validated.withFees(
             of: type, baseFee: fork >= .london ? next?.baseFee ?? config.baseFee(after: head) : nil,
             blobBaseFee: BlobGas.price(of: head, config: config), tip: Self.defaultTip)
-        let gas: UInt64 = if let given = filled.gas { given } else { try await estimateGas(filled, in: next) }
+        let minGasPrice: UInt256 = await context.node.development?.minGasPrice ?? .zero
+        if request.gasPrice == nil { filled.gasPrice = filled.gasPrice.map { max($0, minGasPrice) } }
+        let gas: UInt64 = if let given = filled.gas { given } else { try await estimateGas(filled) }
         switch filled.fields(chainID: config.chainID, nonce: filled.nonce ?? max(mined, pooled), gasLimit: gas) {
         case .typed(let fields):
             guard let key else { return fields.unsigned(from: sender) }
@@ -80,10 +82,10 @@ struct OutgoingTransaction {
         }
     }
 
-    private func estimateGas(_ request: CallRequest, in next: BlockOverrides?) async throws(RPCError) -> UInt64 {
-        try await context.compute(request.to) { (chain, limits) throws(RPCError) in
-            var site: CallSite = try CallSite(at: .latest, chain, limits)
-            try site.apply(next, nil)
+    private func estimateGas(_ request: CallRequest) async throws(RPCError) -> UInt64 {
+        let block: CallBlock = try await context.blockForEstimate(nil)
+        return try await context.compute(request.to) { (chain, limits) throws(RPCError) in
+            let site: CallSite = try CallSite(in: block, for: request, chain, limits)
             var estimate: GasEstimate = GasEstimate(request, on: site)
             return try estimate.gasNeeded()
         }

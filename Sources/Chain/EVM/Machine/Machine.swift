@@ -4,8 +4,10 @@ package struct Machine {
     /// What all messages of the transaction have changed.
     package let journal: Journal
     package var tracer: (any Tracer)?
-    /// Asked from time to time whether the run shall end; it throws `cancelled` then.
+    /// Polled at each call, and after about 100,000 gas, also within precompiles. Once it returns true, the run throws `cancelled`.
     package var isOver: (() -> Bool)?
+    /// The run throws `cancelled` instead of computing a precompile that costs more. For callers that can't wait for the next poll.
+    package var maxPrecompileGas: UInt64 = .max
 
     package init(_ environment: Environment, _ journal: Journal) {
         self.environment = environment

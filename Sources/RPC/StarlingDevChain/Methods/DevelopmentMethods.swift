@@ -29,8 +29,7 @@ extension RPCArguments {
     /// An amount, which may also be a JSON number.
     func amount(_ index: Int) throws(RPCError) -> UInt256 {
         try value(index) { (value) throws(ArgumentError) in
-            if case .number(let text) = value, let number = UInt256(text) { return number }
-            return try value.bigQuantity()
+            try value.looseBigQuantity()
         }
     }
 }

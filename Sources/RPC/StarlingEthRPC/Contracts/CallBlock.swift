@@ -49,10 +49,10 @@ extension CallSite {
             let head: ChainHead = try chain.head()
             try self.init(after: head.header, chain, limits)
             let time: UInt64 = max(now, head.timestamp + min(max(1, period), .max - head.timestamp))
-            try begin(BlockOverrides(after: head, time: time, config: chain.config), by: EVMExecutor())
+            try begin(BlockOverrides(after: head, time: time, config: chain.config))
         case .pending(let pending, let executor):
             try self.init(after: pending.parent, chain, limits)
-            try begin(pending.fields, by: executor)
+            try begin(pending.fields)
             let replaced: UInt64 = call.nonce ?? .max
             try include(
                 pending.transactions.filter { $0.sender != call.sender || $0.transaction.nonce < replaced },
@@ -61,14 +61,13 @@ extension CallSite {
     }
 
     /// Enters the next block, and makes the system calls that precede its transactions.
-    private mutating func begin(_ fields: BlockOverrides, by executor: any BlockExecutor) throws(RPCError) {
+    private mutating func begin(_ fields: BlockOverrides) throws(RPCError) {
         try fields.apply(to: &context)
         let (context, config): (BlockContext, ChainConfig) = (context, config)
-        do throws(ExecutionError) {
-            try executor.begin(on: &state, in: context, config: config)
-        } catch {
-            throw .internalError("\(error)")
-        }
+        let limits: CallLimits = limits
+        try limits.runSystemCalls(
+            { (executor) throws(ExecutionError) in try executor.begin(on: &state, in: context, config: config) },
+            failure: { .internalError("\($0)") })
     }
 
     /// Executes the candidates that are valid and fit into the block.

@@ -1,7 +1,8 @@
 import Applications
 import Chain
 import Execution
-package import Primitives
+import Primitives
+import StarlingHTTP
 package import StarlingJSONRPC
 import Storage
 
@@ -40,7 +41,7 @@ extension RPCMethod {
             "eth_fillTransaction", ["transaction"],
             "Fills in a transaction's nonce, gas limit and fees, and returns it unsigned. `raw` is its encoding."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try arguments.call(0)
+            let call: CallRequest = try await context.decode { () throws(RPCError) in try arguments.call(0) }
             guard arguments[0]?["blobs"] ?? .null == .null else {
                 throw .invalidArgument(
                     0, "blobs: this node doesn't compute KZG proofs; pass blobVersionedHashes instead")
@@ -90,27 +91,28 @@ extension RPCMethod {
 }
 
 /// The paths of `eth_call`.
-package enum EthCall {
-    /// Whether `call` can answer a request. If so, nothing has to be awaited before it runs.
-    package static func isPlain(_ arguments: RPCArguments, _ context: RPCContext) -> Bool {
-        context.hasOwnEVM && arguments.selector != .pending && application(arguments, context) == nil
-    }
+private enum EthCall {
+    /// The maximum gas of a precompile on an event loop: enough for ECRECOVER, but not for a pairing.
+    private static let maxInlinePrecompileGas: UInt64 = 10_000
 
-    /// Parses and executes a call on a mined block with the built-in EVM. It blocks, so it must run on a worker thread.
-    package static func call(
-        _ arguments: RPCArguments, chain: ChainReader, limits: CallLimits
-    ) throws(RPCError) -> JSON {
-        let call: CallArguments = try CallArguments(arguments)
-        var site: CallSite = try call.site(in: .mined(call.selector), chain, limits)
-        return .data(try site.output(of: call.request))
-    }
-
-    fileprivate static func answer(_ arguments: RPCArguments, _ context: RPCContext) async throws(RPCError) -> JSON {
-        if isPlain(arguments, context) {
-            return try await context.compute(arguments.recipient) { (chain, limits) throws(RPCError) in
-                try call(arguments, chain: chain, limits: limits)
-            }
+    /// Returns a call on a mined block with the built-in EVM; nil for all others.
+    @Sendable static func blockingCall(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
+        let isLatest: Bool = arguments.isLatest(1)
+        guard context.hasOwnEVM, isLatest || arguments.selector != .pending, application(arguments, context) == nil
+        else { return nil }
+        let isShort: Bool = isLatest && arguments[2] == nil && arguments[3] == nil
+        return BlockingCall(.contract, contract: arguments.recipient ?? .zero, isShort: isShort) {
+            [chain = context.chain, options = context.options] (isOver) throws(RPCError) in
+            var limits: CallLimits = CallLimits(options, isAbandoned: isOver)
+            if ServerLoop.isCurrent { limits.maxPrecompileGas = maxInlinePrecompileGas }
+            let call: CallArguments = try CallArguments(arguments)
+            var site: CallSite = try call.site(in: .mined(call.selector), chain, limits)
+            return JSON.data(try site.output(of: call.request)).encoded
         }
+    }
+
+    /// Answers a call to an application, with an external executor, or in the pending block.
+    static func answer(_ arguments: RPCArguments, _ context: RPCContext) async throws(RPCError) -> JSON {
         if let name = application(arguments, context) {
             guard arguments[2] == nil, arguments[3] == nil else {
                 throw .failed("an application query doesn't support overrides")
@@ -140,7 +142,7 @@ package enum EthCall {
 
 // What must be known before a call goes to a worker thread. Invalid values are nil here: the worker reports them when it parses the call.
 extension RPCArguments {
-    package var recipient: Address? { try? self[0]?["to"]?.fixedBytes("common.Address") }
+    fileprivate var recipient: Address? { try? self[0]?["to"]?.fixedBytes("common.Address") }
 
     fileprivate var selector: BlockSelector? { self[1].flatMap { try? BlockSelector($0) } }
 }

@@ -4,7 +4,7 @@ package import Primitives
 package enum BlockSelector: Hashable, Sendable {
     case earliest
     case latest
-    /// The same as `latest`, because this node builds no block of pending transactions.
+    /// The next block in calls and estimates (`CallBlock`); otherwise the same as `latest`.
     case pending
     case safe
     case finalized

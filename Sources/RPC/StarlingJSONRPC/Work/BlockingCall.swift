@@ -41,10 +41,9 @@ extension RPCContext {
         guard call.isShort, workers.inlineBudget.isOpen(at: start), ServerLoop.isCurrent else { return nil }
         let deadline: ContinuousClock.Instant = start + InlineBudget.allowance
         let result: Result<[UInt8], RPCError> = Result { () throws(RPCError) in try call.body { .now > deadline } }
-        let end: ContinuousClock.Instant = .now
-        workers.inlineBudget.charge(from: start, to: end)
-        // An error after the deadline may be the interruption.
-        if case .failure(let error) = result, error.isPassing || end > deadline { return nil }
+        workers.inlineBudget.charge(from: start, to: .now)
+        // Any error but a contract's revert, which has data, may be due to the tighter limits on the loop.
+        if case .failure(let error) = result, error.data == nil { return nil }
         return result
     }
 
