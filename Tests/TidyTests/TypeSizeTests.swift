@@ -17,7 +17,6 @@ struct TypeSizeTests {
         "EthNode": (900, "says who gets what: the parts of a chain have types of their own"),
         "GenesisFile": (650, "a reader for each field"),
         "Interpreter": (1000, "each instruction reads and changes the one frame that runs"),
-        "JSON": (1000, "a form for each kind of value that Ethereum's JSON-RPC has"),
         "MerkleTrie": (850, "reading, changing and hashing of one data structure"),
         "NodeCore": (1075, "the kernel: each input and each host's effect ends in it"),
         "NodeDiscovery": (575, "one way in for both versions of discovery, DNS and the local network"),

@@ -74,6 +74,14 @@ struct DevCommand: AsyncParsableCommand {
     var codeSizeLimit: Int?
 
     @Option(
+        name: .customLong("client-version"),
+        help: ArgumentHelp(
+            "Result of web3_clientVersion. Hardhat's network helpers need one that starts with anvil or hardhat. "
+                + "Default: Starling's name and version.",
+            valueName: "text"))
+    var clientVersion: String?
+
+    @Option(
         help: ArgumentHelp(
             "Data directory. Default: none; the chain is kept in memory and lost on exit.", valueName: "directory"),
         completion: .directory)

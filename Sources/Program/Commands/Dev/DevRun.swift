@@ -48,6 +48,7 @@ struct DevRun {
             let chain = try await DevelopmentChain(service) { OutputDescriptor.standardOutput.writeLine($0) }
             var node: RunningNode = try await RunningNode(service, developing: chain)
             node.profile.enableDevelopment(of: genesis, accounts: setup.listedKeys)
+            if let version = command.clientVersion { node.profile.clientID = version }
             let server = RPCServer(access: node, host: command.host, port: Int(command.port), options: options)
             let port = try await server.start()
             let blockTime = command.blockTime

@@ -207,13 +207,14 @@ package final class Subscriptions: SubscriptionSource {
         return try await threads.run(for: Caller()) { (_) throws(RPCError) in
             var texts: [[UInt8]] = []
             for hash in mined {
-                guard let (block, index) = try chain.transaction(hash) else { continue }
-                texts.append(JSON.transaction(block.transactions[index], in: nil, config: chain.config).encoded)
+                guard let found: MinedTransaction = try chain.minedTransaction(hash) else { continue }
+                let sender: Address? = chain.sender(of: found)
+                texts.append(JSONWriter.text { $0.transaction(found.transaction, in: nil, sender: sender) })
+            }
+            for pooled in transactions {
+                texts.append(JSONWriter.text { $0.transaction(pooled.transaction, in: nil, sender: pooled.sender) })
             }
             return texts
-                + transactions.map {
-                    JSON.transaction($0.transaction, in: nil, sender: $0.sender, config: chain.config).encoded
-                }
         }
     }
 }
