@@ -81,7 +81,9 @@ struct WorkerTests {
             for method in RPCMethod.all where method.name != "eth_sendRawTransaction" {
                 let values = method.parameters.compactMap { parameters[$0] }
                 _ = try await client.answer(method.name, values.joined(separator: ","))
-                #expect(store.takeInlineReads() == 0 || method.name == "eth_blockNumber", "\(method.name)")
+                #expect(
+                    store.takeInlineReads() == 0
+                        || ["eth_blockNumber", "eth_getTransactionReceipt"].contains(method.name), "\(method.name)")
             }
         }
         #expect(store.counts.reads > 50)

@@ -204,7 +204,7 @@ private let referenceHead: String = """
 
     ## Limits
 
-    The node sorts calls into four kinds: point reads of the latest state, other light reads, heavy reads (long searches and large
+    The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
     results) and EVM calls. Each kind has its own threads, so one kind never delays another, and no call delays metrics or health checks.
 
     Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls and heavy

@@ -57,14 +57,14 @@ struct ThreadUseTests {
         #expect(result == .bool(false))
     }
 
-    @Test("a call that overruns on the event loop sends the next ones to the workers for 20 times as long")
+    @Test("overruns on the event loop beyond the burst send the next calls to the workers")
     func inlineBudget() {
         let budget = InlineBudget()
         let start = ContinuousClock.now
-        budget.charge(from: start, to: start + InlineBudget.allowance)
+        for _ in 0..<100 { budget.charge(from: start, to: start + InlineBudget.allowance) }
         #expect(budget.isOpen(at: start + InlineBudget.allowance))
         budget.charge(from: start, to: start + .milliseconds(10))
-        #expect(!budget.isOpen(at: start + .milliseconds(209)) && budget.isOpen(at: start + .milliseconds(210)))
+        #expect(!budget.isOpen(at: start + .milliseconds(69)) && budget.isOpen(at: start + .milliseconds(70)))
     }
 
     @Test("the head and its state are served while all threads for other reads are blocked")

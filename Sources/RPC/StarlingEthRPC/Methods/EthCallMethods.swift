@@ -102,7 +102,7 @@ private enum EthCall {
         else { return nil }
         let isShort: Bool = isLatest && arguments[2] == nil && arguments[3] == nil
         return BlockingCall(.contract, contract: arguments.recipient ?? .zero, isShort: isShort) {
-            [chain = context.chain, options = context.options] (isOver) throws(RPCError) in
+            [options = context.options] (chain, isOver) throws(RPCError) in
             var limits: CallLimits = CallLimits(options, isAbandoned: isOver)
             if ServerLoop.isCurrent { limits.maxPrecompileGas = maxInlinePrecompileGas }
             let call: CallArguments = try CallArguments(arguments)

@@ -63,7 +63,7 @@ extension RPCMethod {
 
     @Sendable private static func minedNonce(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
         guard (try? arguments.block(1)) != .pending else { return nil }
-        return BlockingCall(arguments.isLatest(1) ? .point : .lookup) { [chain = context.chain] (_) throws(RPCError) in
+        return BlockingCall(arguments.isLatest(1) ? .point : .lookup) { (chain, _) throws(RPCError) in
             JSON.quantity(try chain.account(try arguments.address(0), at: try arguments.block(1)).nonce).encoded
         }
     }

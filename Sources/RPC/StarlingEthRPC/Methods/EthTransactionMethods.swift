@@ -36,7 +36,7 @@ extension RPCMethod {
             "eth_getTransactionReceipt", ["hash"], "Returns a transaction's receipt, or null if it isn't mined.",
             readText: { (chain, arguments) throws(RPCError) in
                 try chain.receiptText(try arguments.hash(0)) ?? JSON.null.encoded
-            }, work: .lookup),
+            }, work: .point),
         encoded("eth_getRawTransactionByHash"),
         RPCMethod(
             "eth_getRawTransactionByBlockNumberAndIndex", ["block", "index"],

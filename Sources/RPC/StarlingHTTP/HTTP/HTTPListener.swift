@@ -39,14 +39,25 @@ package struct HTTPListener: Sendable {
                 }
             }
             .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.writeSpin, value: 0)
+            .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
+                limitUnsentBytes(of: channel)
+                return channel.eventLoop.makeCompletedFuture {
                     let watch = RequestWatch(channel, limits: limits.progress, in: connections)
                     try channel.pipeline.syncOperations.add(watch, HTTPConnection(channel, service, logger))
                 }
             }
             .bind(host: host, port: port).get()
         return HTTPListener(channel: channel, connections: connections)
+    }
+
+    /// Makes each write of a large response short, so that the loop serves other connections in between.
+    private static func limitUnsentBytes(of channel: any Channel) {
+        #if os(Linux)
+            let notSentLowWaterMark: NIOBSDSocket.Option = NIOBSDSocket.Option(rawValue: 25)
+            try? channel.syncOptions?.setOption(.tcpOption(notSentLowWaterMark), value: 128 << 10)
+        #endif
     }
 
     /// Returns the URL of a server.

@@ -98,7 +98,7 @@ package final class Dispatcher: Sendable {
         }
         var count: Int = 0
         while count < reads.count, capacity(of: response) >= 0, !Task.isCancelled {
-            for result in await context.run(reads[count...], capacity: capacity(of: response)) {
+            for result in await context.run(reads[count...], capacity: capacity(of: response), isLong: count > 0) {
                 guard capacity(of: response) >= 0 else { break }
                 add(result, of: labels[count].name, id: labels[count].id, to: &response)
                 count += 1

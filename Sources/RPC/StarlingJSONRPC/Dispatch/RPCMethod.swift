@@ -71,7 +71,9 @@ public struct RPCMethod: Sendable {
         _ name: String, _ parameters: [String] = [], _ summary: String, work: Work = .lookup,
         read: @escaping @Sendable (ChainReader, RPCArguments) throws(RPCError) -> JSON
     ) {
-        self.init(name, parameters, summary, changesNode: false, .read(work) { (chain, arguments) throws(RPCError) in try read(chain, arguments).encoded })
+        self.init(
+            name, parameters, summary, changesNode: false,
+            .read(work) { (chain, arguments) throws(RPCError) in try read(chain, arguments).encoded })
     }
 
     /// `work` comes last so that a trailing closure never selects this initializer: `[]` is both a `JSON` and a `[UInt8]`.
@@ -107,7 +109,7 @@ public struct RPCMethod: Sendable {
     func blockingCall(_ arguments: RPCArguments, _ context: RPCContext) -> BlockingCall? {
         switch body {
         case .read(let work, let body):
-            BlockingCall(self.work(work, for: arguments)) { [chain = context.chain] (_) throws(RPCError) in
+            BlockingCall(self.work(work, for: arguments)) { (chain, _) throws(RPCError) in
                 try body(chain, arguments)
             }
         case .readOrAsk(let read, _): read(context, arguments)

@@ -5,7 +5,7 @@ import KeyValue
 package import Primitives
 package import Storage
 
-/// Reads the chain on disk for the methods. Each call may block, so all belong on a worker thread.
+/// Reads the chain on disk for the methods. Each call may block: see `BlockingCall`.
 package struct ChainReader: Sendable {
     package let store: ChainStore
     package let config: ChainConfig
@@ -17,6 +17,8 @@ package struct ChainReader: Sendable {
     package var applications: ApplicationExecutor?
     /// Copies of the reader share it, so there is one for each server.
     let recentBlocks: BlockCache = BlockCache()
+    /// The head's state, if `latest` is fixed at it.
+    var pinnedHead: StateReader?
 
     private static let noChain: RPCError = .internalError("the database holds no chain")
 
@@ -29,8 +31,19 @@ package struct ChainReader: Sendable {
         }
     }
 
+    /// Returns a reader for which `latest` stays the current head, which saves two of the three lookups of a state read. It holds a
+    /// snapshot of the database, so release it soon.
+    func pinningHead() -> ChainReader {
+        var reader: ChainReader = self
+        if let hash: Hash32 = try? store.headHash() { reader.pinnedHead = try? store.state(after: hash) }
+        return reader
+    }
+
     package func head() throws(RPCError) -> ChainHead {
-        guard let head = try load({ () throws(StorageError) in try store.head() }) else { throw Self.noChain }
+        let head: ChainHead? = try load { () throws(StorageError) in
+            if let pinnedHead { try store.head(pinnedHead.block.hash) } else { try store.head() }
+        }
+        guard let head else { throw Self.noChain }
         return head
     }
 
@@ -40,6 +53,7 @@ package struct ChainReader: Sendable {
     package func hash(_ selector: BlockSelector) throws(RPCError) -> Hash32? {
         switch selector {
         case .latest, .pending:
+            if let pinnedHead { return pinnedHead.block.hash }
             guard let hash: Hash32 = try load({ () throws(StorageError) in try store.headHash() }) else {
                 throw Self.noChain
             }
@@ -127,6 +141,7 @@ package struct ChainReader: Sendable {
 
     /// Most requests are for the latest state. They need the head's header only for an error message.
     private func state(of selector: BlockSelector) throws(RPCError) -> WorldState {
+        if case .latest = selector, let pinnedHead { return WorldState(pinnedHead) }
         if case .latest = selector, let hash: Hash32 = try hash(selector),
             let state: WorldState = try? WorldState(after: hash, in: store)
         {

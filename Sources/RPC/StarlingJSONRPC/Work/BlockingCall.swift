@@ -5,7 +5,8 @@ import Synchronization
 /// A call that computes its whole result on one worker thread, and changes nothing, so it can be repeated.
 package struct BlockingCall: Sendable {
     /// Returns the text of the result. `isOver` reports whether the caller has stopped waiting.
-    package typealias Body = @Sendable (_ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> [UInt8]
+    package typealias Body =
+        @Sendable (ChainReader, _ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> [UInt8]
 
     let work: Work
     /// The contract that is called; nil for other work.
@@ -31,7 +32,10 @@ extension RPCContext {
     func run(_ call: BlockingCall) async throws(RPCError) -> [UInt8] {
         if let result = runInline(call) { return try result.get() }
         return try await withState { () async throws(RPCError) in
-            try await workers[call.work].run(for: caller, contract: call.contract, call.body)
+            try await workers[call.work].run(for: caller, contract: call.contract) {
+                [chain] (isOver) throws(RPCError) in
+                try call.body(chain, isOver)
+            }
         }
     }
 
@@ -40,7 +44,8 @@ extension RPCContext {
         let start: ContinuousClock.Instant = .now
         guard call.isShort, workers.inlineBudget.isOpen(at: start), ServerLoop.isCurrent else { return nil }
         let deadline: ContinuousClock.Instant = start + InlineBudget.allowance
-        let result: Result<[UInt8], RPCError> = Result { () throws(RPCError) in try call.body { .now > deadline } }
+        let result: Result<[UInt8], RPCError> = Result { () throws(RPCError) in try call.body(chain) { .now > deadline }
+        }
         workers.inlineBudget.charge(from: start, to: .now)
         // Any error but a contract's revert, which has data, may be due to the tighter limits on the loop.
         if case .failure(let error) = result, error.data == nil { return nil }
@@ -49,18 +54,21 @@ extension RPCContext {
 
     /// Runs calls of the same `batchWork` in order on one thread, until the turn is over or the results exceed `capacity` bytes.
     ///
+    /// - Parameter isLong: whether the batch has had a turn already. Its lookups then count as a scan, with a lower priority.
     /// - Returns: the results of the first calls; at least one.
-    func run(_ calls: ArraySlice<BlockingCall>, capacity: Int) async -> [TimedResult] {
+    func run(_ calls: ArraySlice<BlockingCall>, capacity: Int, isLong: Bool) async -> [TimedResult] {
         guard let first = calls.first else { return [] }
         let (done, start): (TimedResults, ContinuousClock.Instant) = (TimedResults(), .now)
+        let work: Work = isLong && first.batchWork == .lookup ? .scan : first.batchWork
         var refusal: RPCError?
         do throws(RPCError) {
-            try await workers[first.batchWork].run(for: caller, contract: first.contract) { isOver in
+            try await workers[work].run(for: caller, contract: first.contract) { [chain] isOver in
+                let chain: ChainReader = chain.pinningHead()
                 let end: ContinuousClock.Instant = .now + Self.batchTurn
                 var (capacity, last): (Int, ContinuousClock.Instant) = (capacity, start)
                 for call in calls {
                     let result: TimedResult = TimedResult(
-                        Result { () throws(RPCError) in try call.body(isOver) }, since: last)
+                        Result { () throws(RPCError) in try call.body(chain, isOver) }, since: last)
                     // The state of a new block is on its way, and the calls after this one must not overtake it.
                     if case .failure(let error) = result.result, error.isPassing { return }
                     done.all.withLock { $0.append(result) }

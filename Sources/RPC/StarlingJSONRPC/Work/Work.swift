@@ -1,6 +1,6 @@
 /// What a call needs, by how long it may take. Each kind of work has threads of its own, so that no kind waits for another.
 package enum Work: Sendable {
-    /// One record of the head or its state, which takes microseconds.
+    /// A receipt, or one record of the head or its state, which takes microseconds.
     case point
     /// A few records of the chain.
     case lookup
