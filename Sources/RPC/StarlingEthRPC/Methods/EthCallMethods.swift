@@ -10,7 +10,7 @@ extension RPCMethod {
             "eth_call", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
             "Executes a call on top of a block, with optional overrides, and returns its output."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try CallArguments(arguments)
+            let call = try await CallArguments(arguments, context)
             if let answer = try await call.query(context) { return .data(answer) }
             guard context.hasOwnEVM else {
                 return .data(try await call.dryRun(context) { (run) throws(RPCError) in try run.output() })
@@ -24,7 +24,7 @@ extension RPCMethod {
             "eth_estimateGas", ["transaction", "block?", "stateOverrides?", "blockOverrides?"],
             "Estimates the gas limit that a transaction needs. Exact for transfers, and up to 1.5% too high for contracts."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try await CallArguments(arguments).inNextBlock(context)
+            let call = try await CallArguments(arguments, context).inNextBlock(context)
             guard context.hasOwnEVM else {
                 return .quantity(try await call.dryRun(context) { (run) throws(RPCError) in try run.gasNeeded() })
             }
@@ -38,7 +38,7 @@ extension RPCMethod {
             "eth_createAccessList", ["transaction", "block?", "stateOverrides?"],
             "Returns the EIP-2930 access list of a call, and the gas that the call uses with that list."
         ) { (context, arguments) async throws(RPCError) in
-            try await CallArguments(arguments).run(context) { (site, request) throws(RPCError) in
+            try await CallArguments(arguments, context).run(context) { (site, request) throws(RPCError) in
                 var search = try AccessListSearch(request, on: site)
                 return try search.json()
             }
@@ -47,7 +47,7 @@ extension RPCMethod {
             "eth_fillTransaction", ["transaction"],
             "Fills in a transaction's nonce, gas limit and fees, and returns it unsigned. `raw` is its encoding."
         ) { (context, arguments) async throws(RPCError) in
-            let call = try arguments.call(0)
+            let call = try await context.decode { () throws(RPCError) in try arguments.call(0) }
             guard arguments[0]?["blobs"] ?? .null == .null else {
                 throw .invalidArgument(
                     0, "blobs: this node doesn't compute KZG proofs; pass blobVersionedHashes instead")
@@ -73,7 +73,9 @@ extension RPCMethod {
             "Simulates blocks of calls (`blockStateCalls`), each with `blockOverrides` and `stateOverrides`. "
                 + "Supports `traceTransfers`, `validation` and `returnFullTransactions`.",
             .write { (context, arguments) async throws(RPCError) in
-                let request = try arguments.value(0) { (value) throws(ArgumentError) in try SimulationRequest(value) }
+                let request = try await context.decode { () throws(RPCError) in
+                    try arguments.value(0) { (value) throws(ArgumentError) in try SimulationRequest(value) }
+                }
                 let (selector, maxBytes) = (try arguments.block(1), context.options.maxResponseBytes)
                 return try await context.compute { (chain, limits) throws(RPCError) in
                     let site = try CallSite(at: selector, chain, limits)
@@ -91,7 +93,11 @@ private struct CallArguments {
     let accounts: StateOverrides?
     var block: BlockOverrides?
 
-    init(_ arguments: RPCArguments) throws(RPCError) {
+    init(_ arguments: RPCArguments, _ context: RPCContext) async throws(RPCError) {
+        self = try await context.decode { () throws(RPCError) in try CallArguments(arguments) }
+    }
+
+    private init(_ arguments: RPCArguments) throws(RPCError) {
         request = try arguments.call(0)
         selector = try arguments.block(1)
         accounts = try arguments.optional(2) { (value) throws(ArgumentError) in try StateOverrides(value) }
