@@ -17,17 +17,26 @@ struct TypedData {
     private let message: JSON
     /// The hashes of the types that have come up (`encodeType`): an array may have many elements of one.
     private var typeHashes: [String: Hash32] = [:]
+    /// The bytes that may still be encoded. Small input can describe much work, such as many types that each refer to all others.
+    private var remainingBytes: Int = 32 << 20
 
     init(_ json: JSON) throws(ArgumentError) {
         let object = try ObjectReader(json, "an object with types, primaryType, domain and message")
         var types: [String: [Member]] = [:]
-        let listed = try object.member("types") { (value) throws(ArgumentError) in value }
-        for name in try ObjectReader(listed, "an object with the members of each type").names {
-            types[name] = try (listed[name] ?? .null).list { (entry) throws(ArgumentError) in
+        let listed = try ObjectReader(
+            try object.member("types") { (value) throws(ArgumentError) in value },
+            "an object with the members of each type")
+        for name in listed.names {
+            let members: [Member] = try (listed[name] ?? .null).list { (entry) throws(ArgumentError) in
                 let member = try ObjectReader(entry, "a member with name and type")
                 let text = { (value: JSON) throws(ArgumentError) in try value.text() }
                 return Member(name: try member.member("name", text), type: try member.member("type", text))
             }
+            // A repeated member's value would be hashed again, at each level of nesting.
+            guard Set(members.map(\.name)).count == members.count else {
+                throw ArgumentError("type \(name) has two members with the same name")
+            }
+            types[name] = members
         }
         self.types = types
         primaryType = try object.member("primaryType") { (value) throws(ArgumentError) in try value.text() }
@@ -45,17 +54,31 @@ struct TypedData {
     /// `hashStruct`.
     private mutating func hash(of value: JSON, as type: String) throws(ArgumentError) -> Hash32 {
         guard let members = types[type] else { throw ArgumentError("unknown type \(type)") }
-        let typeHash = typeHashes[type] ?? Keccak256.hash(description(of: type).utf8)
-        typeHashes[type] = typeHash
-        var bytes = typeHash.bytes
+        var bytes: [UInt8] = try typeHash(of: type).bytes
+        let fields: ObjectReader? = try? ObjectReader(value, "an object")
         for member in members {
+            try charge(member.name.utf8.count)
             do throws(ArgumentError) {
-                bytes += try encoded(value[member.name] ?? .null, as: member.type)
+                bytes += try encoded(fields?[member.name] ?? .null, as: member.type)
             } catch {
                 throw ArgumentError("\(type).\(member.name): \(error.description)")
             }
         }
         return Keccak256.hash(bytes)
+    }
+
+    private mutating func typeHash(of type: String) throws(ArgumentError) -> Hash32 {
+        if let hash = typeHashes[type] { return hash }
+        let text: String = description(of: type)
+        try charge(text.utf8.count)
+        let hash: Hash32 = Keccak256.hash(text.utf8)
+        typeHashes[type] = hash
+        return hash
+    }
+
+    private mutating func charge(_ bytes: Int) throws(ArgumentError) {
+        remainingBytes -= bytes
+        guard remainingBytes >= 0 else { throw ArgumentError("the encoded types and values exceed 32 MiB") }
     }
 
     /// `encodeType`: the type, then those that it refers to by their names.
@@ -74,6 +97,7 @@ struct TypedData {
 
     /// The 32 bytes of a member (`encodeData`).
     private mutating func encoded(_ value: JSON, as type: String) throws(ArgumentError) -> [UInt8] {
+        try charge(32 + type.utf8.count)
         if type.hasSuffix("]"), let bracket = type.lastIndex(of: "[") {
             guard case .array(let elements) = value else { throw .wrongKind("an array") }
             let count = type[type.index(after: bracket)...].dropLast()

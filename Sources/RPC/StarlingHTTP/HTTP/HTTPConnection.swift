@@ -77,6 +77,10 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     private func begin(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
         (version, method) = (head.version, head.method)
+        guard head.hasFewNonASCIIBytes else {
+            isLast = true
+            return write(HTTPResponse(.badRequest, text: "the headers have more than 1024 non-ASCII bytes\n"), context)
+        }
         // After a request for another protocol the decoder reads no more.
         if !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "Upgrade") { isLast = true }
         switch service.plan(HTTPRequest(head, from: client, to: context.localAddress)) {
@@ -202,6 +206,15 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 extension HTTPConnection: Sendable {}
 
 extension HTTPRequestHead {
+    /// Swift needs quadratic time to compare a string with a long run of combining marks. Cookies are never compared.
+    fileprivate var hasFewNonASCIIBytes: Bool {
+        var count: Int = 0
+        for (name, value) in headers where value.utf8.count != value.utf16.count && name.lowercased() != "cookie" {
+            count += value.utf8.count { $0 >= 0x80 }
+        }
+        return count <= 1024
+    }
+
     /// Whether the client waits for an interim response before it sends the body (RFC 9110, section 10.1.1).
     fileprivate var expectsContinue: Bool {
         version == .http1_1 && headers["Expect"].contains { $0.lowercased() == "100-continue" }
