@@ -397,7 +397,7 @@ let allTests = [
     fixtures("TestVectors", "JSONText"),
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
-    fixtures("FuzzTargets", "Sidecar EthNode"),
+    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP NIOEmbedded"),
     tests("ApplicationsTests", "Applications"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
     tests("ChainTests", "SansIO Trie TestVectors"),

@@ -53,6 +53,12 @@ public struct FuzzTarget: Sendable {
             run: fuzzPrecompile),
         FuzzTarget(
             "curves", "group laws, pairings and KZG openings", maxBytes: 160, seeds: Seeds.curves, run: fuzzCurves),
+        FuzzTarget("json", "JSON and JSON5 text", maxBytes: 4096, seeds: Seeds.json, run: fuzzJSON),
+        FuzzTarget(
+            "ipc", "JSON values on the IPC socket", maxBytes: 4096, seeds: Seeds.jsonSequence, run: fuzzJSONSequence),
+        FuzzTarget("http", "pipelined HTTP requests", maxBytes: 4096, seeds: Seeds.http, run: fuzzHTTP),
+        FuzzTarget(
+            "websocket", "WebSocket frames and messages", maxBytes: 4096, seeds: Seeds.webSocket, run: fuzzWebSocket),
         FuzzTarget("node", "a whole node and all its inputs", maxBytes: 2048, seeds: Seeds.node, run: fuzzNode),
     ]
 }

@@ -24,7 +24,7 @@ package final class OpenConnections: Sendable {
     private let onFull: @Sendable () -> Void
 
     /// - Parameter onFull: called when a connection is closed for a new one, every five minutes at most.
-    init(maxConnections: Int, maxHeldBytes: Int, onFull: @escaping @Sendable () -> Void) {
+    package init(maxConnections: Int, maxHeldBytes: Int, onFull: @escaping @Sendable () -> Void) {
         self.onFull = onFull
         state = Mutex(State(crowd: ConnectionCrowd(maxConnections: maxConnections, maxHeldBytes: maxHeldBytes)))
     }

@@ -1,5 +1,5 @@
 package import Logging
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 import NIOPosix
 import StarlingRuntime
@@ -41,12 +41,20 @@ package struct HTTPListener: Sendable {
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    let watch = RequestWatch(channel, limits: limits.progress, in: connections)
-                    try channel.pipeline.syncOperations.add(watch, HTTPConnection(channel, service, logger))
+                    try addHandlers(to: channel, service, limits, connections, logger)
                 }
             }
             .bind(host: host, port: port).get()
         return HTTPListener(channel: channel, connections: connections)
+    }
+
+    /// Builds the pipeline of an accepted connection. Call it on the channel's event loop.
+    package static func addHandlers(
+        to channel: any Channel, _ service: HTTPService, _ limits: Limits, _ connections: OpenConnections,
+        _ logger: Logger
+    ) throws {
+        let watch: RequestWatch = RequestWatch(channel, limits: limits.progress, in: connections)
+        try channel.pipeline.syncOperations.add(watch, HTTPConnection(channel, service, logger))
     }
 
     /// Returns the URL of a server.

@@ -1,7 +1,7 @@
 /// Finds the ends of JSON values that arrive one after another, in pieces of any size, as clients of a Unix socket send them. It
 /// only looks at brackets and strings; whoever reads a value finds out whether it is valid.
-struct JSONSequence {
-    enum Fault: Error {
+package struct JSONSequence {
+    package enum Fault: Error {
         /// A value must be an object or an array. What comes after this can't be told apart.
         case noValue
         case tooLarge
@@ -15,19 +15,19 @@ struct JSONSequence {
     private var isInString = false
     private var isEscaped = false
 
-    init(maxBytes: Int) { self.maxBytes = maxBytes }
+    package init(maxBytes: Int) { self.maxBytes = maxBytes }
 
     /// The size of what isn't complete, in bytes.
-    var heldBytes: Int { bytes.count - start }
+    package var heldBytes: Int { bytes.count - start }
 
-    mutating func append(_ more: some Sequence<UInt8>) {
+    package mutating func append(_ more: some Sequence<UInt8>) {
         bytes.removeFirst(start)
         (start, offset) = (0, offset - start)
         bytes.append(contentsOf: more)
     }
 
     /// - Returns: the text of the next value; nil if it isn't complete.
-    mutating func next() throws(Fault) -> [UInt8]? {
+    package mutating func next() throws(Fault) -> [UInt8]? {
         while offset < bytes.count {
             let byte = bytes[offset]
             offset += 1

@@ -1,9 +1,9 @@
-import NIOCore
-import NIOWebSocket
+package import NIOCore
+package import NIOWebSocket
 
 /// Puts the frames of a WebSocket's client together to messages (RFC 6455, section 5).
-struct WebSocketMessages {
-    enum Event {
+package struct WebSocketMessages {
+    package enum Event {
         case message([UInt8])
         /// To be answered with the same bytes.
         case ping(ByteBuffer)
@@ -16,13 +16,13 @@ struct WebSocketMessages {
     /// The fragments of a message that isn't complete.
     private var fragments: [UInt8]?
 
-    init(maxBytes: Int) { self.maxBytes = maxBytes }
+    package init(maxBytes: Int) { self.maxBytes = maxBytes }
 
     /// The size of the fragments in bytes.
-    var heldBytes: Int { fragments?.count ?? 0 }
+    package var heldBytes: Int { fragments?.count ?? 0 }
 
     /// - Returns: nil for a fragment after which others come.
-    mutating func take(_ frame: WebSocketFrame) throws(StreamEnd) -> Event? {
+    package mutating func take(_ frame: WebSocketFrame) throws(StreamEnd) -> Event? {
         guard frame.maskKey != nil else { throw .broken("a client's frames are masked") }
         guard !frame.rsv1, !frame.rsv2, !frame.rsv3 else { throw .broken("no extension was negotiated") }
         let bytes = frame.unmaskedData
