@@ -27,8 +27,11 @@ enum LargeArguments {
     /// Parameters of a fixed size, which have no valid large argument: a small one of each, by name.
     private static let scalars: [(names: String, small: String)] = [
         ("address", quoted(DevAccounts.address(0))), ("hash parent start", word(1)), ("block newest", #""latest""#),
-        ("index count number slot value id wei nonce seconds milliseconds timestamp interval timeout", #""0x1""#),
-        ("full flag", "false"), ("url password application subject", #""text""#),
+        (
+            "index count number slot value id wei nonce seconds milliseconds timestamp interval timeout gasLimit threads",
+            #""0x1""#
+        ),
+        ("full flag withHistory", "false"), ("url password application subject", #""text""#),
         // eth_subscribe needs a WebSocket. Its option is a `filter`.
         ("option", "{}"),
     ]
@@ -50,7 +53,7 @@ enum LargeArguments {
         case "slots": Parameter(small: "[]", valid: slots)
         case "percentiles": Parameter(small: "[]", valid: ["percentiles": { list($0 / 80) { "\($0)" } }])
         case "data": Parameter(small: #""0x""#, valid: typedData.merging(["bytes": { bytes(32 * $0) }]) { $1 })
-        case "code", "request", "extraData": Parameter(small: #""0x""#)
+        case "code", "request", "extraData", "state": Parameter(small: #""0x""#)
         case "transactions": Parameter(small: "[]")
         case "attributes": Parameter(small: attributes(0), valid: ["withdrawals": { attributes($0 / 4) }])
         default: nil
