@@ -81,6 +81,9 @@ package struct RequestProgress {
     /// The memory for bodies without a response and for responses that aren't sent yet, in bytes.
     package var heldBytes: Int { isClosing ? 0 : bodyBytes + writtenBytes }
 
+    /// Whether the client has sent one complete request and nothing after it.
+    var hasOnlyOneRequest: Bool { phase == .answering && bodies.count == 1 && !hasHeadBytes }
+
     /// Bytes have arrived; called before they are decoded.
     mutating func bytesArrived(now: Instant) {
         if !isReadingBody { hasHeadBytes = true }

@@ -67,6 +67,13 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         context.fireChannelRead(data)
     }
 
+    /// NIO's pipelining handler stops reading while a request is answered, which costs two system calls. That is only necessary
+    /// once the client has sent more.
+    func channelReadComplete(context: ChannelHandlerContext) {
+        context.fireChannelReadComplete()
+        if progress.hasOnlyOneRequest { context.read() }
+    }
+
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event as? ChannelEvent == .inputClosed {
             progress.clientEnded(canBeAsked: takesInterim, now: Self.now)

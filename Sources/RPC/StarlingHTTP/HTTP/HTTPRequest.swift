@@ -19,15 +19,15 @@ package struct HTTPRequest: Sendable {
     /// A target in absolute form overrides `Host`. A request of HTTP/1.0 may have no `Host`; it is addressed to the local end
     /// of its connection.
     ///
-    /// - Parameter local: that end.
-    init(_ head: HTTPRequestHead, from client: IPAddress, to local: SocketAddress?) {
+    /// - Parameter local: that end. Evaluated only if needed, because it costs a system call.
+    init(_ head: HTTPRequestHead, from client: IPAddress, to local: @autoclosure () -> SocketAddress?) {
         var target = Substring(head.uri)
         var hosts = head.headers["Host"]
         if head.uri.utf8.first != UInt8(ascii: "/"), let start = target.firstRange(of: "://")?.upperBound {
             let end = target[start...].firstIndex { "/?#".contains($0) } ?? target.endIndex
             if hosts.count <= 1 { hosts = [String(target[start..<end])] }
             target = target[end...]
-        } else if hosts.isEmpty, head.version == .http1_0, let ip = local?.ipAddress {
+        } else if hosts.isEmpty, head.version == .http1_0, let ip = local()?.ipAddress {
             hosts = [ip.contains(":") ? "[\(ip)]" : ip]
         }
         (path, query) = head.uri == "/" ? ("/", "") : Self.split(target)
