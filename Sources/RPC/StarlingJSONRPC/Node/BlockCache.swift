@@ -32,6 +32,7 @@ package final class BlockCache: Sendable {
         /// The keys of `entries`, oldest first.
         var order: [Hash32] = []
         var bytes: Int = 0
+        var head: (hash: Hash32, header: Header)?
     }
 
     /// Keeps a chain of small blocks from filling the whole byte limit with blocks that are no longer recent.
@@ -44,6 +45,12 @@ package final class BlockCache: Sendable {
     package init(maxBytes: Int = 32 << 20) { self.maxBytes = maxBytes }
 
     package subscript(hash: Hash32) -> Entry? { state.withLock { $0.entries[hash]?.entry } }
+
+    /// The header that was last requested as `latest`.
+    var head: (hash: Hash32, header: Header)? {
+        get { state.withLock { $0.head } }
+        set { state.withLock { $0.head = newValue } }
+    }
 
     /// Adds an entry, or replaces that of the same block. An entry above a quarter of the limit is ignored.
     package func insert(_ entry: Entry) {

@@ -76,11 +76,10 @@ extension ChainReader {
             return MinedTransaction(
                 transaction: block.transactions[index], index: index, block: id, header: block.header, decoded: block)
         }
-        guard
-            let transaction = try load({ () throws(StorageError) in try BlockItems(store).transaction(at: index, of: id)
-                }),
-            let header: Header = try header(of: id)
-        else { return nil }
+        let transaction: Transaction? = try load { () throws(StorageError) in
+            try BlockItems(store).transaction(at: index, of: id)
+        }
+        guard let transaction, let header: Header = try header(of: id) else { return nil }
         return MinedTransaction(transaction: transaction, index: index, block: id, header: header, decoded: nil)
     }
 

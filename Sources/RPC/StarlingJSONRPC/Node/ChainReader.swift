@@ -99,10 +99,12 @@ package struct ChainReader: Sendable {
     /// - Throws: go-ethereum's errors if it is unknown.
     package func header(_ selector: BlockSelector) throws(RPCError) -> Header {
         guard let hash = try hash(selector) else { throw .failed("header not found") }
+        if case .latest = selector, let head = recentBlocks.head, head.hash == hash { return head.header }
         guard let header = try load({ () throws(StorageError) in try store.header(hash) }) else {
             if case .hash = selector { throw .failed("header for hash not found") }
             throw .failed("header not found")
         }
+        if case .latest = selector { recentBlocks.head = (hash, header) }
         return header
     }
 
@@ -177,29 +179,16 @@ package struct ChainReader: Sendable {
         }
     }
 
-    /// go-ethereum's words, which clients look for, and what this node can do instead.
+    /// The error for a block whose state isn't stored.
     package func stateNotKept(_ header: Header) throws(RPCError) -> RPCError {
         guard let head = try load({ () throws(StorageError) in try store.stateHead() }) else {
             return .failed(
                 isExecuted ? "this node has no state yet: it is still being loaded" : "\(ExecutionError.notExecuting)")
         }
-        let missing = "historical state \(header.stateRoot.hex) is not available: this node has the state"
-        guard header.number > head.block.number else {
-            let option = header.number < head.rowsFrom ? " (--state-history keeps more)" : ""
-            return .failed(
-                "\(missing) from block \(head.rowsFrom) on\(option), and proofs from block \(head.triesFrom) on")
-        }
+        guard header.number > head.block.number else { return .statePruned(header, stored: head) }
         // Without an executor, the state follows the chain by access lists.
         let next = try load { () throws(StorageError) in try store.header(number: head.block.number + 1) }
-        let isFollowing = isExecuted || next?.blockAccessListHash != nil
-        let number = head.block.number
-        let kept = head.rowsFrom == number ? "block \(number)" : "blocks \(head.rowsFrom) to \(number)"
-        var error = RPCError.failed(
-            "\(missing) of \(kept), and "
-                + (isFollowing
-                    ? "is catching up to block \(header.number)" : "stores later blocks without executing them"))
-        error.isPassing = isFollowing && header.number == head.block.number + 1
-        return error
+        return .stateBehind(header, stored: head, isFollowing: isExecuted || next?.blockAccessListHash != nil)
     }
 
     /// Whether this node has executed a block, and not only stored it.
