@@ -99,10 +99,9 @@ extension Interpreter {
                 guard isTaken else { break }
                 guard frame.pointee.codeMemory.isJumpDestination(target) else { throw .halted(.invalidJump) }
                 now.counter = frame.pointee.codeMemory.start + Int(target.limbs.0)
-                if now.gas < frame.pointee.pollThreshold { try poll(frame, gas: now.gas) }
+                if _slowPath(now.gas < frame.pointee.pollThreshold) { try poll(frame, gas: now.gas) }
 
             default:
-                if now.gas < frame.pointee.pollThreshold { try poll(frame, gas: now.gas) }
                 frame.pointee.registers = now
                 try perform(instruction.operation, code, frame)
                 guard depth > 0 else { return }

@@ -4,6 +4,8 @@ import Primitives
 extension Interpreter {
     /// Does what the loop leaves. The constant part of the cost is paid, and the counter is behind the instruction.
     func perform(_ operation: Operation, _ code: UInt8, _ frame: FramePointer) throws(Stop) {
+        let gas: UInt64 = frame.pointee.registers.gas
+        if _slowPath(gas < frame.pointee.pollThreshold) { try poll(frame, gas: gas) }
         switch operation {
         case .stop: try end(.returned, nothing)
         case .return: try end(.returned, popOutput(frame))
