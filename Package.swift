@@ -38,7 +38,7 @@ let strict: [SwiftSetting] =
 let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
 /// Modules that do little of a running program's work. They compile three times faster without optimization.
-let coldModules: Set = ["NodeLists", "StarlingMonitoring", "Scenarios", "Cluster", "Commands"]
+let coldModules: Set = ["NodeLists", "StarlingMonitoring", "StarlingDevChain", "Scenarios", "Cluster", "Commands"]
 
 /// With one object file per module, helper functions that several files share are compiled only once.
 let coldFlags = ["-Onone", "-Xfrontend", "-enable-single-module-llvm-emission"]
