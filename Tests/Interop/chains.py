@@ -197,7 +197,8 @@ class FullBlocks:
         builder = Builder()
         with open(path, "wb") as file:
             for count in [FULL_BLOCK] * self.old + [0] * 256 + [FULL_BLOCK]:
-                file.write(builder.block(tuple(builder.transfer() if index % 4 else builder.log() for index in range(count))))
+                transactions = tuple(builder.transfer() if index % 4 else builder.log() for index in range(count))
+                file.write(builder.block(transactions))
 
 
 Chain = History | Accounts | FullBlocks

@@ -205,7 +205,10 @@ private let referenceHead: String = """
     ## Limits
 
     The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
-    results) and EVM calls. Each kind has its own threads, so one kind never delays another, and no call delays metrics or health checks.
+    results) and EVM calls. Each kind has its own worker threads and queue, and so do metrics and health checks.
+
+    Point reads and `eth_call` first get 0.5 ms on the connection's own thread, which saves two thread switches. If recent requests have
+    overrun that time, all requests go to the worker threads.
 
     Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls and heavy
     reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls,
@@ -219,13 +222,19 @@ private let referenceHead: String = """
 
     | Resource | Limit |
     |---|---|
-    | Duration of a light read, including queueing | 10 seconds. A slower call fails with error -32002 |
+    | Duration of a point read or other light read, including queueing | 10 seconds. A slower call fails with error -32002 |
     | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
     | Memory of queued calls | 64 MB for each kind of call |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000 |
     | Result size for logs, traces and simulations | 25 MB |
+    | Result size for `eth_createAccessList` | 25 MB |
+    | Gas of a block passed to `debug_traceBlock` | Twice its parent's gas limit, plus `--rpc.gascap` |
+    | Gas cost of one MODEXP in a call or trace, divided by the exponent's length in bytes | 100 million. This only matters with a raised `--rpc.gascap` |
+    | Encoded EIP-712 data | 32 MiB. The members of a type must have unique names |
+    | Consecutive combining marks in a JSON string | 30 |
+    | Non-ASCII bytes in HTTP headers, except cookies | 1,024 |
     | Open connections | 1,024, or a quarter of the file descriptor limit (`ulimit -Hn`), whichever is lower |
     | Time to send a request | 5 seconds from the first byte for the headers, then 10 seconds for the body |
     | Idle connections | Closed after 2 minutes |
