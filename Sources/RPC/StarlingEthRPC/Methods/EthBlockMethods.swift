@@ -36,7 +36,7 @@ extension RPCMethod {
             "Returns the logs that match a filter: `address`, `topics`, "
                 + "and either `blockHash` or `fromBlock` and `toBlock` (at most 100,000 blocks).",
             .write { (context, arguments) async throws(RPCError) in
-                let filter = try arguments.logFilter(0)
+                let filter = try await context.decode(for: .scan) { () throws(RPCError) in try arguments.logFilter(0) }
                 let scan = try await context.read { (chain) throws(RPCError) in try LogScan(filter, chain) }
                 return try await context.complete(scan).text
             }),

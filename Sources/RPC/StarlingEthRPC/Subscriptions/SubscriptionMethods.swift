@@ -12,8 +12,12 @@ extension RPCMethod {
                 + "`transactionReceipts` or `syncing`, and returns the subscription id. WebSocket and IPC only."
         ) { (context, arguments) async throws(RPCError) in
             guard let call = context.stream else { throw .notificationsUnsupported }
+            let subject: Subject = try Subject(arguments)
+            let filter: LogFilter? = try await context.decode(for: .scan) { () throws(RPCError) in
+                try subject.filter(argument: 1)
+            }
             let id = try await context.subscriptions.reserve(
-                try Subject(arguments), bytes: context.caller.bytes, for: call.member)
+                subject, filter, bytes: context.caller.bytes, for: call.member)
             call.note(id)
             return .string(id)
         },
@@ -66,7 +70,7 @@ extension RPCMethod {
 
 extension RPCContext {
     fileprivate func addFilter(_ subject: Subject) async throws(RPCError) -> JSON {
-        let filter = try subject.filter(argument: 0)
+        let filter = try await decode(for: .scan) { () throws(RPCError) in try subject.filter(argument: 0) }
         let place = try await subscriptions.place(of: subject.feed)
         return .string(
             try filters.add(PolledFilter(subject: subject, filter: filter, place: place, caller: caller)))

@@ -52,8 +52,10 @@ package final class Subscriptions: SubscriptionSource {
     /// - Parameters:
     ///   - bytes: the size of the request.
     ///   - member: the number of the connection.
-    func reserve(_ subject: Subject, bytes: Int, for member: UInt64) async throws(RPCError) -> String {
-        let (feed, filter) = (subject.feed, try subject.filter(argument: 1))
+    func reserve(_ subject: Subject, _ filter: LogFilter?, bytes: Int, for member: UInt64) async throws(RPCError)
+        -> String
+    {
+        let feed = subject.feed
         let place = try await place(of: feed)
         return try state.withLock { (state) throws(RPCError) in
             guard !state.isStopped else { throw .stopping }
