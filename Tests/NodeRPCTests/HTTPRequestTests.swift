@@ -13,7 +13,8 @@ struct HTTPRequestTests {
         _ target: String, _ headers: HTTPHeaders = ["Host": "localhost"], version: HTTPVersion = .http1_1
     ) throws -> HTTPRequest {
         let head = HTTPRequestHead(version: version, method: .GET, uri: target, headers: headers)
-        return HTTPRequest(head, from: .unspecified, to: try SocketAddress(ipAddress: "::1", port: 8545))
+        let address = try SocketAddress(ipAddress: "::1", port: 8545)
+        return HTTPRequest(head, from: .unspecified, to: address)
     }
 
     @Test(arguments: [
