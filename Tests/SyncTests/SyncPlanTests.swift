@@ -146,6 +146,18 @@ struct SyncPlanTests {
         #expect(status.isBehind)
     }
 
+    @Test func theStatusHasTheProgressOfTheCurrentStage() {
+        var facts = SyncFacts()
+        (facts.head, facts.state, facts.target) = (100, .behind(40), 500)
+        facts.gaps.insert(1..<31)
+        var status: SyncStatus { SyncPlan(facts, SyncClocks()).status }
+        #expect(status.progress == DownloadProgress(current: 100, target: 500) && status.history == nil)
+        facts.target = nil
+        #expect(status.progress == DownloadProgress(current: 40, target: 100) && status.history == nil)
+        facts.state = .atHead
+        #expect(status.progress == nil && status.history == DownloadProgress(current: 70, target: 100))
+    }
+
     @Test func aClaimAloneNeverDiscardsTheState() {
         var facts = SyncFacts()
         (facts.mayDownloadState, facts.hasStatePeers, facts.oldestOffered) = (true, true, 9_000)

@@ -92,7 +92,8 @@ extension EthNode {
     public var status: ChainStatus {
         ChainStatus(
             head: chain.head, pendingCount: transactions.pool.readyCount,
-            queuedCount: transactions.pool.queuedCount + transactions.pool.uncheckedCount, sync: syncProgress)
+            queuedCount: transactions.pool.queuedCount + transactions.pool.uncheckedCount,
+            sync: following.plan.status.progress)
     }
 
     /// The state of the chain.
@@ -104,7 +105,7 @@ extension EthNode {
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
-        snapshot.bodies = following.backfillProgress(head: chain.head.number)
+        snapshot.bodies = following.plan.status.history
         snapshot.sync = following.plan.status
         snapshot.behind = seemingProgress
         snapshot.phases = following.report.phases(now: node.now)

@@ -12,22 +12,18 @@ import Sync
 // Changes of the chain. All of them go through `ChainQueue`, one job at a time; then the other parts learn of them.
 extension EthNode {
     /// Whether blocks are being downloaded, or their execution is behind. The node neither makes nor announces blocks meanwhile.
-    var isSyncing: Bool { syncProgress != nil }
-
-    /// The progress of the download, or of the execution if that is behind; nil if the node follows the head of the chain.
-    var syncProgress: DownloadProgress? {
-        if let progress = downloads.blocks.progress { return progress }
-        let head = chain.head.number
-        if let target = downloads.trustedTarget(above: head) { return DownloadProgress(current: head, target: target) }
-        guard configuration.executor != nil, chain.state.isBehind(chain.head) else { return nil }
-        return DownloadProgress(current: min(chain.state.block?.number ?? 0, head), target: head)
+    ///
+    /// It doesn't come from the plan, which is updated only after the current input has been handled.
+    var isSyncing: Bool {
+        downloads.target(above: chain.head.number) != nil
+            || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
     /// How far the chain is behind as far as the operator can know; nil if nothing says that it is.
     ///
     /// It has no effect on the node: a peer that only says that it has more must not keep a signer from sealing.
     var seemingProgress: DownloadProgress? {
-        if let syncProgress { return syncProgress }
+        if let progress = following.plan.status.progress { return progress }
         let head = chain.head
         if downloads.headers.unknownBlock(now: node.now) != nil || following.plan.status.isBehind {
             let latest = node.members.compactMap { downloads.blocks.head(of: $0)?.number }.max() ?? 0

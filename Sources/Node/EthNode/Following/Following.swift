@@ -72,6 +72,7 @@ struct Following: Sendable {
         facts.state = downloads.states.downloader.planned ?? chain.state.planned(head: chain.head)
         // Seals prove the head, and the operator's word the trusted chain. What peers say proves nothing, however many they are.
         facts.proven = configuration.trust == .peers ? head : downloads.trustedTarget(above: head) ?? head
+        facts.target = downloads.target(above: head)
         facts.prunedBlock = downloads.blocks.prunedBlock
         facts.pivot = downloads.states.downloader.pivot?.block.number
         facts.oldestOffered = downloads.oldestOffered
@@ -182,17 +183,11 @@ struct Following: Sendable {
 
     // MARK: Progress
 
-    /// The number of blocks with complete history, of those up to the head; nil unless history backfill is at work.
-    func backfillProgress(head: UInt64) -> DownloadProgress? {
-        guard plan.status.stage == .history else { return nil }
-        return DownloadProgress(current: head - min(head, UInt64(plan.backfill.count)), target: head)
-    }
-
     /// Measures what is being downloaded, and reports it from time to time.
     mutating func measure(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
-        let older: (UInt64, UInt64)? = backfillProgress(head: chain.head.number).map { ($0.current, $0.target) }
+        let older: (UInt64, UInt64)? = plan.status.history.map { ($0.current, $0.target) }
         report.isBackfilling = older != nil
         for (kind, progress) in downloads.progress {
             report.note(kind, kind == .bodies ? older ?? progress : progress, now: now)

@@ -68,6 +68,9 @@ package struct Downloads: Sendable {
         return top
     }
 
+    /// The last block of the chain that is being downloaded, from peers' announcements or by trust; nil if none is.
+    package func target(above head: UInt64) -> UInt64? { blocks.progress?.target ?? trustedTarget(above: head) }
+
     /// The oldest block whose body any peer claims to have; nil without peers.
     package var oldestOffered: UInt64? { bodies.oldestOffered }
 

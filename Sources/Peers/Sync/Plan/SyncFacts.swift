@@ -39,6 +39,8 @@ package struct SyncFacts: Sendable {
     package var isDownloadingBlocks: Bool = false
     /// On such a chain, the next block if all peers have pruned its body.
     package var prunedBlock: UInt64?
+    /// The last block of the chain that is being downloaded; nil if none is. It is only reported, as it may be a peer's claim.
+    package var target: UInt64?
     /// The block whose state is being downloaded.
     package var pivot: UInt64?
 
@@ -68,6 +70,13 @@ package struct SyncFacts: Sendable {
         case .atHead: head
         case .behind(let number), .awaitingBlock(let number), .unreachable(let number): number
         }
+    }
+
+    /// How far the chain is from the target, or else the executed state from the head; nil if neither is behind.
+    var progress: DownloadProgress? {
+        if let target { return DownloadProgress(current: head, target: max(head, target)) }
+        guard isExecuting, state != .atHead else { return nil }
+        return DownloadProgress(current: min(stateBlock ?? 0, head), target: head)
     }
 
     /// The newest gap, as far as its history is wanted.

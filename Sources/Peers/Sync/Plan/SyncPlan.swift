@@ -41,7 +41,7 @@ package struct SyncPlan: Hashable, Sendable {
             skipsPrunedBodies = Self.isUnavailable(block, to: .bodies, facts, clocks)
         }
         state = Self.stateWork(facts, clocks)
-        (status.pivot, status.isExecuting) = (facts.pivot, facts.isExecuting)
+        (status.progress, status.pivot, status.isExecuting) = (facts.progress, facts.pivot, facts.isExecuting)
         let isBusy: Bool = facts.cursor(of: .state) != nil || facts.isCatchingUp
         backfill = isBusy ? 0..<0 : facts.wantedGap
         let active: [SyncStatus.Stage] = SyncStatus.Stage.allCases.filter {
@@ -49,6 +49,10 @@ package struct SyncPlan: Hashable, Sendable {
         }
         let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
         status.stage = stalled ?? active.first
+        if status.stage == .history {
+            let complete: UInt64 = facts.head - min(facts.head, UInt64(backfill.count))
+            status.history = DownloadProgress(current: complete, target: facts.head)
+        }
         guard let stalled else { return }
         status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
         switch status.obstacle {

@@ -37,6 +37,10 @@ package struct SyncStatus: Hashable, Sendable {
     package var stage: Stage?
     /// Set once the stage has made no progress for a minute.
     package var obstacle: Obstacle?
+    /// The progress towards the head; nil while the node follows it.
+    package var progress: DownloadProgress?
+    /// The number of blocks with complete history, of those up to the head; nil unless the stage is `history`.
+    package var history: DownloadProgress?
     /// The block whose state is being downloaded.
     package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
