@@ -106,8 +106,8 @@ struct OpeningTests {
         #expect(
             (NodeCore.columns + EthConfiguration.columns).map(\.name).sorted() == [
                 "access_lists", "accounts", "bodies", "canonical", "capabilities", "code", "consensus", "difficulties",
-                "headers", "metadata", "missing_state", "numbers", "peers", "receipts", "senders", "slots",
-                "staged_state", "state_history", "states", "transactions", "trie_nodes", "trusted",
+                "headers", "incoming_state", "metadata", "missing_state", "numbers", "peers", "receipts", "senders",
+                "slots", "staged_state", "state_history", "states", "transactions", "trie_nodes", "trusted",
             ])
     }
 

@@ -19,6 +19,7 @@ enum StoredSamples {
         let store = MemoryStore()
         try addChain(to: store)
         try addStates(to: store)
+        try addIncomingState(to: store)
         var samples: [(String, [UInt8])] = []
         for column in ChainStore.columns {
             var table: [UInt8] = []
@@ -106,6 +107,21 @@ enum StoredSamples {
         _ = batch.stage(nodes, of: .zero, in: HashRange.all.split(into: 2)[1])
         batch.stage(newer: Account(nonce: 1), at: Samples.hashes[0])
         store.write(batch, durable: false)
+    }
+
+    private static func addIncomingState(to store: MemoryStore) throws {
+        var batch = WriteBatch()
+        IncomingState.begin(in: &batch)
+        // Only the marker, because the rest would delete other samples.
+        var marker = WriteBatch()
+        for case .put(let column, let key, let value) in batch.changes { marker.put(column, key, value) }
+        store.write(marker, durable: false)
+        batch = WriteBatch()
+        batch.put(account: Account(nonce: 1), at: Samples.hashes[0])
+        batch.put(slot: [1], at: Samples.hashes[1], of: Samples.hashes[0])
+        batch.put([StateNode(owner: .zero, path: [], encoding: [1])])
+        batch.finishState(after: BlockID(number: 300, hash: Samples.hashes[0]), root: Samples.hashes[1])
+        try IncomingState(of: ChainStore(store))?.chain.store.write(batch, durable: false)
     }
 
     private static func consensus() -> [(String, [UInt8])] {

@@ -72,6 +72,41 @@ struct StateLoadingTests {
         #expect(try StateReader(after: node.parent, in: store) == nil)
     }
 
+    @Test(
+        "an incoming state replaces the stored one only when it is complete, in steps that need nothing but the store")
+    func incomingState() throws {
+        var model = try StateModel(seed: 6)
+        for _ in 0..<10 { try model.grow(on: model.head, isHead: true) }
+        let chain = ChainStore(model.store)
+        let old = try #require(try chain.verifyState())
+        var batch = WriteBatch()
+        IncomingState.begin(in: &batch)
+        try chain.store.write(batch, durable: false)
+        let state = try #require(try IncomingState(of: chain))
+        let incoming = state.chain
+        batch = WriteBatch()
+        for index in 0..<50 as Range<UInt8> {
+            batch.put(account: Account(), at: Keccak256.hash([index]))
+            batch.put(slot: [1], at: Keccak256.hash([index, 1]), of: Keccak256.hash([index / 10]))
+        }
+        try incoming.store.write(batch, durable: false)
+        let root = try #require(try incoming.buildTries())
+        #expect(throws: StorageError.self) { try state.adopt(maxBytes: 500) }
+        let block = BlockID(number: 99, hash: root)
+        batch = WriteBatch()
+        batch.finishState(after: block, root: root)
+        try incoming.store.write(batch, durable: false)
+        let new = try #require(try incoming.verifyState())
+        #expect(try chain.verifyState() == old && new.accounts == 50 && new.slots == 50)
+        var steps = 0
+        while steps < 100, try state.adopt(maxBytes: 500) == nil {
+            #expect(try chain.stateHead() == nil)
+            steps += 1
+        }
+        #expect(try steps > 10 && chain.stateHead()?.block == block && chain.verifyState() == new)
+        #expect(try IncomingState(of: chain) == nil && (model.store as? MemoryStore)?.count(.incomingState) == 0)
+    }
+
     @Test("a scan resumes from its stored checkpoint, also inside a large contract")
     func resumedScan() throws {
         let chains = [ChainStore(MemoryStore()), ChainStore(MemoryStore())]

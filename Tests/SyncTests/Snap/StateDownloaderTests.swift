@@ -71,8 +71,10 @@ struct StateDownloaderTests {
         #expect(network.offences.isEmpty, "\(network.offences)")
     }
 
-    @Test("an old state stays whole until its replacement is downloaded", arguments: [false, true])
-    func oldStateIsKept(movesPivot: Bool) throws {
+    @Test(
+        "an old state stays whole until its replacement needs nothing more from peers", arguments: [false, true],
+        [false, true])
+    func oldStateIsKept(movesPivot: Bool, restarts: Bool) throws {
         var source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain)
         try network.follow(source.pivots[0])
@@ -80,18 +82,35 @@ struct StateDownloaderTests {
         try source.growEmptying()
         network.finished = nil
         try network.follow(source.pivots[1])
-        for step in 0..<8 {
-            #expect(try network.step())
-            try network.chain.loadStagedState()
-            guard step == 4 else { continue }
-            network.restart()
-            if movesPivot { try source.grow() }
+        var (steps, isComplete, wasRepaired) = (0, false, false)
+        while try network.chain.stateHead()?.block == old {
+            #expect(try network.chain.verifyState()?.accounts == 400)
+            try #require(try network.step() && steps < 1_000)
+            steps += 1
+            let before = (isComplete, wasRepaired)
+            if case .comparing = network.machine.phase { wasRepaired = true }
+            if movesPivot, steps == 20 { try source.grow() }
+            isComplete =
+                try IncomingState(of: network.chain)
+                .map(\.chain).map { try $0.stateProgress() == nil && $0.stateHead() != nil } == true
+            if restarts, [1, 15, 30].contains(steps) || (isComplete, wasRepaired) != before { network.restart() }
             try network.follow(source.pivots[source.pivots.count - 1])
         }
-        #expect(try !network.chain.missingParts().isEmpty && network.chain.stateHead()?.block == old)
-        #expect(try network.chain.verifyState()?.accounts == 400)
-        try source.check(try network.finish(), in: network.chain)
-        #expect(try !network.chain.hasOutgoingState())
+        #expect(wasRepaired == movesPivot)
+        for peer in network.peers { network.leave(peer) }
+        while restarts, try IncomingState(of: network.chain) != nil {
+            network.restart()
+            try network.follow(source.pivots[source.pivots.count - 1])
+            for _ in 0..<2 { _ = try network.step() }
+            steps += 1
+            try #require(steps < 1_000)
+        }
+        let block = try restarts ? #require(try network.chain.stateHead()).block : network.finish()
+        #expect(block == source.pivots.last?.block)
+        try source.check(block, in: network.chain)
+        #expect(
+            try IncomingState(of: network.chain) == nil
+                && (network.chain.store as? MemoryStore)?.count(.incomingState) == 0)
     }
 
     @Test("while access lists are awaited, it wants to be called when they may be here, and not all the time")

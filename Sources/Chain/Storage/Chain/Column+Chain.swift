@@ -38,6 +38,8 @@ extension Column {
     public static let missingState = Column("missing_state", isOnlyScanned: true)
     /// Accounts, slots and trie nodes of such a state that have come and aren't in their tables yet.
     public static let stagedState = Column("staged_state", isOnlyScanned: true)
+    /// The tables of such a state while an older state is still in use.
+    package static let incomingState: Column = Column("incoming_state")
     /// Hashes of the trusted chain by number, on chains whose seals this node can't check, until they are canonical.
     public static let trusted = Column("trusted")
     /// Codes of contracts by hash.
@@ -54,7 +56,7 @@ extension ChainStore {
 
     /// The columns of the state, except for `code`.
     static let stateColumns: [Column] = [
-        .accounts, .slots, .trieNodes, .states, .stateHistory, .missingState, .stagedState,
+        .accounts, .slots, .trieNodes, .states, .stateHistory, .missingState, .stagedState, .incomingState,
     ]
 }
 

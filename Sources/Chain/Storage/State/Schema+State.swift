@@ -18,6 +18,7 @@ import Primitives
 /// | `missing_state` | kind ‖ hash ‖ first, or kind ‖ number ‖ block hash | a part of a state from peers that isn't here yet
 /// (`MissingPart`) |
 /// | `staged_state` | see `StagedState.swift` | what has come from peers and isn't in its table yet |
+/// | `incoming_state` | see `IncomingStateStore` | a state that will replace the stored one |
 /// | `metadata` | `state` | RLP `[number, block hash, triesFrom, rowsFrom]` (`StateHead`) |
 /// | | `state_progress` | how far a state from outside is loaded; its loader defines the content |
 ///
@@ -38,8 +39,10 @@ extension Schema {
     static let stateProgressKey = Array("state_progress".utf8)
     /// The checkpoint of a `StateScan`.
     static let stateScanKey: [UInt8] = Array("state_scan".utf8)
-    /// Present while the tables hold an old state whose replacement is being staged.
+    /// Present while the tables hold an old state whose replacement is in `incoming_state`.
     static let outgoingStateKey: [UInt8] = Array("state_outgoing".utf8)
+    /// The keys that exist only while a state is being loaded.
+    static let stateLoadingKeys: [[UInt8]] = [stateProgressKey, stateScanKey, outgoingStateKey]
 
     /// The number of blocks whose changes lie together in the history. With more, there is more to search for the changes of
     /// one block; with fewer, there are more places to look for a key.

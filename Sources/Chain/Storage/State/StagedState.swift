@@ -21,12 +21,6 @@ private enum StagedKind: UInt8 {
 }
 
 extension WriteBatch {
-    /// Begins to stage a new state. The stored one stays readable until `ChainStore.loadLastStagedState` replaces it.
-    package mutating func beginStagingBesideState() {
-        for column in [Column.stagedState, .missingState] { delete(column, from: [], to: nil) }
-        put(.metadata, Schema.outgoingStateKey, [1])
-    }
-
     /// Adds accounts that no other record has.
     ///
     /// - Parameter items: RLP items `[account hash, account in its short form]` by ascending hash, at least one.
@@ -90,24 +84,8 @@ extension ChainStore {
         for column in Self.stateColumns { try store.compact(column) }
     }
 
-    /// Whether the tables hold an old state whose replacement is being staged.
-    package func hasOutgoingState() throws(StorageError) -> Bool {
-        try store.get(Schema.outgoingStateKey, in: .metadata) != nil
-    }
-
-    private func removeOutgoingState() throws(StorageError) {
-        guard try hasOutgoingState() else { return }
-        let columns: [Column] = Self.stateColumns.filter { $0 != .stagedState && $0 != .missingState }
-        var batch: WriteBatch = WriteBatch()
-        for column in columns { batch.delete(column, from: [], to: nil) }
-        for key in [Schema.stateKey, Schema.outgoingStateKey] { batch.delete(.metadata, key) }
-        try store.write(batch, durable: true)
-        for column in columns { try store.compact(column) }
-    }
-
-    /// Moves the staged records into the tables, unless these still hold an old state. More may be staged meanwhile.
+    /// Moves the staged records into the tables. More may be staged meanwhile.
     public func loadStagedState() throws(StorageError) {
-        guard try !hasOutgoingState() else { return }
         // What is loaded survives a power failure. So what says that it was fetched must do so too.
         var mark = WriteBatch()
         mark.delete(.stagedState, [])
@@ -137,7 +115,6 @@ extension ChainStore {
     ///
     /// - Parameter keepsNodes: whether the nodes are those of one state. Otherwise they are dropped.
     public func loadLastStagedState(keepsNodes: Bool) throws(StorageError) {
-        try removeOutgoingState()
         if !keepsNodes {
             var batch = WriteBatch()
             batch.delete(.stagedState, from: [StagedKind.nodes.rawValue], to: [StagedKind.newerAccount.rawValue])

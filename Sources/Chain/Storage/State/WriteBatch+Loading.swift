@@ -13,7 +13,7 @@ public import Primitives
 //     batch.finishState(after: block, root: root)
 //
 // Until the last one there is no state: `ChainStore.stateHead()` is nil. So whatever interrupts the loading, nobody reads a
-// part of a state for a whole one. Snap sync can keep an old state meanwhile: see `beginStagingBesideState` and `applyRepairStep`.
+// part of a state for a whole one. Snap sync can keep an old state meanwhile: see `IncomingState` and `applyRepairStep`.
 extension WriteBatch {
     /// Removes the state, its history, and the progress of loading. Codes stay.
     public mutating func deleteState() {
@@ -23,7 +23,7 @@ extension WriteBatch {
     }
 
     private mutating func endLoading() {
-        for key in [Schema.stateProgressKey, Schema.stateScanKey, Schema.outgoingStateKey] { delete(.metadata, key) }
+        for key in Schema.stateLoadingKeys { delete(.metadata, key) }
     }
 
     /// Adds an account, or removes it.

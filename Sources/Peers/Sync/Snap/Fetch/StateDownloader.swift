@@ -42,7 +42,7 @@ public struct StateDownloader: Sendable {
         case building(StateScan)
         /// The tries are here, and are compared with those of the pivot, from the root on once it has begun.
         case comparing(hasBegun: Bool)
-        /// What differs is being written.
+        /// What differs is being written, or the complete state is replacing the old one.
         case changing
         /// The disk has failed. It goes on from what is stored after a while.
         case failed(until: Instant)
@@ -153,7 +153,7 @@ public struct StateDownloader: Sendable {
     /// Begins to fetch a state, or goes on with one that was begun before a restart. Then `follow` says which one.
     ///
     /// - Parameter keepsState: whether the state that is here is near enough to fetch only what differs. Otherwise it is
-    ///   replaced once the new one is downloaded.
+    ///   replaced once the new one is complete.
     public mutating func begin(keepsState: Bool = false, now: Instant) {
         guard case .idle = phase else { return }
         self.keepsState = keepsState
@@ -261,6 +261,10 @@ public struct StateDownloader: Sendable {
         case .scanned(let scan):
             steps += 1
             build(scan)
+        case .adoptable:
+            steps += 1
+            phase = .changing
+            outbox.append(.run(StateTask(work: .adopt)))
         case .settled(let pivot): settled(pivot)
         case .listsMissing(let blocks):
             phase = .comparing(hasBegun: false)

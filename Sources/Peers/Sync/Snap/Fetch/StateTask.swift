@@ -25,6 +25,8 @@ public struct StateTask: Sendable {
         case followLists(StateProgress, [StatePivot])
         /// Makes the changes that bring the state to the pivot's.
         case change(StateChanges, StateProgress, [StatePivot])
+        /// Performs one step of replacing the old state with the complete new one.
+        case adopt
     }
 
     /// The result of a task.
@@ -35,6 +37,8 @@ public struct StateTask: Sendable {
             case checked(StateCheck, StateRequest, Peer)
             case loaded
             case scanned(StateScan)
+            /// The new state is complete, but has yet to replace the old one.
+            case adoptable
             /// The state after this block is whole.
             case settled(StatePivot)
             /// The access lists of these blocks aren't here yet. Without any, the pivot has left the chain, and another one is awaited.
@@ -54,6 +58,8 @@ public struct StateTask: Sendable {
     static let ranges = 16
     /// The number of accounts and slots that one task hashes. Then other tasks get their turn, and a checkpoint is stored.
     private static let entriesPerScan: Int = 250_000
+    /// The number of bytes that one task copies into the state tables.
+    private static let bytesPerAdoption: Int = 32 << 20
 
     let work: Work
     /// What is here, apart from what tasks that run now add.
@@ -65,59 +71,76 @@ public struct StateTask: Sendable {
     /// Runs the task.
     public func run(on chain: ChainStore) -> Result {
         do throws(StateError) {
-            switch work {
-            case .open(let keepsState, let isNew):
-                return Result(outcome: try open(keepsState: keepsState, isNew: isNew, chain))
-            case .check(let items, let request, let peer, let since):
-                let check = StateCheck(items, request, since: since, chain)
-                return Result(outcome: .checked(try run(check, chain), request, peer))
-            case .load:
-                try storing { () throws(StorageError) in try chain.loadStagedState() }
-                return Result(outcome: .loaded)
-            case .takeTries(let progress, let pivots):
-                try storing { () throws(StorageError) in try chain.loadLastStagedState(keepsNodes: true) }
-                // Without a branch there is nothing to take, and little to compute.
-                guard let root = try chain.trieRoot() else {
-                    return Result(outcome: .scanned(StateScan()))
-                }
-                return Result(outcome: try finish(root, progress, pivots, chain))
-            case .build(let scan, let progress, let pivots):
-                return Result(outcome: try build(scan, progress, pivots, chain))
-            case .followLists(let progress, let pivots):
-                return Result(outcome: try ListRepair(progress: progress, pivots: pivots, chain: chain).run())
-            case .change(let changes, let progress, let pivots):
-                return Result(outcome: try change(changes, progress, pivots, chain))
-            }
+            let incoming: IncomingState? = try storing { () throws(StorageError) in try IncomingState(of: chain) }
+            return Result(outcome: try outcome(chain, incoming))
         } catch {
             let isBeside =
                 switch work {
                 case .check, .load: true
-                case .open, .takeTries, .build, .followLists, .change: false
+                case .open, .takeTries, .build, .followLists, .change, .adopt: false
                 }
             return Result(outcome: .failed(error, isBeside: isBeside))
         }
     }
 
-    private func open(keepsState: Bool, isNew: Bool, _ chain: ChainStore) throws(StateError) -> Result.Outcome {
-        try storing { () throws(StorageError) in
-            if !isNew, let progress = try chain.stateProgress().flatMap(StateProgress.init(rlp:)) {
-                let isOutgoing: Bool = try chain.hasOutgoingState()
-                return .opened(try chain.missingParts(), progress, isBuilt: try chain.stateHead() != nil && !isOutgoing)
+    private func outcome(_ stored: ChainStore, _ incoming: IncomingState?) throws(StateError) -> Result.Outcome {
+        let (chain, isIncoming): (ChainStore, Bool) = (incoming?.chain ?? stored, incoming != nil)
+        let outcome: Result.Outcome
+        switch work {
+        case .open(let keepsState, let isNew):
+            return try storing { () throws(StorageError) in
+                if !isNew, let resumed = try Self.resume(chain, isIncoming: isIncoming) { return resumed }
+                // A repair that is given up leaves a state of no block.
+                let old: BlockID? = isNew && !isIncoming ? nil : try stored.stateHead()?.block
+                if keepsState, !isIncoming, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
+                // The genesis state isn't worth keeping.
+                return try Self.begin(keepsOld: old?.number ?? 0 > 0, stored)
             }
-            let old: BlockID? = isNew ? nil : try chain.stateHead()?.block
-            if keepsState, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
-            // The genesis state isn't worth keeping.
-            let keepsOld: Bool = old?.number ?? 0 > 0
-            let progress = StateProgress()
-            let parts = HashRange.all.split(into: Self.ranges).map { MissingPart.accounts($0) }
-            var batch = WriteBatch()
-            if keepsOld { batch.beginStagingBesideState() } else { batch.deleteState() }
-            for part in parts { batch.put(part) }
-            batch.put(stateProgress: progress.rlp)
-            try chain.store.write(batch, durable: true)
-            if !keepsOld { try chain.compactState() }
-            return .opened(parts, progress, isBuilt: false)
+        case .adopt:
+            return try storing { () throws(StorageError) in
+                guard let incoming else { throw .damaged(reason: "the downloaded state is missing") }
+                return try incoming.adopt(maxBytes: Self.bytesPerAdoption)
+                    .map { .settled(StatePivot(block: $0.block, root: $0.root)) } ?? .adoptable
+            }
+        case .check(let items, let request, let peer, let since):
+            return .checked(try run(StateCheck(items, request, since: since, chain), chain), request, peer)
+        case .load:
+            try storing { () throws(StorageError) in try chain.loadStagedState() }
+            return .loaded
+        case .takeTries(let progress, let pivots):
+            try storing { () throws(StorageError) in try chain.loadLastStagedState(keepsNodes: true) }
+            // Without a branch there is nothing to take, and little to compute.
+            guard let root = try chain.trieRoot() else { return .scanned(StateScan()) }
+            outcome = try finish(root, progress, pivots, chain)
+        case .build(let scan, let progress, let pivots): outcome = try build(scan, progress, pivots, chain)
+        case .followLists(let progress, let pivots):
+            outcome = try ListRepair(progress: progress, pivots: pivots, chain: chain).run()
+        case .change(let changes, let progress, let pivots): outcome = try change(changes, progress, pivots, chain)
         }
+        if case .settled = outcome, isIncoming { return .adoptable }
+        return outcome
+    }
+
+    /// Returns where an interrupted download continues; nil if there is none.
+    private static func resume(_ chain: ChainStore, isIncoming: Bool) throws(StorageError) -> Result.Outcome? {
+        let isBuilt: Bool = try chain.stateHead() != nil
+        guard let progress = try chain.stateProgress().flatMap(StateProgress.init(rlp:)) else {
+            return isIncoming && isBuilt ? .adoptable : nil
+        }
+        return .opened(try chain.missingParts(), progress, isBuilt: isBuilt)
+    }
+
+    private static func begin(keepsOld: Bool, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
+        let progress = StateProgress()
+        let parts = HashRange.all.split(into: Self.ranges).map { MissingPart.accounts($0) }
+        var batch = WriteBatch()
+        if keepsOld { IncomingState.begin(in: &batch) } else { batch.deleteState() }
+        for part in parts { batch.put(part) }
+        // Beside an incoming state, which has its own progress, this only marks the download as unfinished.
+        batch.put(stateProgress: progress.rlp)
+        try chain.store.write(batch, durable: true)
+        if keepsOld { try chain.store.compact(.incomingState) } else { try chain.compactState() }
+        return .opened(parts, progress, isBuilt: false)
     }
 
     /// Checks a response, and stores what it has brought.
