@@ -45,7 +45,7 @@ extension RPCMethod {
         RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
             (context, _) async throws(RPCError) in
             let chain = try await context.snapshot().chain
-            guard let sync = chain.sync.progress ?? chain.sync.history ?? chain.behind else { return false }
+            guard let sync = chain.status.sync ?? chain.bodies ?? chain.behind else { return false }
             let start = context.syncStart.note(sync.current) ?? sync.current
             return chain.syncing(sync, start: start)
         },
