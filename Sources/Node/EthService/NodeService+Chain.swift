@@ -25,7 +25,9 @@ extension NodeService {
     }
 
     /// Adds transactions to the pool, with the results that `submit` would have for one after the other. They are checked together.
-    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, SubmissionError>] {
+    package nonisolated(nonsending) func submit(
+        all transactions: [PooledTransaction]
+    ) async -> [Result<Hash32, SubmissionError>] {
         if transactions.count > 1,
             let results = try? await ask(EthNode.builtIn[0], { SubmissionBatch(transactions, $0) })
         {
@@ -34,7 +36,7 @@ extension NodeService {
         var results: [Result<Hash32, SubmissionError>] = []
         for transaction in transactions {
             do throws(SubmissionError) {
-                results.append(.success(try await submit(transaction)))
+                results.append(.success(try await submitted { EthCommand.submit(transaction, $0) }))
             } catch {
                 results.append(.failure(error))
             }
@@ -53,7 +55,7 @@ extension NodeService {
     }
 
     /// Sends a command that submits a transaction, and waits for the answer.
-    func submitted(
+    nonisolated(nonsending) func submitted(
         _ command: (ReplyTo<Result<Hash32, PoolError>?>) -> some Sendable
     ) async throws(SubmissionError) -> Hash32 {
         let answer: Result<Hash32, PoolError>?
