@@ -57,6 +57,8 @@ def make_scenario(given: argparse.Namespace) -> Scenario:
         "start_within": start_within,
         "max_peers": given.max_peers,
         "discovery": "v4",
+        # The real nodes have private addresses, to which other dial and subnet limits apply.
+        "addresses": "private",
         "network": {"delay_ms": given.delay, "jitter_ms": 0, "upload": 6_250_000, "download": 1_000_000_000, "measured": True},
         "blocks": {"signers": min(10, given.nodes // 2), "period": 2},
         "transactions": {"per_second": given.tps, "data_bytes": 64, "accounts": ACCOUNTS, "from": begin, "until": end},
