@@ -25,9 +25,7 @@ extension NodeService {
     }
 
     /// Adds transactions to the pool, with the results that `submit` would have for one after the other. They are checked together.
-    package nonisolated(nonsending) func submit(
-        all transactions: [PooledTransaction]
-    ) async -> [Result<Hash32, SubmissionError>] {
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, SubmissionError>] {
         if transactions.count > 1,
             let results = try? await ask(EthNode.builtIn[0], { SubmissionBatch(transactions, $0) })
         {
@@ -36,7 +34,7 @@ extension NodeService {
         var results: [Result<Hash32, SubmissionError>] = []
         for transaction in transactions {
             do throws(SubmissionError) {
-                results.append(.success(try await submitted { EthCommand.submit(transaction, $0) }))
+                results.append(.success(try await submit(transaction)))
             } catch {
                 results.append(.failure(error))
             }
@@ -55,7 +53,7 @@ extension NodeService {
     }
 
     /// Sends a command that submits a transaction, and waits for the answer.
-    nonisolated(nonsending) func submitted(
+    func submitted(
         _ command: (ReplyTo<Result<Hash32, PoolError>?>) -> some Sendable
     ) async throws(SubmissionError) -> Hash32 {
         let answer: Result<Hash32, PoolError>?

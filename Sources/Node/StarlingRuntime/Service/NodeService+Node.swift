@@ -1,6 +1,5 @@
 public import DevP2P
 import EthCrypto
-import NIOCore
 public import NodeCore
 public import NodeRecord
 public import Primitives
@@ -108,26 +107,13 @@ extension NodeService {
     }
 
     /// As for one capability, for a host of several, by the name of any of them.
-    ///
-    /// The caller's task stays on its own executor. In an isolated method, the reply would take it back to the home loop first.
-    package nonisolated(nonsending) func ask<Command: Sendable, Answer: Sendable>(
+    package func ask<Command: Sendable, Answer: Sendable>(
         _ name: CapabilityName, _ command: (ReplyTo<Answer>) -> Command
     ) async throws(NodeServiceError) -> Answer {
-        let result: Result<Answer, NodeServiceError> = await withCheckedContinuation { waiting in
-            let command: Command = command(ReplyTo { waiting.resume(returning: .success($0)) })
-            home.execute {
-                let error: NodeServiceError? = self.assumeIsolated { $0.deliver(command, to: name) }
-                if let error { waiting.resume(returning: .failure(error)) }
-            }
+        let driver = try running()
+        guard names.contains(name) else { throw .noSuchCapability(name) }
+        return await withCheckedContinuation { waiting in
+            driver.handle(.command(name, command(ReplyTo { waiting.resume(returning: $0) })))
         }
-        return try result.get()
-    }
-
-    /// Passes a command to a capability. Returns the reason if that isn't possible.
-    private func deliver(_ command: some Sendable, to name: CapabilityName) -> NodeServiceError? {
-        guard let driver = try? running() else { return .notRunning }
-        guard names.contains(name) else { return .noSuchCapability(name) }
-        driver.handle(.command(name, command))
-        return nil
     }
 }
