@@ -329,6 +329,7 @@ let simulation = layer(
 let program = layer(
     "Program",
     [
+        .target(name: "CAllocator"),
         module(
             "Cluster",
             """
@@ -341,7 +342,7 @@ let program = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution Applications NodeRecord DevP2P EthWire \
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
-            Swarm Simulator Trials Scenarios Cluster ArgumentParser Logging
+            Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(

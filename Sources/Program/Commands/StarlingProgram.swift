@@ -1,5 +1,6 @@
 public import Applications
 import ArgumentParser
+import CAllocator
 public import Consensus
 public import DevP2P
 import EthService
@@ -38,6 +39,7 @@ public enum StarlingProgram {
     public static func main(
         consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = [], applications: [any Application]
     ) async {
+        allocator_use_arena_per_thread()
         additions.withLock {
             $0 = Additions(consensus: consensus, capabilities: capabilities, applications: applications)
         }
