@@ -116,6 +116,10 @@ struct FieldTests {
         let transfer = LegacyTransaction(nonce: 0, gasPrice: 1, gasLimit: 21_000, to: nil, value: 1)
         let pooled = (0..<2).map { PooledTransaction(transfer.signed(by: DevAccounts.key($0), chainID: 1)) }
         try Self.check([.command(Self.name, SubmissionBatch(pooled, ReplyTo { _ in }))])
+        let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
+        let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
+        let check = CheckedSubmission.Check(candidate, head: hash, fork: .prague)
+        try Self.check([.command(Self.name, CheckedSubmission(check, ReplyTo { _ in }))])
     }
 
     @Test func commandsOfASidecar() throws {

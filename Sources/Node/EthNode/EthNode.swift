@@ -143,6 +143,7 @@ public struct EthNode: CapabilityHosting {
             switch command {
             case let command as EthCommand: handle(command)
             case let batch as SubmissionBatch: transactions.submit(batch, &node)
+            case let submission as CheckedSubmission: transactions.submit(submission, &node)
             case let command as DevelopmentCommand: handle(command)
             default: node.callConsensus(call)
             }

@@ -1,7 +1,6 @@
 public import Chain
 import DevP2P
 package import EthNode
-import Gossip
 import NodeCore
 public import NodeNIO
 public import Primitives
@@ -21,25 +20,7 @@ extension NodeService {
     /// - Returns: the hash of the transaction.
     /// - Throws: `rejected` with the reason of the pool; `service` if the node isn't running or has no chain.
     public func submit(_ transaction: PooledTransaction) async throws(SubmissionError) -> Hash32 {
-        try await submitted { EthCommand.submit(transaction, $0) }
-    }
-
-    /// Adds transactions to the pool, with the results that `submit` would have for one after the other. They are checked together.
-    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, SubmissionError>] {
-        if transactions.count > 1,
-            let results = try? await ask(EthNode.builtIn[0], { SubmissionBatch(transactions, $0) })
-        {
-            return results.map { $0.mapError(SubmissionError.rejected) }
-        }
-        var results: [Result<Hash32, SubmissionError>] = []
-        for transaction in transactions {
-            do throws(SubmissionError) {
-                results.append(.success(try await submit(transaction)))
-            } catch {
-                results.append(.failure(error))
-            }
-        }
-        return results
+        try await CommandSender(self).submit { EthCommand.submit(transaction, $0) }.get()
     }
 
     /// Hands the node the local transactions that it had accepted before a restart. It returns when all are checked.
@@ -49,23 +30,6 @@ extension NodeService {
             while try await ask(EthNode.builtIn[0], { SubmissionBatch(part, isRestored: true, $0) }) == nil {
                 guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .notRunning }
             }
-        }
-    }
-
-    /// Sends a command that submits a transaction, and waits for the answer.
-    func submitted(
-        _ command: (ReplyTo<Result<Hash32, PoolError>?>) -> some Sendable
-    ) async throws(SubmissionError) -> Hash32 {
-        let answer: Result<Hash32, PoolError>?
-        do throws(NodeServiceError) {
-            answer = try await ask(EthNode.builtIn[0], command)
-        } catch {
-            throw .service(error)
-        }
-        switch answer {
-        case .success(let hash): return hash
-        case .failure(let error): throw .rejected(error)
-        case nil: throw .service(.notRunning)
         }
     }
 

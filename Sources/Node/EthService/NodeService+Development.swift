@@ -12,7 +12,7 @@ extension NodeService {
     package func submit(
         _ transaction: PooledTransaction, from sender: Address
     ) async throws(SubmissionError) -> Hash32 {
-        try await submitted { DevelopmentCommand.submit(transaction, sender: sender, $0) }
+        try await CommandSender(self).submit { DevelopmentCommand.submit(transaction, sender: sender, $0) }.get()
     }
 
     /// Sends another command, and waits for the answer.

@@ -17,6 +17,8 @@ struct Submissions: Sendable {
     private var waiting: [UInt64: Waiting] = [:]
     private var lastTicket: UInt64 = 0
 
+    var isEmpty: Bool { waiting.isEmpty }
+
     /// Adds a user who waits for the results of `count` transactions, at least one.
     ///
     /// - Returns: the ticket by which to find the user.

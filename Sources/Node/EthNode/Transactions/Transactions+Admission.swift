@@ -11,6 +11,11 @@ import Storage
 extension Transactions {
     /// Queues a transaction for its check, unless a cheap test already rules it out.
     mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
+        if screen(entry, &node), !admission.enqueue(entry) { refuse(entry, .queueFull, &node) }
+    }
+
+    /// Runs the tests that need neither the sender nor the state. Refuses the transaction and returns false if one fails.
+    mutating func screen(_ entry: Admission.Entry, _ node: inout ChainContext) -> Bool {
         let transaction: Transaction = entry.transaction.transaction
         do throws(PoolError) {
             if pool.contains(transaction.hash) { throw .alreadyKnown }
@@ -19,11 +24,12 @@ extension Transactions {
             }
             // One that the node has accepted before may be in the chain, or must be parked: the job finds out.
             if entry.origin.isNew { try pool.check(transaction) }
-            guard admission.enqueue(entry) else { throw .queueFull }
+            return true
         } catch {
             // Unlike the same error from a full pool, the minimum tip doesn't change.
             if case .underpriced = error { gossip.reject(transaction.hash, now: node.now) }
             refuse(entry, error, &node)
+            return false
         }
     }
 
@@ -32,7 +38,7 @@ extension Transactions {
         checks.run(batch.map { ($0, $0.sender) }, rules: pool.head, hasAccounts: hasAccounts(node), &node)
     }
 
-    /// A job has checked its part of a batch. Valid transactions enter the pool, and are gossiped.
+    /// A job has checked its part of a batch.
     mutating func checked(_ part: AdmissionResult, index: Int, _ node: inout ChainContext) {
         guard let result = checks.collect(part, index: index) else { return }
         guard result.head.map({ $0 == node.head.hash }) ?? true else {
@@ -41,6 +47,11 @@ extension Transactions {
             return checks.run(entries, rules: pool.head, hasAccounts: hasAccounts(node), &node)
         }
         admission.finish()
+        admit(result, &node)
+    }
+
+    /// Applies verdicts for the current head. Valid transactions enter the pool, and are gossiped.
+    mutating func admit(_ result: AdmissionResult, _ node: inout ChainContext) {
         var ready: [Hash32] = []
         for (entry, verdict) in result.checked {
             do throws(PoolError) {

@@ -32,7 +32,7 @@ struct Transactions: Sendable {
     var confirmedHead: Hash32?
     /// What the user of a development chain has chosen for the next block.
     var chosenLimits: ChosenLimits = ChosenLimits()
-    private var isClosed = false
+    private(set) var isClosed = false
 
     init(_ configuration: EthConfiguration, head: ChainHead, localID: NodeID, random: NodeRandom, now: Instant) {
         pool = TransactionPool(

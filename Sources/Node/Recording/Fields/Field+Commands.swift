@@ -30,6 +30,23 @@ extension SubmissionBatch: Field {
     }
 }
 
+extension CheckedSubmission: Field {
+    func write(to out: FieldWriter) {
+        let account: PoolAccount = check.candidate.account
+        out.put(check.candidate.pooled).put(check.candidate.sender)
+        out.put(account.nonce).put(account.balance).put(account.isDelegated)
+        out.put(check.head).byte(check.fork.rawValue)
+    }
+
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        let candidate: PoolCandidate = try PoolCandidate(
+            fields.take(PooledTransaction.self), sender: fields.take(),
+            account: PoolAccount(nonce: fields.take(), balance: fields.take(), isDelegated: fields.take()))
+        let check: Check = try Check(candidate, head: fields.take(), fork: required(Fork(rawValue: fields.byte())))
+        return Self(check, ReplyTo { _ in })
+    }
+}
+
 extension EthCommand: Field {
     func write(to out: FieldWriter) {
         switch self {

@@ -13,7 +13,7 @@ extension NodeInput {
         guard case .command(let name, let command) = self else { return nil }
         let kind: Any.Type = type(of: command)
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
-            || kind == ReachInput.self || kind == TrustedAddresses.self
+            || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
         {
             return nil
         }
@@ -40,6 +40,7 @@ extension NodeInput {
         case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
         case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
         case .command(let name, let batch as SubmissionBatch): out.byte(batch.isRestored ? 22 : 20).put(name).put(batch)
+        case .command(let name, let submission as CheckedSubmission): out.byte(33).put(name).put(submission)
         case .command(_, let input as ReachInput): out.byte(21).put(input)
         case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
         case .command: preconditionFailure("the recorder stops at other commands")
@@ -76,6 +77,7 @@ extension NodeInput {
         case 21: try .reach(fields.take())
         case 22: try .command(fields.take(), SubmissionBatch(fields.take(), isRestored: true, ReplyTo { _ in }))
         case 32: try .command(TrustedAddresses.name, TrustedAddresses(fields.take(), fields.take()))
+        case 33: try .command(fields.take(), fields.take(CheckedSubmission.self))
         default: throw MalformedField()
         }
     }

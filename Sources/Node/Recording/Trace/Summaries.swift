@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthNode
+import Gossip
 import NodeCore
 import NodeLists
 import NodeRecord
@@ -18,6 +19,7 @@ extension NodeInput {
             "connection \(id): " + events.map { $0.summary(names) }.joined(separator: "; ")
         case .jobCompleted(let id): "job \(id.rawValue) completed"
         case .command(_, EthCommand.submit(let transaction, _)): "submit \(transaction.hash)"
+        case .command(_, let submission as CheckedSubmission): "submit \(submission.check.candidate.pooled.hash)"
         case .command(_, let batch as SubmissionBatch):
             "submit " + batch.transactions.map(\.hash.description).joined(separator: " ")
         case .command(_, EthCommand.call(let call)): "call \(call.method)"

@@ -26,7 +26,7 @@ public actor NodeService {
     /// The configuration passed to the initializer. See `snapshot` for the ports that were actually bound.
     public nonisolated let configuration: NodeServiceConfiguration
 
-    private nonisolated let home: any EventLoop
+    nonisolated let home: any EventLoop
     private nonisolated let executor: any SerialExecutor
     private nonisolated let loops: EventLoops
     private nonisolated let feed = EventFeed()

@@ -93,7 +93,9 @@ extension RPCMethod {
     @Sendable private static func send(_ context: RPCContext, _ calls: [RPCArguments]) async -> [Result<JSON, RPCError>]
     {
         let decoded = calls.map { arguments in Result { () throws(RPCError) in try transaction(arguments, context) } }
-        var results = await context.node.submit(all: decoded.compactMap { try? $0.get() })[...]
+        // Another executor may wait for another program.
+        let budget: InlineBudget? = context.hasOwnEVM ? context.workers.inlineBudget : nil
+        var results = await context.node.submit(all: decoded.compactMap { try? $0.get() }, budget: budget)[...]
         return decoded.map { $0.flatMap { _ in results.removeFirst() }.map { .data($0) } }
     }
 

@@ -9,6 +9,7 @@ package import NodeCore
 public import NodeNIO
 package import NodeRecord
 package import Primitives
+import SansIO
 package import StarlingJSONRPC
 package import Storage
 
@@ -20,6 +21,7 @@ public struct RunningNode: Sendable {
     package let clients = ClientActivity()
     package let service: NodeService
     private let journal: TransactionJournal?
+    private let checker: SubmissionChecker
 
     /// - Parameters:
     ///   - service: has been started.
@@ -34,6 +36,7 @@ public struct RunningNode: Sendable {
         self.service = service
         let (store, configuration) = try await service.chain { ($0.chainStore, $0.configuration) }
         chain = store
+        checker = SubmissionChecker(store: store, configuration: configuration)
         var profile = NodeProfile(
             clientID: service.configuration.node.clientID, config: configuration.genesis.config,
             networkID: configuration.networkID, genesisHash: try store.canonicalHash(0) ?? .zero,
@@ -77,13 +80,15 @@ extension RunningNode: NodeAccess {
 
     package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {
         if let development { return try await development.submit(transaction, from: nil) }
-        return try await submit(all: [transaction])[0].get()
+        return try await submit(all: [transaction], budget: nil)[0].get()
     }
 
-    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+    package func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
+        Hash32, RPCError
+    >] {
         // A development chain may seal a block for each.
         guard development == nil else { return await submit(each: transactions) }
-        let results = await service.submit(all: transactions)
+        let results: [Result<Hash32, SubmissionError>] = await addToPool(transactions, budget: budget)
         var (accepted, known): ([PooledTransaction], [Hash32]) = ([], [])
         for (transaction, result) in zip(transactions, results) {
             switch result {
@@ -102,6 +107,17 @@ extension RunningNode: NodeAccess {
         await journal?.append(accepted, pooled: pooled)
         // The pool's texts are go-ethereum's.
         return results.map { $0.mapError { .failed("\($0)") } }
+    }
+
+    private func addToPool(_ transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
+        Hash32, SubmissionError
+    >] {
+        let sender: CommandSender = CommandSender(service)
+        let now: Instant = Instant(nanoseconds: NodeClock.systemTime())
+        guard transactions.count == 1,
+            let check = budget?.run({ _ in checker.check(transactions[0], unixTime: now.unixSeconds) })
+        else { return await sender.submit(all: transactions) }
+        return [await sender.submit(check)]
     }
 
     package func pooledTransaction(_ hash: Hash32) async -> Transaction? {

@@ -33,7 +33,9 @@ package protocol NodeAccess: Sendable {
     func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32
 
     /// Adds transactions, with the results that `submit` would have for one after the other.
-    func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>]
+    ///
+    /// - Parameter budget: for checking a single transaction on the current event loop; nil to leave all checks to the node.
+    func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<Hash32, RPCError>]
 
     /// A pooled or parked transaction; nil if it is neither.
     func pooledTransaction(_ hash: Hash32) async -> Transaction?
@@ -107,7 +109,9 @@ extension NodeAccess {
     package var development: (any DevelopmentControl)? { nil }
     package var clients: ClientActivity { ClientActivity() }
 
-    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+    package func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
+        Hash32, RPCError
+    >] {
         await submit(each: transactions)
     }
 

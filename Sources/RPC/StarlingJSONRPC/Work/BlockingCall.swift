@@ -1,5 +1,4 @@
 package import Primitives
-import StarlingHTTP
 import Synchronization
 
 /// A call that computes its whole result on one worker thread, and changes nothing, so it can be repeated.
@@ -41,14 +40,12 @@ extension RPCContext {
 
     /// Tries a short call on the current event loop. Returns nil if a worker thread must run it.
     private func runInline(_ call: BlockingCall) -> Result<[UInt8], RPCError>? {
-        let start: ContinuousClock.Instant = .now
-        guard call.isShort, workers.inlineBudget.isOpen(at: start), ServerLoop.isCurrent else { return nil }
-        let deadline: ContinuousClock.Instant = start + InlineBudget.allowance
-        let result: Result<[UInt8], RPCError> = Result { () throws(RPCError) in try call.body(chain) { .now > deadline }
+        guard call.isShort else { return nil }
+        let result: Result<[UInt8], RPCError>? = workers.inlineBudget.run { deadline in
+            Result { () throws(RPCError) in try call.body(chain) { .now > deadline } }
         }
-        workers.inlineBudget.charge(from: start, to: .now)
         // Any error but a contract's revert, which has data, may be due to the tighter limits on the loop.
-        if case .failure(let error) = result, error.data == nil { return nil }
+        if case .failure(let error)? = result, error.data == nil { return nil }
         return result
     }
 

@@ -42,7 +42,7 @@ package struct WorkLimits: Sendable {
 
 /// The threads of a server.
 package final class Workers: Sendable {
-    let inlineBudget: InlineBudget = InlineBudget()
+    package let inlineBudget: InlineBudget = InlineBudget()
     private let points: CallThreads
     private let lookups: CallThreads
     private let scans: CallThreads

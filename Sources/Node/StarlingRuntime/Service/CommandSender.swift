@@ -1,0 +1,33 @@
+package import DevP2P
+import NIOCore
+import NodeCore
+
+/// Sends commands to a running node with one thread change each way.
+///
+/// `NodeService.ask` takes two more: it is isolated, so a reply resumes its caller on the node's event loop first.
+package struct CommandSender: Sendable {
+    private let service: NodeService
+
+    package init(_ service: NodeService) { self.service = service }
+
+    /// Sends a command that carries a reply handle, and waits for the reply.
+    ///
+    /// - Throws: `notRunning`; `noSuchCapability`.
+    package func ask<Command: Sendable, Answer: Sendable>(
+        _ name: CapabilityName, _ command: (ReplyTo<Answer>) -> Command
+    ) async throws(NodeServiceError) -> Answer {
+        let result: Result<Answer, NodeServiceError> = await withCheckedContinuation { waiting in
+            let command: Command = command(ReplyTo { waiting.resume(returning: .success($0)) })
+            service.home.execute { [service] in
+                let error: NodeServiceError? = service.assumeIsolated { service in
+                    guard let driver = try? service.running() else { return .notRunning }
+                    guard service.names.contains(name) else { return .noSuchCapability(name) }
+                    driver.handle(.command(name, command))
+                    return nil
+                }
+                if let error { waiting.resume(returning: .failure(error)) }
+            }
+        }
+        return try result.get()
+    }
+}
