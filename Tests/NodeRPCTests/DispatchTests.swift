@@ -99,6 +99,23 @@ struct DispatchTests {
         }
     }
 
+    @Test func aBatchStartsNoCallsAfterItsDeadline() async throws {
+        var options = RPCOptions()
+        (options.work.scans.time, options.work.contracts.time) = (.seconds(1), .seconds(1))
+        options.callTime = .milliseconds(500)
+        let slow = RPCMethod("toy_wait", "Waits.") { _ in
+            try await Task.sleep(for: .milliseconds(1100))
+            return .string("done")
+        }
+        let calls = ["toy_wait", "eth_chainId", "toy_wait"].map { #"{"jsonrpc":"2.0","id":1,"method":"\#($0)"}"# }
+        try await withServer(try TestNode(), options, methods: [slow]) { (client) async throws in
+            let reply = try await client.http.post("[\(calls.joined(separator: ","))]")
+            let answers = try #require(try JSONValue(parsing: reply.body).array)
+            #expect(answers.map { $0["result"]?.string } == ["done", nil, nil])
+            #expect(answers.map { $0["error"]?["code"]?.int } == [nil, -32002, -32002])
+        }
+    }
+
     @Test func onlyEnabledNamespacesAnswer() async throws {
         var options = RPCOptions()
         options.namespaces = ["eth", "rpc"]

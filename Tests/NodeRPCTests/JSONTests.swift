@@ -46,6 +46,13 @@ struct JSONTests {
         #expect(throws: JSONError(.tooManyValues, at: 999_999)) { try JSONReader.read(Array(many.utf8)) }
     }
 
+    @Test func parsingStopsWhenCancelled() {
+        var options = JSONReader.Options()
+        options.isCancelled = { true }
+        let text = Array(("[" + String(repeating: "0,", count: 100_000) + "0]").utf8)
+        #expect(throws: JSONError(.cancelled, at: 2045)) { try JSONReader.read(text, options: options) }
+    }
+
     @Test func writesASCIIOnRequest() {
         var bytes: [UInt8] = []
         (["é": ["a\"\n😀"]] as JSON).write(to: &bytes, asciiOnly: true)

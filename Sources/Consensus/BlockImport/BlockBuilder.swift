@@ -27,6 +27,9 @@ public struct BlockBuilder: Sendable {
     /// Whether the block may have transactions with blobs. Somebody must keep the blobs then, such as a beacon chain.
     package var takesBlobs = false
 
+    /// Polled before each transaction. When it returns true, the block is finished without the rest.
+    package var isCancelled: @Sendable () -> Bool = { false }
+
     /// The maximum size of all transactions in a block, in bytes. Drafts may only lower it.
     public static let maxTransactionBytes = BlockDraft.transactionBytesLimit
 
@@ -159,7 +162,7 @@ public struct BlockBuilder: Sendable {
         {
             let gasUsed = content.outcome.gasUsed
             guard gasUsed <= context.gasLimit, context.gasLimit - gasUsed >= Self.minTransactionGas,
-                failures < Self.maxFailures
+                failures < Self.maxFailures, !isCancelled()
             else { break }
             do throws(ExecutionError) {
                 let receipt = try executor.apply(

@@ -13,6 +13,8 @@ package struct JSONError: Error, Hashable, Sendable, CustomStringConvertible {
         case tooDeep
         /// The number of values exceeds `JSONReader.Options.maxValues`.
         case tooManyValues
+        /// `JSONReader.Options.isCancelled` has returned true.
+        case cancelled
     }
 
     package let reason: Reason
@@ -29,6 +31,7 @@ package struct JSONError: Error, Hashable, Sendable, CustomStringConvertible {
         case .expected, .malformed, .trailingText, .duplicateKey: "invalid JSON at byte \(offset)"
         case .tooDeep: "its arrays and objects are nested too deeply"
         case .tooManyValues: "it has too many values"
+        case .cancelled: "parsing was cancelled"
         }
     }
 }

@@ -10,6 +10,8 @@ package struct JSONReader {
         package var duplicateKeys: DuplicateKeys
         /// Whether to reject numbers above `maxSafeInteger` in magnitude.
         package var requiresSafeNumbers: Bool
+        /// Polled after every 1,024 values. Parsing stops when it returns true.
+        package var isCancelled: (@Sendable () -> Bool)?
 
         package init(
             syntax: Syntax = .json, maxDepth: Int = 64, maxValues: Int = 500_000,
@@ -95,6 +97,7 @@ package struct JSONReader {
         guard depth < options.maxDepth else { throw scanner.error(.tooDeep) }
         guard valueCount < options.maxValues else { throw scanner.error(.tooManyValues) }
         valueCount += 1
+        if valueCount.isMultiple(of: 1024), options.isCancelled?() == true { throw scanner.error(.cancelled) }
         try scanner.skipSpace()
         let start: Int = scanner.offset
         if recordsPositions { positions.append(LocatedJSON.Position(keyOffset: keyOffset ?? start, offset: start)) }

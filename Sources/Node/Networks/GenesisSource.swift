@@ -23,7 +23,7 @@ struct GenesisSource {
         case .expected(let token): .notJSON(at: at, expected: token)
         case .trailingText: .notJSON(at: at, expected: "the end of the file")
         case .tooDeep: .notJSON(at: at, expected: "at most \(Self.options.maxDepth) levels of nesting")
-        case .malformed, .tooManyValues: .notJSON(at: at, expected: "valid JSON")
+        case .malformed, .tooManyValues, .cancelled: .notJSON(at: at, expected: "valid JSON")
         case .duplicateKey(let key, let first): .duplicate(at: at, key: key, firstLine: position(of: first).line)
         }
     }

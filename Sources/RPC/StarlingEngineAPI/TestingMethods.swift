@@ -17,17 +17,20 @@ extension RPCMethod {
         ) { (context, arguments) async throws(RPCError) in
             let parent = try arguments.hash(0)
             let attributes = try arguments.value(1) { (json) throws(ArgumentError) in try PayloadAttributes(json) }
-            let wanted = try arguments.optional(2) { (json) throws(ArgumentError) in
-                try json.list { (json) throws(ArgumentError) in try Transaction(json) }
+            let wanted: [Transaction]? = try await context.read(.scan) { (_) throws(RPCError) in
+                try arguments.optional(2) { (json) throws(ArgumentError) in
+                    try json.list { (json) throws(ArgumentError) in try Transaction(json) }
+                }
             }
             var draft = BlockDraft(attributes, on: parent)
             draft.extraData = try arguments.optional(3) { (json) throws(ArgumentError) in try json.bytes() } ?? []
             let transactions = if let wanted { wanted } else { await context.node.candidates() }
             let (final, executor) = (draft, context.node.profile.executor)
-            return try await context.read(.scan) { (chain) throws(RPCError) in
+            return try await context.readCancellably(.scan) { (chain, isOver) throws(RPCError) in
                 let head = try chain.head()
                 guard head.hash == parent else { throw .failed("parentHash is not current head") }
-                let payload = try Payload(final, on: head, transactions, isExact: wanted != nil, chain, executor)
+                let payload = try Payload(
+                    final, on: head, transactions, isExact: wanted != nil, chain, executor, isCancelled: isOver)
                 return .payload(payload, version: 4)
             }
         }
@@ -47,15 +50,19 @@ extension Payload {
     /// - Parameter isExact: whether a transaction that can't be in the block is an error.
     fileprivate init(
         _ draft: BlockDraft, on parent: ChainHead, _ transactions: [Transaction], isExact: Bool, _ chain: ChainReader,
-        _ executor: (any BlockExecutor)?
+        _ executor: (any BlockExecutor)?, isCancelled: @escaping @Sendable () -> Bool
     ) throws(RPCError) {
         guard let executor else { throw .failed("\(ExecutionError.notExecuting)") }
         var builder = BlockBuilder(chain: chain.store, config: chain.config, executor: executor)
         builder.takesBlobs = isExact
+        builder.isCancelled = isCancelled
         let fork = chain.config.fork(number: parent.number + 1, time: draft.timestamp)
         let built: BuiltBlock
         do {
-            let recovered = try transactions.map { try RecoveredTransaction(recovering: $0, at: fork) }
+            var recovered: [RecoveredTransaction] = []
+            for transaction in transactions where !isCancelled() {
+                recovered.append(try RecoveredTransaction(recovering: transaction, at: fork))
+            }
             built = try builder.build(on: parent, transactions: recovered, draft: draft)
         } catch {
             throw .failed("\(error)")

@@ -48,6 +48,22 @@ struct BuilderTests {
         #expect(throws: BuildError.execution(.executorFailed("no program answers"))) { try built("XY", period: 0) }
     }
 
+    @Test("a cancelled builder executes no more transactions")
+    func cancelled() throws {
+        let node = try CliqueFixture(signers: "A")
+        var builder = BlockBuilder(chain: node.chain, config: node.genesis.config, executor: TransferExecutor())
+        builder.isCancelled = { true }
+        var random = NodeRandom(seed: 1)
+        let plan = try #require(
+            try node.rules.plan(
+                after: try node.head(), chain: node.chain, signer: CliqueFixture.address("A"), now: node.now,
+                random: &random))
+        let transfer = try RecoveredTransaction(recovering: CliqueFixture.transfer("X", nonce: 0))
+        let built = try builder.build(
+            on: try node.head(), transactions: [transfer], plan: plan, key: CliqueFixture.key("A"))
+        #expect(built.block.transactions.isEmpty && built.skipped.isEmpty)
+    }
+
     @Test("takes what can be executed, in its order, and says why not the rest")
     func skips() throws {
         let node = try CliqueFixture(signers: "AB")

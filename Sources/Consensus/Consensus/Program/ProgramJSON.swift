@@ -21,7 +21,7 @@ enum ProgramJSON {
                 case .expected(let token): token
                 case .trailingText: "the end of the line"
                 case .tooDeep, .tooManyValues: "fewer values, or less nesting"
-                case .malformed, .duplicateKey: "valid JSON"
+                case .malformed, .duplicateKey, .cancelled: "valid JSON"
                 }
             throw ProgramFault("invalid JSON at byte \(error.offset): expected \(expected)")
         }

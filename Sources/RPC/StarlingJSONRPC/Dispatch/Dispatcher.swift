@@ -32,9 +32,9 @@ package final class Dispatcher: Sendable {
             guard body.count > Self.maxBytesOnLoop else { return try await answer(try Self.parse(body), context) }
             return try await ServerLoop.leave { () async throws(RPCError) in
                 // Consensus clients send blocks, which don't wait for their searches.
-                let request: JSON = try await context.read(context.isEnginePort ? .lookup : .scan) {
-                    (_) throws(RPCError) in
-                    try Self.parse(body)
+                let request: JSON = try await context.readCancellably(context.isEnginePort ? .lookup : .scan) {
+                    (_, isOver) throws(RPCError) in
+                    try Self.parse(body, isCancelled: isOver)
                 }
                 return try await answer(request, context)
             }
@@ -43,8 +43,10 @@ package final class Dispatcher: Sendable {
         }
     }
 
-    private static func parse(_ body: [UInt8]) throws(RPCError) -> JSON {
-        do throws(JSONError) { return try JSONReader.read(body) } catch { throw .parseError }
+    private static func parse(_ body: [UInt8], isCancelled: (@Sendable () -> Bool)? = nil) throws(RPCError) -> JSON {
+        var options: JSONReader.Options = JSONReader.Options()
+        options.isCancelled = isCancelled
+        do throws(JSONError) { return try JSONReader.read(body, options: options) } catch { throw .parseError }
     }
 
     private func answer(_ request: JSON, _ context: RPCContext) async throws(RPCError) -> RPCResponse? {
@@ -56,13 +58,16 @@ package final class Dispatcher: Sendable {
         guard !calls.isEmpty else { throw .invalidRequest("empty batch") }
         guard calls.count <= context.options.maxBatchCount else { throw .invalidRequest("batch too large") }
         var rest: ArraySlice<JSON> = calls[...]
+        let deadline: ContinuousClock.Instant = .now + context.options.workLimits.batchTime
         while let call = rest.first {
             guard !Task.isCancelled else { return nil }
             var count: Int = 0
             if capacity(of: response) < 0 {
                 response.append(.failure(.responseTooLarge), id: call["id"])
+            } else if .now > deadline {
+                response.append(.failure(.timedOut), id: call["id"])
             } else {
-                count = await answerReads(rest, context, into: &response)
+                count = await answerReads(rest, context, until: deadline, into: &response)
                 if count == 0 { count = await answerTogether(rest, context, into: &response) }
                 if count == 0 { await answer(call: call, context, into: &response) }
             }
@@ -85,7 +90,10 @@ package final class Dispatcher: Sendable {
     /// Answers the first calls, as far as the same worker threads can run them.
     ///
     /// - Returns: the number of calls answered.
-    private func answerReads(_ calls: ArraySlice<JSON>, _ context: RPCContext, into response: inout RPCResponse) async
+    private func answerReads(
+        _ calls: ArraySlice<JSON>, _ context: RPCContext, until deadline: ContinuousClock.Instant,
+        into response: inout RPCResponse
+    ) async
         -> Int
     {
         var (reads, labels): ([BlockingCall], [(id: JSON?, name: String)]) = ([], [])
@@ -97,7 +105,7 @@ package final class Dispatcher: Sendable {
             labels.append((id, method.name))
         }
         var count: Int = 0
-        while count < reads.count, capacity(of: response) >= 0, !Task.isCancelled {
+        while count < reads.count, capacity(of: response) >= 0, !Task.isCancelled, count == 0 || .now <= deadline {
             for result in await context.run(reads[count...], capacity: capacity(of: response), isLong: count > 0) {
                 guard capacity(of: response) >= 0 else { break }
                 add(result, of: labels[count].name, id: labels[count].id, to: &response)

@@ -61,9 +61,17 @@ package struct RPCContext: Sendable {
     package func read<Value: Sendable>(
         _ work: Work = .lookup, _ body: @escaping @Sendable (ChainReader) throws(RPCError) -> Value
     ) async throws(RPCError) -> Value {
+        try await readCancellably(work) { (chain, _) throws(RPCError) in try body(chain) }
+    }
+
+    /// Like `read`, for long work. `isOver` reports whether the deadline has passed or the client has disconnected.
+    package func readCancellably<Value: Sendable>(
+        _ work: Work,
+        _ body: @escaping @Sendable (ChainReader, _ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> Value
+    ) async throws(RPCError) -> Value {
         let chain = chain
         return try await withState { () async throws(RPCError) in
-            try await workers[work].run(for: caller) { (_) throws(RPCError) in try body(chain) }
+            try await workers[work].run(for: caller) { (isOver) throws(RPCError) in try body(chain, isOver) }
         }
     }
 

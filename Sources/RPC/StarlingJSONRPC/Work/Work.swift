@@ -38,6 +38,9 @@ package struct WorkLimits: Sendable {
     package var maxWaitingBytes = 64 << 20
 
     package init() {}
+
+    /// The time after which a batch starts no more calls.
+    var batchTime: Duration { max(scans.time, contracts.time) }
 }
 
 /// The threads of a server.

@@ -56,6 +56,7 @@ struct ScenarioDocument {
         case .duplicateKey(let key, _): return "duplicate key '\(key)'"
         case .tooDeep: return "brackets are nested too deeply"
         case .tooManyValues: return "the file has too many values"
+        case .cancelled: return error.description
         }
     }
 }
