@@ -6,6 +6,7 @@ import EthWire
 import Gossip
 import NodeCore
 import Primitives
+import SansIO
 import Synchronization
 import Testing
 
