@@ -207,8 +207,8 @@ private let referenceHead: String = """
     The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
     results) and EVM calls. Each kind has its own worker threads and queue, and so do metrics and health checks.
 
-    Point reads and `eth_call` first get 0.5 ms on the connection's own thread, which saves two thread switches. If recent requests have
-    overrun that time, all requests go to the worker threads.
+    Point reads, `eth_call` and the validation of a single submitted transaction first get 0.5 ms on the connection's own thread, which
+    saves two thread switches. If recent requests have overrun that time, all requests go to the worker threads.
 
     Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls and heavy
     reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls,
@@ -224,6 +224,7 @@ private let referenceHead: String = """
     |---|---|
     | Duration of a point read or other light read, including queueing | 10 seconds. A slower call fails with error -32002 |
     | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
+    | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
     | Memory of queued calls | 64 MB for each kind of call |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
