@@ -83,9 +83,9 @@ extension RunningNode: NodeAccess {
         return try await submit(all: [transaction], budget: nil)[0].get()
     }
 
-    package func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
-        Hash32, RPCError
-    >] {
+    package func submit(
+        all transactions: [PooledTransaction], budget: InlineBudget?
+    ) async -> [Result<Hash32, RPCError>] {
         // A development chain may seal a block for each.
         guard development == nil else { return await submit(each: transactions) }
         let results: [Result<Hash32, SubmissionError>] = await addToPool(transactions, budget: budget)
@@ -109,9 +109,9 @@ extension RunningNode: NodeAccess {
         return results.map { $0.mapError { .failed("\($0)") } }
     }
 
-    private func addToPool(_ transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
-        Hash32, SubmissionError
-    >] {
+    private func addToPool(
+        _ transactions: [PooledTransaction], budget: InlineBudget?
+    ) async -> [Result<Hash32, SubmissionError>] {
         let sender: CommandSender = CommandSender(service)
         let now: Instant = Instant(nanoseconds: NodeClock.systemTime())
         guard transactions.count == 1,

@@ -93,9 +93,7 @@ package final class Dispatcher: Sendable {
     private func answerReads(
         _ calls: ArraySlice<JSON>, _ context: RPCContext, until deadline: ContinuousClock.Instant,
         into response: inout RPCResponse
-    ) async
-        -> Int
-    {
+    ) async -> Int {
         var (reads, labels): ([BlockingCall], [(id: JSON?, name: String)]) = ([], [])
         for call in calls {
             guard let (id, method, arguments) = check(call), let read = method.blockingCall(arguments, context),

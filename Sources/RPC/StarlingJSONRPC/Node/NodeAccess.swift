@@ -109,9 +109,9 @@ extension NodeAccess {
     package var development: (any DevelopmentControl)? { nil }
     package var clients: ClientActivity { ClientActivity() }
 
-    package func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<
-        Hash32, RPCError
-    >] {
+    package func submit(
+        all transactions: [PooledTransaction], budget: InlineBudget?
+    ) async -> [Result<Hash32, RPCError>] {
         await submit(each: transactions)
     }
 

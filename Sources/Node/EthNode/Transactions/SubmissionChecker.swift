@@ -1,0 +1,39 @@
+package import Chain
+import Gossip
+import Primitives
+package import Storage
+import Synchronization
+
+/// Runs the check of a transaction on the calling thread. It recovers one signature and reads one account.
+package final class SubmissionChecker: Sendable {
+    private let store: ChainStore
+    private let configuration: EthConfiguration
+    private let lastHead: Mutex<ChainHead?> = Mutex(nil)
+
+    package init(store: ChainStore, configuration: EthConfiguration) {
+        (self.store, self.configuration) = (store, configuration)
+    }
+
+    /// Returns nil if the node must check the transaction: if it is invalid, if the state of the head isn't stored, and if it has
+    /// blobs or authorizations, which take too long.
+    package func check(_ pooled: PooledTransaction, unixTime: UInt64) -> CheckedSubmission.Check? {
+        guard pooled.transaction.type != .blob, pooled.transaction.type != .setCode, let head = head() else {
+            return nil
+        }
+        let rules: PoolHead = configuration.poolHead(after: head, isConfirmed: true, unixTime: unixTime)
+        let job: AdmissionJob = AdmissionJob(
+            store: store, config: configuration.genesis.config, head: head, rules: rules,
+            accounts: configuration.accounts, executor: configuration.executor, verifier: nil,
+            entries: [(Admission.Entry(transaction: pooled, origin: .user(ticket: 0)), nil)])
+        guard case .candidate(let candidate)? = job.run().checked.first?.verdict else { return nil }
+        return CheckedSubmission.Check(candidate, head: head.hash, fork: rules.fork)
+    }
+
+    private func head() -> ChainHead? {
+        guard let hash = try? store.headHash() else { return nil }
+        if let head = lastHead.withLock({ $0 }), head.hash == hash { return head }
+        let head: ChainHead? = try? store.head(hash)
+        lastHead.withLock { $0 = head }
+        return head
+    }
+}
