@@ -38,8 +38,10 @@ extension RocksStore {
         rocksdb_ingestexternalfileoptions_set_move_files(options, 1)
         try noting { () throws(StorageError) in
             try Self.checked { error in
-                Self.withCStrings([file]) {
-                    rocksdb_ingest_external_file_cf(database, handle(column), $0, 1, options, error)
+                Self.withCStrings([file]) { files in
+                    rows.invalidating {
+                        rocksdb_ingest_external_file_cf(database, handle(column), files, 1, options, error)
+                    }
                 }
             }
         }

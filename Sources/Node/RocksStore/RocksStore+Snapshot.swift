@@ -6,12 +6,14 @@ extension RocksStore {
     public func snapshot() throws(StorageError) -> any KeyValueReader {
         try enter()
         defer { gate.leave() }
+        let before: RowCache.Version? = rows.version
         guard let snapshot = rocksdb_create_snapshot(database) else {
             throw .failed(reason: "RocksDB returned no snapshot")
         }
         let address = UInt(bitPattern: snapshot)
         snapshots.withLock { _ = $0.insert(address) }
-        return Snapshot(store: self, address: address, options: ReadOptions(snapshot: snapshot))
+        let version: RowCache.Version? = rows.version == before ? before : nil
+        return Snapshot(store: self, address: address, options: ReadOptions(snapshot: snapshot), version: version)
     }
 
     /// Releases a snapshot, unless `close` has done it.
@@ -32,15 +34,17 @@ extension RocksStore {
         private let store: RocksStore
         private let address: UInt
         private let options: ReadOptions
+        /// Nil if the snapshot was taken during a write.
+        private let version: RowCache.Version?
 
-        init(store: RocksStore, address: UInt, options: ReadOptions) {
-            (self.store, self.address, self.options) = (store, address, options)
+        init(store: RocksStore, address: UInt, options: ReadOptions, version: RowCache.Version?) {
+            (self.store, self.address, self.options, self.version) = (store, address, options, version)
         }
 
         deinit { store.release(snapshot: address) }
 
         func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-            try store.get(key, in: column, options)
+            try store.get(key, in: column, options, at: version)
         }
 
         func scan(

@@ -31,6 +31,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     private let writing: OpaquePointer
     private let writingDurably: OpaquePointer
     let gate = CallGate()
+    let rows: RowCache = RowCache()
     /// The snapshots that exist, as addresses. RocksDB requires that they are released before it is closed.
     let snapshots = Mutex<Set<UInt>>([])
     /// The number of the newest file with entries to load.
@@ -155,15 +156,25 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     }
 
     public func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-        try get(key, in: column, reading)
+        try get(key, in: column, reading, at: rows.version)
     }
 
-    func get(_ key: [UInt8], in column: Column, _ options: ReadOptions) throws(StorageError) -> [UInt8]? {
+    func get(
+        _ key: [UInt8], in column: Column, _ options: ReadOptions, at version: RowCache.Version?
+    ) throws(StorageError) -> [UInt8]? {
         try enter()
         defer { gate.leave() }
         guard has(column) else { return nil }
+        let table: OpaquePointer = handle(column)
+        return try rows.value(of: key, in: UInt(bitPattern: table), at: version) { () throws(StorageError) in
+            try read(key, in: table, options)
+        }
+    }
+
+    private func read(_ key: [UInt8], in table: OpaquePointer, _ options: ReadOptions) throws(StorageError) -> [UInt8]?
+    {
         let slice = try Self.checked { error in
-            key.withChars { rocksdb_get_pinned_cf(database, options.short, handle(column), $0, key.count, error) }
+            key.withChars { rocksdb_get_pinned_cf(database, options.short, table, $0, key.count, error) }
         }
         guard let slice else { return nil }
         defer { rocksdb_pinnableslice_destroy(slice) }
@@ -222,7 +233,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
             }
         }
         try Self.checked(path) { error in
-            rocksdb_write(database, durable ? writingDurably : writing, changes, error)
+            rows.invalidating { rocksdb_write(database, durable ? writingDurably : writing, changes, error) }
         }
     }
 
