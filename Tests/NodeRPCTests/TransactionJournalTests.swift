@@ -59,6 +59,20 @@ struct TransactionJournalTests {
         #expect(await journal.transactions() == [all[1], all[4]])
     }
 
+    @Test func appendsToThePathAfterTheOpenFileIsDeletedOrReplaced() throws {
+        let path = Self.path()
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        var file = AppendOnlyFile(path: path)
+        var sizes = [try file.append([1]), try file.append([2])]
+        try FileManager.default.removeItem(atPath: path)
+        sizes.append(try file.append([3]))
+        #expect(FileManager.default.contents(atPath: path) == Data([3]))
+        try Data([4, 5]).write(to: URL(fileURLWithPath: path), options: .atomic)
+        sizes.append(try file.append([6]))
+        #expect(FileManager.default.contents(atPath: path) == Data([4, 5, 6]))
+        #expect(sizes == [1, 2, 1, 3])
+    }
+
     @Test func aLargeJournalLeavesSpaceToTheDatabase() async throws {
         let path = Self.path()
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -21,6 +21,7 @@ public actor TransactionJournal {
     package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
 
     private let path: String
+    private var file: AppendOnlyFile
     private let maxBytes: Int
     private let logger: Logger
     /// The lines of transactions, so that a rewrite needn't decode them; nil until the file was read.
@@ -65,6 +66,7 @@ public actor TransactionJournal {
     ) {
         self.freeSpace = freeSpace
         self.path = path
+        file = AppendOnlyFile(path: path)
         self.maxBytes = maxBytes
         self.logger = logger
         self.sync = sync
@@ -129,7 +131,7 @@ public actor TransactionJournal {
         }
         do {
             let expected = bytes + text.count
-            try write(text)
+            bytes = try file.append(text)
             if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
         } catch {
             return fail("\(path) can't be written: \(error.localizedDescription)")
@@ -144,6 +146,8 @@ public actor TransactionJournal {
     private func syncWhileNeeded() async {
         while isUnsynced {
             isUnsynced = false
+            // The sync opens the path, which is another file if someone has renamed the journal.
+            file.close()
             do {
                 try await sync(path)
                 hasFailed = false
@@ -190,6 +194,8 @@ public actor TransactionJournal {
         var kept: [JournalFormat.Line] = JournalFormat.latest(
             of: currentLines().lazy.filter { [outcomes] in !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
         let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
+        // The rewrite replaces the file, which the next append would miss if the old one has another hard link.
+        file.close()
         do throws(FileError) {
             var size: Int = 0
             if !start.isEmpty || FileManager.default.fileExists(atPath: path) {
@@ -217,25 +223,6 @@ public actor TransactionJournal {
     /// Reads the transactions of the file, and adds its outcomes to `outcomes`.
     private func read() -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
         JournalFormat.decode(content(), outcomes: &outcomes)
-    }
-
-    /// Appends all of the text, or nothing.
-    private func write(_ text: [UInt8]) throws(POSIXError) {
-        let descriptor: Int32 = open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
-        guard descriptor >= 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
-        defer { close(descriptor) }
-        let end: off_t = lseek(descriptor, 0, SEEK_END)
-        var rest: ArraySlice<UInt8> = text[...]
-        while !rest.isEmpty {
-            let count: Int = rest.withUnsafeBytes { Foundation.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0, errno != EINTR {
-                let code: POSIXErrorCode = POSIXErrorCode(rawValue: errno) ?? .EIO
-                _ = ftruncate(descriptor, end)
-                throw POSIXError(code)
-            }
-            rest.removeFirst(max(0, count))
-        }
-        bytes = Int(end) + text.count
     }
 
     private func fail(_ why: String) {
