@@ -82,12 +82,13 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         (version, method) = (head.version, head.method)
         guard head.hasFewNonASCIIBytes else {
             isLast = true
-            return write(HTTPResponse(.badRequest, text: "the headers have more than 1024 non-ASCII bytes\n"), context)
+            let text: String = "the headers have more than 1024 non-ASCII bytes\n"
+            return refuse(with: HTTPResponse(.badRequest, text: text), context)
         }
         // After a request for another protocol the decoder reads no more.
         if !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "Upgrade") { isLast = true }
         switch service.plan(HTTPRequest(head, from: client, to: context.localAddress)) {
-        case .refuse(let response): write(response, context)
+        case .refuse(let response): refuse(with: response, context)
         case .upgrade: state = .upgrading(head)
         case .answerOnLoop(let answer):
             if let length = head.headers.first(name: "Content-Length").flatMap({ Int($0) }),
@@ -119,7 +120,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         state = .answering(
             Task(executorPreference: executor) {
                 let response = await answer(body)
-                loop.execute { connection.value.computed(response) }
+                guard loop.inEventLoop else { return loop.execute { connection.value.computed(response) } }
+                connection.value.computed(response)
             })
     }
 
@@ -127,10 +129,18 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     private func computed(_ response: HTTPResponse) {
         guard case .answering = state, let context else { return }
-        write(response, context)
+        write(response, context).whenSuccess { self.finish() }
     }
 
-    private func write(_ response: HTTPResponse, _ context: ChannelHandlerContext) {
+    /// Finishes in a later turn of the loop. The end of a response lets the next request in, so thousands of pipelined requests would
+    /// otherwise be nested calls.
+    private func refuse(with response: HTTPResponse, _ context: ChannelHandlerContext) {
+        let loop = context.eventLoop.assumeIsolated()
+        write(response, context).whenSuccess { loop.execute { self.finish() } }
+    }
+
+    /// - Returns: a future that succeeds when the socket has accepted the response.
+    private func write(_ response: HTTPResponse, _ context: ChannelHandlerContext) -> EventLoopFuture<Void>.Isolated {
         state = .responding
         var headers = response.headers
         headers.add(name: "Content-Length", value: String(response.body.readableBytes))
@@ -142,12 +152,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         }
         let head = HTTPResponseHead(version: .http1_1, status: response.status, headers: headers)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
-        let accepted = context.eventLoop.makePromise(of: Void.self)
-        let loop = context.eventLoop.assumeIsolated()
-        // Later, because the end of a response lets the next request in: thousands of them would be nested calls.
-        accepted.futureResult.assumeIsolated().whenSuccess { loop.execute { self.finish() } }
         let body = method == .HEAD ? ByteBuffer() : response.body
-        context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(body))), promise: accepted)
+        return context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(body)))).assumeIsolated()
     }
 
     private func finish() {

@@ -38,7 +38,12 @@ extension JSON {
 
     /// - Parameter name: go-ethereum's name of the type, for the error.
     package func fixedBytes<Value: FixedBytes>(_ name: String) throws(ArgumentError) -> Value {
-        if let text = string, text.utf8.starts(with: "0x".utf8), let value = Value(hex: text) { return value }
+        // Unlike `Value(hex:)`, this is specialized for each type.
+        if var text: String = string, text.utf8.starts(with: "0x".utf8),
+            let bytes: [UInt8] = text.withUTF8(Hex.decode), let value: Value = Value(bytes)
+        {
+            return value
+        }
         let digits = try digits()
         guard digits.utf8.count == 2 * Value.byteCount, let value = Value(hex: digits) else {
             throw ArgumentError("hex string has length \(digits.utf8.count), want \(2 * Value.byteCount) for \(name)")
