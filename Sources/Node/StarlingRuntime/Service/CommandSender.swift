@@ -19,13 +19,13 @@ package struct CommandSender: Sendable {
         let result: Result<Answer, NodeServiceError> = await withCheckedContinuation { waiting in
             let command: Command = command(ReplyTo { waiting.resume(returning: .success($0)) })
             service.home.execute { [service] in
-                let error: NodeServiceError? = service.assumeIsolated { service in
-                    guard let driver = try? service.running() else { return .notRunning }
-                    guard service.names.contains(name) else { return .noSuchCapability(name) }
-                    driver.handle(.command(name, command))
-                    return nil
+                service.assumeIsolated { service in
+                    do throws(NodeServiceError) {
+                        try service.running(name).handle(.command(name, command))
+                    } catch {
+                        waiting.resume(returning: .failure(error))
+                    }
                 }
-                if let error { waiting.resume(returning: .failure(error)) }
             }
         }
         return try result.get()

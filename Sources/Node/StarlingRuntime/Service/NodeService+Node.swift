@@ -110,10 +110,18 @@ extension NodeService {
     package func ask<Command: Sendable, Answer: Sendable>(
         _ name: CapabilityName, _ command: (ReplyTo<Answer>) -> Command
     ) async throws(NodeServiceError) -> Answer {
-        let driver = try running()
-        guard names.contains(name) else { throw .noSuchCapability(name) }
+        let driver: NodeDriver = try running(name)
         return await withCheckedContinuation { waiting in
             driver.handle(.command(name, command(ReplyTo { waiting.resume(returning: $0) })))
         }
+    }
+
+    /// The driver of the running node, which must have the named capability.
+    ///
+    /// - Throws: `notRunning`; `noSuchCapability`.
+    func running(_ name: CapabilityName) throws(NodeServiceError) -> NodeDriver {
+        let driver: NodeDriver = try running()
+        guard names.contains(name) else { throw .noSuchCapability(name) }
+        return driver
     }
 }
