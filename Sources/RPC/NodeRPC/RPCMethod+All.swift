@@ -205,14 +205,15 @@ private let referenceHead: String = """
     ## Limits
 
     The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
-    results) and EVM calls. Each kind has its own worker threads and queue, and so do metrics and health checks.
+    results) and EVM calls. Each kind has its own worker threads and queue. Metrics and health checks share a separate thread.
 
     Point reads, `eth_call` and the validation of a single submitted transaction first get 0.5 ms on the connection's own thread, which
-    saves two thread switches. If recent requests have overrun that time, all requests go to the worker threads.
+    saves two thread switches. A call that needs longer is stopped and repeated on a worker thread. While such overruns take more than a
+    tenth of the time, all requests go straight to the worker threads.
 
-    Clients are identified by IP address, and take turns. At most two EVM calls run at once, and at most one per client. EVM calls and heavy
-    reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's calls,
-    including the rest of a batch.
+    Clients are identified by IP address, and served round-robin. At most two EVM calls run at once, and at most one per client. EVM calls
+    and heavy reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's
+    calls, including the rest of a batch.
 
     The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
     `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.
@@ -223,6 +224,7 @@ private let referenceHead: String = """
     | Resource | Limit |
     |---|---|
     | Duration of a point read or other light read, including queueing | 10 seconds. A slower call fails with error -32002 |
+    | Duration of an EVM call, including queueing | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. A slower call fails with error -32002 |
     | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
     | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
     | Memory of queued calls | 64 MB for each kind of call |
