@@ -21,7 +21,7 @@ class Workload:
     requests: Iterator[object]
     # The number of requests in a full turn.
     count: int
-    goal: float
+    goal: float | None
     connections: int = 1
 
 
@@ -64,6 +64,8 @@ def state_reads() -> list[Workload]:
     )
     batches = (list(itertools.islice(balances, BATCH)) for _ in itertools.count())
     return [
+        # It reads nothing, so it measures the fixed cost of a request.
+        Workload("eth_chainId", itertools.repeat(call("eth_chainId")), 2000, None),
         Workload("eth_getBalance", balances, 2000, 1.3),
         Workload("eth_getBalance, 16 connections", balances, 4000, 1.3, connections=16),
         Workload("eth_call, small", calls, 1000, 1.3),
