@@ -165,22 +165,10 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         try enter()
         defer { gate.leave() }
         guard has(column) else { return nil }
-        let table: OpaquePointer = handle(column)
-        return try rows.value(of: key, in: UInt(bitPattern: table), at: version) { () throws(StorageError) in
-            try read(key, in: table, options)
+        let table: RocksTable = table(column)
+        return try rows.value(of: key, in: UInt(bitPattern: table.handle), at: version) { () throws(StorageError) in
+            try table.get(key, options)
         }
-    }
-
-    private func read(_ key: [UInt8], in table: OpaquePointer, _ options: ReadOptions) throws(StorageError) -> [UInt8]?
-    {
-        let slice = try Self.checked { error in
-            key.withChars { rocksdb_get_pinned_cf(database, options.short, table, $0, key.count, error) }
-        }
-        guard let slice else { return nil }
-        defer { rocksdb_pinnableslice_destroy(slice) }
-        var count = 0
-        let bytes = rocksdb_pinnableslice_value(slice, &count)
-        return [UInt8](UnsafeRawBufferPointer(start: bytes, count: count))
     }
 
     public func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {

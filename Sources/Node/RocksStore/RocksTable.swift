@@ -1,4 +1,5 @@
 import CRocksDB
+import KeyValue
 
 /// A column family of an open database.
 struct RocksTable {
@@ -14,6 +15,18 @@ struct RocksTable {
     /// The estimated number of entries.
     var entries: UInt64 {
         property("num-entries-active-mem-table") + property("num-entries-imm-mem-tables") + entriesInFiles
+    }
+
+    /// Returns the value of a key; nil if it is absent.
+    func get(_ key: [UInt8], _ options: ReadOptions) throws(StorageError) -> [UInt8]? {
+        let slice: OpaquePointer? = try RocksStore.checked { error in
+            key.withChars { rocksdb_get_pinned_cf(database, options.short, handle, $0, key.count, error) }
+        }
+        guard let slice else { return nil }
+        defer { rocksdb_pinnableslice_destroy(slice) }
+        var count: Int = 0
+        let bytes: UnsafePointer<CChar>? = rocksdb_pinnableslice_value(slice, &count)
+        return [UInt8](UnsafeRawBufferPointer(start: bytes, count: count))
     }
 
     private func property(_ name: String) -> UInt64 {
