@@ -207,9 +207,9 @@ private let referenceHead: String = """
     The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
     results) and EVM calls. Each kind has its own worker threads and queue. Metrics and health checks share a separate thread.
 
-    Point reads, `eth_call` and the validation of a single submitted transaction first get 0.5 ms on the connection's own thread, which
-    saves two thread switches. A call that needs longer is stopped and repeated on a worker thread. While such overruns take more than a
-    tenth of the time, all requests go straight to the worker threads.
+    To avoid two thread switches, the node runs point reads, `eth_call` and the validation of a single submitted transaction inline on
+    the connection's event loop, with a budget of 0.5 ms. An `eth_call` that exceeds it is aborted and restarted on a worker thread. If
+    calls that exceed the budget use more than 10% of wall-clock time, all requests go to the worker threads until that share drops.
 
     Clients are identified by IP address, and served round-robin. At most two EVM calls run at once, and at most one per client. EVM calls
     and heavy reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's
