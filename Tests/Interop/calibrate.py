@@ -93,10 +93,9 @@ def simulate(network: Network, scenario: Scenario, seed: int) -> Figures:
 
 
 class Watch:
-    """Notes when nodes tell of new heads and transactions. It uses their Unix sockets, which pass no wire."""
+    """Records when nodes report new transactions. It uses their Unix sockets, which bypass the emulated links."""
 
     def __init__(self, nodes: list[Node]) -> None:
-        self.heads: Arrivals = defaultdict(dict)
         self.transactions: Arrivals = defaultdict(dict)
         self.selector, self.sockets = selectors.DefaultSelector(), [socket.socket(socket.AF_UNIX) for _ in nodes]
         self.unread, self.results = [b""] * len(nodes), {}
@@ -105,7 +104,6 @@ class Watch:
         for index, (node, line) in enumerate(zip(nodes, self.sockets, strict=True)):
             wait_for(lambda node=node, line=line: line.connect_ex(f"{node.folder}/starling.ipc") == 0, f"{node.name} answers", 30)
             self.selector.register(line, selectors.EVENT_READ, index)
-            self.call(index, "eth_subscribe", "newHeads")
         for index in self.pools:
             self.call(index, "eth_subscribe", "newPendingTransactions")
 
@@ -131,10 +129,8 @@ class Watch:
                 assert "error" not in message, f"node{node + 1}: {message}"
                 if "result" in message:
                     self.results[node, message["id"]] = message["result"]
-                elif isinstance(news := message["params"]["result"], dict):
-                    self.heads[news["hash"]].setdefault(node, now)
                 else:
-                    self.transactions[news].setdefault(node, now)
+                    self.transactions[message["params"]["result"]].setdefault(node, now)
 
     def until(self, moment: float) -> None:
         while (left := moment - time.time()) > 0:
@@ -174,7 +170,8 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
     for index, key in enumerate(identities):
         time.sleep(max(0, zero + scenario["start_within"] * index / scenario["nodes"] - time.time()))
         node = network.new_node(f"node{index + 1}")
-        command = [*inside(index), network.starling, "node", "--genesis", genesis, "--datadir", node.folder]
+        # The process that carries the packets must not wait for a core behind the nodes.
+        command = ["nice", "-n", "19", *inside(index), network.starling, "node", "--genesis", genesis, "--datadir", node.folder]
         command += ["--addr", address(index), "--nodekeyhex", key.to_bytes().hex(), "--maxpeers", str(scenario["max_peers"])]
         command += ["--discovery", scenario["discovery"], "--bootnodes", ",".join(bootnodes[:index] + bootnodes[index + 1 :])]
         with open(node.log, "ab") as log:
@@ -184,11 +181,9 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
     return zero
 
 
-def spread(kind: str, sent: dict[str, float], told: Arrivals, nodes: range, lag: float = 0) -> Figures:
-    """The times until these nodes had the messages. `lag` is the time that a node takes to report one."""
-    delays = [
-        max(0, moment - lag - start) for name, start in sent.items() for node, moment in told[name].items() if node in nodes
-    ]
+def spread(kind: str, sent: dict[str, float], arrived: Arrivals, nodes: range) -> Figures:
+    """Returns the percentiles of the time until these nodes had the messages."""
+    delays = [max(0, moment - start) for name, start in sent.items() for node, moment in arrived[name].items() if node in nodes]
     assert len(delays) >= 0.99 * len(nodes) * len(sent) > 0, (
         f"{len(sent)} {kind} have reached {len(nodes)} nodes only {len(delays)} times. "
         "On an overloaded machine, discovery requests time out and the last nodes find no peers: try fewer --nodes."
@@ -197,32 +192,34 @@ def spread(kind: str, sent: dict[str, float], told: Arrivals, nodes: range, lag:
     return {f"{kind}, p50, ms": 1000 * ranks[9], f"{kind}, p95, ms": 1000 * ranks[18]}
 
 
-def block_figures(watch: Watch, nodes: range, begin: float, end: float) -> Figures:
-    """Of the blocks in the chain that were sealed between two moments. An arrival counts if the block became the node's head."""
+def block_arrivals(watch: Watch, nodes: range) -> tuple[dict[str, float], Arrivals]:
+    """Returns when each block was sealed, and when it arrived at each node that has it in its canonical chain.
+
+    Nodes record these times themselves. A subscription to new heads would add work to every node just while a block spreads.
+    """
     sealed: dict[str, float] = {}
     arrived: Arrivals = defaultdict(dict)
     for node in nodes:
         for block in watch.call(node, "starling_blockArrivals", "0x400"):
             name, moment = block["hash"], block["arrivalMs"] / 1000
-            if node not in watch.heads[name]:
+            if (watch.call(node, "eth_getBlockByNumber", block["number"], False) or {}).get("hash") != name:
                 continue
             arrived[name][node] = moment
-            if not block["sealedHere"] or not begin <= moment <= end:
-                continue
-            if (watch.call(0, "eth_getBlockByNumber", block["number"], False) or {}).get("hash") == name:
+            if block["sealedHere"]:
                 sealed[name] = moment
-    return spread("blocks", sealed, arrived, nodes)
+    return sealed, arrived
 
 
-def transaction_figures(watch: Watch, sent: dict[str, float], gateways: dict[str, int]) -> Figures:
+def transaction_figures(watch: Watch, sent: dict[str, float], gateways: dict[str, int], blocks: Arrivals) -> Figures:
     lags = [watch.transactions[name][node] - sent[name] for name, node in gateways.items() if node in watch.transactions[name]]
-    # A block brings the transactions that a node hasn't had yet.
-    for name, told in list(watch.heads.items()):
-        for transaction in (watch.call(0, "eth_getBlockByHash", name, False) or {}).get("transactions", []):
-            watch.transactions[transaction] = told | watch.transactions[transaction]
     lag, late = statistics.median(lags), statistics.quantiles(lags, n=20)[18]
     print(f"A node reported a transaction {1000 * lag:.1f} ms after it had it (p95: {1000 * late:.1f} ms).")
-    return spread("transactions", sent, watch.transactions, watch.pools, lag)
+    arrived: Arrivals = {name: {node: moment - lag for node, moment in watch.transactions[name].items()} for name in sent}
+    # A block brings the transactions that a node doesn't have yet.
+    for name, moments in blocks.items():
+        for transaction in (watch.call(0, "eth_getBlockByHash", name, False) or {}).get("transactions", []):
+            arrived[transaction] = moments | arrived[transaction]
+    return spread("transactions", sent, arrived, watch.pools)
 
 
 def describe(carried: Carried, cores: float, nodes: int, seconds: float) -> None:
@@ -248,9 +245,10 @@ def run(network: Network, scenario: Scenario, wires: Wires) -> Figures:
     carried, cpu = wires.carried().since(before), sum(node.cpu() for node in network.nodes) - cpu
     watch.until(end + WINDOW)
     describe(carried, cpu / (end - begin), count, end - begin)
+    sealed, blocks = block_arrivals(watch, range(count))
     return (
-        block_figures(watch, range(count), begin, end)
-        | transaction_figures(watch, sent, {name: node for node, name, _ in transactions})
+        spread("blocks", {name: moment for name, moment in sealed.items() if begin <= moment <= end}, blocks, range(count))
+        | transaction_figures(watch, sent, {name: node for node, name, _ in transactions}, blocks)
         | {BYTES: (carried.tcp_payload + carried.udp_payload) / count / (end - begin)}
     )
 

@@ -80,14 +80,17 @@ class Wires:
 
     def carry(self) -> None:
         senders = {device: machine for machine, device in enumerate(self.devices)}
-        upload_free, order, sums = [0.0] * len(senders), itertools.count(), self.sums
+        upload_free, order, sums = [0.0] * len(senders), itertools.count(), memoryview(self.sums).cast("B").cast("d")
         under_way: list[tuple[float, int, int, bytes]] = []
+        readable = select.epoll()
+        for device in self.devices:
+            readable.register(device, select.EPOLLIN)
         while True:
-            # Unlike epoll, select waits for less than a millisecond.
-            wait = max(0.0, under_way[0][0] - time.monotonic()) if under_way else None
-            ready = select.select(self.devices, [], [], wait)[0]
+            if not (ready := readable.poll(0)):
+                # Unlike epoll, select can wait for less than a millisecond. Its cost grows with the number of descriptors.
+                select.select([readable], [], [], max(0.0, under_way[0][0] - time.monotonic()) if under_way else None)
             now = time.monotonic()
-            for device in ready:
+            for device, _ in ready:
                 packet, sender = os.read(device, 2048), senders[device]
                 receiver = int.from_bytes(packet[16:20], "big") - FIRST_ADDRESS
                 # IPv4 without options is all that nodes send here.
