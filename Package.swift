@@ -37,11 +37,20 @@ let strict: [SwiftSetting] =
 /// Debug builds are optimized too, which makes the tests eight times faster.
 let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
-/// Modules that do little of a running program's work. They compile three times faster without optimization.
-let coldModules: Set = ["NodeLists", "StarlingMonitoring", "StarlingDevChain", "Scenarios", "Cluster", "Commands"]
+/// Layers with tight inner loops, such as field arithmetic and the EVM.
+let computeLayers: Set = ["Ground", "Chain"]
 
-/// With one object file per module, helper functions that several files share are compiled only once.
-let coldFlags = ["-Onone", "-Xfrontend", "-enable-single-module-llvm-emission"]
+/// Elsewhere, Swift's loop-invariant code motion takes 6% of the compile time and gains almost nothing over LLVM's own.
+let skipLoopHoisting: [SwiftSetting] =
+    hasCustomFlags ? [.unsafeFlags(["-Xllvm", "-sil-disable-pass=loop-invariant-code-motion"])] : []
+
+/// Modules that do little of a running program's work. They compile three times faster without optimization.
+let coldModules: Set = [
+    "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Scenarios", "Cluster", "Commands",
+]
+
+/// With one compiler job and one object file per module, its declarations and shared helper functions are compiled only once.
+let coldFlags = ["-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission"]
 
 let unoptimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(coldFlags, .when(configuration: .release))] : []
 
@@ -70,6 +79,7 @@ func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
         if name != "Program" { module.swiftSettings?.append(contentsOf: optimized) }
+        if !computeLayers.contains(name) { module.swiftSettings?.append(contentsOf: skipLoopHoisting) }
         if coldModules.contains(module.name) { module.swiftSettings?.append(contentsOf: unoptimized) }
     }
     return modules

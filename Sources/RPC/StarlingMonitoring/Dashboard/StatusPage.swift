@@ -95,20 +95,21 @@ package struct StatusPage: Sendable {
 
     private var peerTable: String {
         guard methods.contains("admin_peers"), !node.peers.isEmpty else { return "" }
-        let rows = node.peers.prefix(Self.maxPeers).map { status in
+        let rows: [String] = node.peers.prefix(Self.maxPeers).map { status in
             let peer = status.peer
-            let head = chain.peers[peer.connection]?.head?.number
-            let words = [
+            let head: String = chain.peers[peer.connection]?.head?.number?.description ?? "-"
+            let score: String = status.reputation?.score.description ?? "-"
+            let cells: [String] = [
                 String(peer.id.hex.prefix(8)), peer.isInbound ? "in" : "out", String(peer.clientID.prefix(64)),
-                peer.endpoint.description, head.map { "\($0)" } ?? "-", status.reputation.map { "\($0.score)" } ?? "-",
+                peer.endpoint.description, head, score,
             ]
-            return "<tr>" + words.map { "<td>\(escape($0))</td>" }.joined() + "</tr>"
+            return "<tr>\(cells.map { "<td>\(escape($0))</td>" }.joined())</tr>"
         }
-        let more = node.peers.count - rows.count
+        let more: Int = node.peers.count - rows.count
+        let footer: String = more > 0 ? "<p>and \(more) more</p>" : ""
         let titles = ["id", "dir", "client", "address", "announced head", "score"].map { "<th>\($0)</th>" }.joined()
         return "<section><h2>Peers</h2>\n<div class=\"scroll\"><table>\n<tr>\(titles)</tr>\n"
-            + "\(rows.joined(separator: "\n"))\n</table></div>" + (more > 0 ? "<p>and \(more) more</p>" : "")
-            + "</section>"
+            + "\(rows.joined(separator: "\n"))\n</table></div>\(footer)</section>"
     }
 
     /// Part of the text comes from peers.

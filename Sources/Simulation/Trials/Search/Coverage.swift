@@ -145,9 +145,10 @@ struct Coverage: Sendable {
         var base = chains.map(\.head.number).min() ?? 0
         while base > 0, Set(chains.map { try? $0.store.canonicalHash(base) }).count > 1 { base -= 1 }
         let branches = chains.map { try? $0.store.canonicalHash(base + 1) }
-        let places = zip(chains, branches).map { chain, branch in
-            [chain.head, chain.safe, chain.finalized].map { max(0, min(Int($0?.number ?? 0) - Int(base), 2)) }
-                + [branches.count { $0 == branch }]
+        let places: [[Int]] = zip(chains, branches).map { chain, branch in
+            let numbers: [UInt64] = [chain.head.number, chain.safe?.number ?? 0, chain.finalized?.number ?? 0]
+            let heights: [Int] = numbers.map { $0 > base ? Int(min($0 - base, 2)) : 0 }
+            return heights + [branches.count { $0 == branch }]
         }
         var state = Fingerprint("positions")
         for place in Set(places).sorted(by: { $0.lexicographicallyPrecedes($1) }).joined() { state.add(place) }
