@@ -40,7 +40,7 @@ let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(con
 /// Layers with tight inner loops, such as field arithmetic and the EVM.
 let computeLayers: Set = ["Ground", "Chain"]
 
-/// Elsewhere, Swift's loop-invariant code motion takes about 5% of the compile time and gains almost nothing over LLVM's own.
+/// Disables loop-invariant code motion outside `computeLayers`, where it takes about 5% of the compile time for almost no gain.
 let skipLoopHoisting: [SwiftSetting] =
     hasCustomFlags ? [.unsafeFlags(["-Xllvm", "-sil-disable-pass=loop-invariant-code-motion"])] : []
 

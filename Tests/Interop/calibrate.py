@@ -170,7 +170,7 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
     for index, key in enumerate(identities):
         time.sleep(max(0, zero + scenario["start_within"] * index / scenario["nodes"] - time.time()))
         node = network.new_node(f"node{index + 1}")
-        # The process that carries the packets must not wait for a core behind the nodes.
+        # Nodes run at the lowest priority, so that the link emulator delivers packets on time.
         command = ["nice", "-n", "19", *inside(index), network.starling, "node", "--genesis", genesis, "--datadir", node.folder]
         command += ["--addr", address(index), "--nodekeyhex", key.to_bytes().hex(), "--maxpeers", str(scenario["max_peers"])]
         command += ["--discovery", scenario["discovery"], "--bootnodes", ",".join(bootnodes[:index] + bootnodes[index + 1 :])]

@@ -80,6 +80,7 @@ class Wires:
 
     def carry(self) -> None:
         senders = {device: machine for machine, device in enumerate(self.devices)}
+        # Indexing a memoryview is cheaper than indexing the shared ctypes array.
         upload_free, order, sums = [0.0] * len(senders), itertools.count(), memoryview(self.sums).cast("B").cast("d")
         under_way: list[tuple[float, int, int, bytes]] = []
         readable = select.epoll()
@@ -87,7 +88,7 @@ class Wires:
             readable.register(device, select.EPOLLIN)
         while True:
             if not (ready := readable.poll(0)):
-                # Unlike epoll, select can wait for less than a millisecond. Its cost grows with the number of descriptors.
+                # epoll rounds timeouts up to a millisecond, and select is slow with many descriptors, so select waits on epoll.
                 select.select([readable], [], [], max(0.0, under_way[0][0] - time.monotonic()) if under_way else None)
             now = time.monotonic()
             for device, _ in ready:
