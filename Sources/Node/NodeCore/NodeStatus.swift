@@ -2,6 +2,7 @@ public import DevP2P
 package import Discovery
 public import NodeRecord
 public import PeerBook
+import Primitives
 public import SansIO
 import Topics
 

@@ -1,3 +1,4 @@
+import Primitives
 public import SansIO
 
 /// A log of recent peer management decisions.

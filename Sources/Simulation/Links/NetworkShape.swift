@@ -1,4 +1,5 @@
 package import Faults
+import Primitives
 import SansIO
 
 /// The topology of a test network, in the simulator or on processes.

@@ -1,4 +1,5 @@
 import DevP2P
+import Primitives
 
 /// Which downloader has sent which request, until the response comes.
 ///

@@ -1,4 +1,5 @@
 package import EthNode
+import Primitives
 import SansIO
 import Synchronization
 

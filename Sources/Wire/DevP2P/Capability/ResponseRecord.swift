@@ -1,3 +1,4 @@
+import Primitives
 import SansIO
 
 /// The latency, success rate and throughput of one peer's responses to recent requests.

@@ -1,3 +1,4 @@
+import Primitives
 import RLPx
 
 /// The message codes of the shared capabilities on one connection (rlpx.md, "Message ID-based Multiplexing").

@@ -1,5 +1,6 @@
 import DequeModule
 public import DevP2P
+import Primitives
 import SansIO
 
 // Peer scores.
