@@ -5,7 +5,7 @@ public import Storage
 public import Trie
 
 /// The reason why a transaction or a block can't be executed.
-public enum ExecutionError: Error, Hashable, Sendable {
+public indirect enum ExecutionError: Error, Hashable, Sendable {
     /// The transaction breaks a rule that doesn't depend on the state.
     case invalidTransaction(ChainError)
     /// The nonce is below the account's: this transaction or another one with the nonce was already executed.
@@ -41,7 +41,7 @@ public enum ExecutionError: Error, Hashable, Sendable {
     /// The executor itself has failed, so nothing is known about the transaction.
     case executorFailed(String)
     /// The transaction at this index in the block failed.
-    indirect case inTransaction(index: Int, ExecutionError)
+    case inTransaction(index: Int, ExecutionError)
     /// The state after this block isn't there, or not any more.
     case stateNotKept(Hash32)
     /// The state can't be read, because a node of its trie is missing or damaged.

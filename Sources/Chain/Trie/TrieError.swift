@@ -2,7 +2,7 @@ public import Primitives
 public import RLP
 
 /// Why a trie could not be read, or why a proof proves nothing.
-public enum TrieError: Error, Hashable, Sendable {
+public indirect enum TrieError: Error, Hashable, Sendable {
     /// The source does not hold the node of this hash: a gap in the database, or in a proof.
     case missingNode(Hash32)
     /// Bytes that are not a node: not RLP, or RLP of another shape.

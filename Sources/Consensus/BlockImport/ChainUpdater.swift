@@ -119,7 +119,7 @@ package struct ChainUpdate: Sendable {
     /// The response, if the operation was a request of the consensus engine.
     package fileprivate(set) var response: ChainResponse?
     /// The result of executing a block that was built or judged.
-    fileprivate(set) var execution: BlockExecution?
+    @Indirect fileprivate(set) var execution: BlockExecution?
     /// The checkpoints after the operation; nil if they can't have changed, or couldn't be read.
     fileprivate(set) var finality: Finalities?
 

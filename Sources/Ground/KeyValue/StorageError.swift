@@ -1,7 +1,7 @@
 import Primitives
 
 /// An error from opening, reading or writing a store.
-public enum StorageError: Error, Hashable, Sendable {
+public indirect enum StorageError: Error, Hashable, Sendable {
     /// Another process has the database open.
     case locked(path: String)
     /// The disk is full. The store remains readable, and accepts writes again once space is available.

@@ -5,7 +5,7 @@ public import Gossip
 public import Primitives
 
 /// A command of the program that runs the node to its chain.
-public enum EthCommand: Sendable {
+public indirect enum EthCommand: Sendable {
     /// Submits a transaction of the node's own user. The reply is its hash, or the reason why it was refused; nil if
     /// the node stops before.
     case submit(PooledTransaction, ReplyTo<Result<Hash32, PoolError>?>)

@@ -4,7 +4,7 @@ import KeyValue
 import Sync
 
 /// The results of the jobs of a chain.
-enum EthJobResult: Sendable {
+indirect enum EthJobResult: Sendable {
     case chain(ChainJobResult)
     case admission(AdmissionResult, part: Int)
     case superseded(SupersededLookup)

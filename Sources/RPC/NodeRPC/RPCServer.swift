@@ -30,7 +30,7 @@ public actor RPCServer {
     /// Takes the samples that the page plots.
     private var recording: Task<Void, Never>?
 
-    private enum State {
+    private indirect enum State {
         case idle
         case starting
         case running(Running)

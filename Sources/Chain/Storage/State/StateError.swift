@@ -3,7 +3,7 @@ public import Primitives
 public import Trie
 
 /// Why a state can't be read or changed.
-public enum StateError: Error, Hashable, Sendable {
+public indirect enum StateError: Error, Hashable, Sendable {
     /// The state after this block isn't kept: the block is too old, or its state was never there.
     case notKept(Hash32)
     /// A node of a trie is missing or damaged.

@@ -6,7 +6,7 @@ public import SansIO
 /// The reason why a block was not imported.
 public struct ImportError: Error, Hashable, Sendable {
     /// The reason for the failure.
-    public enum Reason: Error, Hashable, Sendable {
+    public indirect enum Reason: Error, Hashable, Sendable {
         /// The parent is not in the store.
         case unknownParent(Hash32)
         /// The header breaks a rule, or can't be verified now.

@@ -4,7 +4,7 @@ public import Storage
 
 /// A request of a consensus to its node's chain. A driver uses the methods of `ChainPort`; a program outside the
 /// node's home loop sends these values.
-public enum ChainRequest: Sendable {
+public indirect enum ChainRequest: Sendable {
     case build(BlockDraft)
     case judge(Block)
     case commit(Block)
@@ -30,7 +30,7 @@ public struct HandedBlock: Sendable {
 }
 
 /// The response to a `ChainRequest`.
-public enum ChainResponse: Sendable {
+public indirect enum ChainResponse: Sendable {
     /// A block without its seal.
     case built(BuiltBlock, BlockDraft)
     case notBuilt(BuildError, BlockDraft)

@@ -14,7 +14,7 @@ import Sync
 ///
 /// It owns the capabilities. The other parts use them through its methods.
 struct ChainContext: Sendable {
-    let configuration: EthConfiguration
+    @Indirect private(set) var configuration: EthConfiguration
     /// For jobs.
     let store: ChainStore
     private(set) var hosts: ChainHosts
@@ -28,7 +28,8 @@ struct ChainContext: Sendable {
     init(
         _ configuration: EthConfiguration, _ store: ChainStore, _ hosts: ChainHosts, _ kernel: HostContext<any Sendable>
     ) {
-        (self.configuration, self.store, self.hosts, self.kernel) = (configuration, store, hosts, kernel)
+        self.configuration = configuration
+        (self.store, self.hosts, self.kernel) = (store, hosts, kernel)
     }
 
     var now: Instant { kernel.now }

@@ -4,7 +4,7 @@ package import KeyValue
 package import Storage
 
 /// A notification from the chain to the consensus engine.
-package enum ConsensusNotification: Sendable {
+package indirect enum ConsensusNotification: Sendable {
     case chainChanged
     case transactionsReady
     case responded(ChainResponse)

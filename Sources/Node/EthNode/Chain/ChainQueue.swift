@@ -13,7 +13,7 @@ import Sync
 /// The node's own work comes first. Then come the checked blocks of peers (`BlockCheck`), round-robin by peer. If the state is behind
 /// the head, it has every second turn.
 struct ChainQueue: Sendable {
-    enum Work: Sendable {
+    indirect enum Work: Sendable {
         /// Blocks that the downloader has completed, with its id for them.
         case download(id: UInt64, [Block])
         /// The same for blocks whose bodies all peers have pruned.

@@ -8,7 +8,7 @@ package import Primitives
 package import Storage
 
 /// What only the user of a development chain can tell a node: one whose consensus is `Development`. All others reply nil.
-package enum DevelopmentCommand: Sendable {
+package indirect enum DevelopmentCommand: Sendable {
     /// As `EthCommand.submit`, for a transaction whose sender needn't have signed it.
     case submit(PooledTransaction, sender: Address, ReplyTo<Result<Hash32, PoolError>?>)
     /// Removes all transactions from the pool.

@@ -6,7 +6,7 @@ import Primitives
 
 /// Finds the causes in a node's own configuration that keep it from connecting.
 struct ConfigurationCheck {
-    let core: NodeCore
+    @Indirect var core: NodeCore
     /// The address that the node's sockets are bound to.
     let bound: IPAddress?
 

@@ -3,7 +3,7 @@ import EthNode
 import NodeCore
 
 /// A host of the recorded node.
-enum RecordedHost: Field {
+indirect enum RecordedHost: Field {
     case chain(RecordedChain)
     /// A capability that a program outside the node serves. What it did is among the inputs.
     case sidecar(CapabilityName, messageCount: UInt8)

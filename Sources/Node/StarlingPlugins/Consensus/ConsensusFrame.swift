@@ -5,7 +5,7 @@ import RLP
 import Storage
 
 /// A frame from the node to a plugin of the `external` consensus (docs/specs/plugin-frames.md).
-enum ConsensusFrame {
+indirect enum ConsensusFrame {
     /// The first frame.
     case attached(External)
     case head(ChainHead, isSyncing: Bool)

@@ -4,7 +4,7 @@ package import EthWire
 package import Storage
 
 /// What `Downloads` asks of its owner, whichever downloader wants it.
-package enum DownloadsAction: Sendable {
+package indirect enum DownloadsAction: Sendable {
     case send(EthMessage, to: Peer)
     /// A request by `snap`.
     case ask(SnapMessage, of: Peer)

@@ -17,7 +17,7 @@ public import Storage
 /// Sans-IO, like `RecordDownloader`: it appends actions and never reads the store.
 public struct StateDownloader: Sendable {
     /// What to do, in order.
-    public enum Action: Sendable {
+    public indirect enum Action: Sendable {
         case send(SnapMessage, to: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
         case run(StateTask)

@@ -9,7 +9,7 @@ public import Storage
 ///
 /// Pass the result of `run` to `StateDownloader.taskCompleted`.
 public struct StateTask: Sendable {
-    enum Work: Sendable {
+    indirect enum Work: Sendable {
         /// Finds out how far the state is, or begins a new one. With `keepsState`, the one that is here is brought to the pivot by
         /// what differs. With `isNew`, what was begun is given up.
         case open(keepsState: Bool, isNew: Bool)
