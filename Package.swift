@@ -16,12 +16,19 @@ let compilesWholeModules = Context.environment["STARLING_WHOLE_MODULES"] != nil
 let wholeModuleFlags = ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"]
 
 /// The compiler's checks of its own intermediate code, which don't change the output. Debug builds still run them.
-let skipVerifiers = ["-Xfrontend", "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none"]
+let skipVerifiers = ["-disable-llvm-verify", "-sil-verify-none", "-disable-sil-ownership-verifier"]
+
+/// With one object file per module, its shared helper functions are compiled only once. Hashing that file's code to skip
+/// an unchanged one would rarely pay off.
+let singleObjectFile = ["-enable-single-module-llvm-emission", "-disable-incremental-llvm-codegen"]
+
+/// Tools/swift-frontend passes the same flags to dependencies.
+let releaseFlags = (skipVerifiers + singleObjectFile).flatMap { ["-Xfrontend", $0] }
 
 /// Flags that shorten the build.
 let fastBuild: [SwiftSetting] =
     hasCustomFlags
-    ? [.unsafeFlags(["-Xfrontend", "-gnone"]), .unsafeFlags(skipVerifiers, .when(configuration: .release))]
+    ? [.unsafeFlags(["-Xfrontend", "-gnone"]), .unsafeFlags(releaseFlags, .when(configuration: .release))]
         + (compilesWholeModules ? [.unsafeFlags(wholeModuleFlags, .when(configuration: .debug))] : []) : []
 
 /// The settings of every Swift target, in one place.
@@ -40,17 +47,19 @@ let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(con
 /// Layers with tight inner loops, such as field arithmetic and the EVM.
 let computeLayers: Set = ["Ground", "Chain"]
 
-/// Disables loop-invariant code motion outside `computeLayers`, where it takes about 5% of the compile time for almost no gain.
-let skipLoopHoisting: [SwiftSetting] =
-    hasCustomFlags ? [.unsafeFlags(["-Xllvm", "-sil-disable-pass=loop-invariant-code-motion"])] : []
+/// Swift's loop optimizations for invariant code, bounds checks and reference counts.
+let loopPassFlags = ["-sil-disable-pass=loop-invariant-code-motion,bcopts", "-enable-loop-arc=false"]
+
+/// Disables those passes outside `computeLayers`, where they take about 8% of the compile time for almost no gain.
+let skipLoopPasses: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(loopPassFlags.flatMap { ["-Xllvm", $0] })] : []
 
 /// Modules that do little of a running program's work. They compile three times faster without optimization.
 let coldModules: Set = [
-    "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Scenarios", "Cluster", "Commands",
+    "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Trials", "Scenarios", "Cluster", "Commands",
 ]
 
-/// With one compiler job and one object file per module, its declarations and shared helper functions are compiled only once.
-let coldFlags = ["-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission"]
+/// With one compiler job per module, its declarations are compiled only once.
+let coldFlags = ["-Onone", "-no-emit-module-separately-wmo"]
 
 let unoptimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(coldFlags, .when(configuration: .release))] : []
 
@@ -79,7 +88,7 @@ func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
         if name != "Program" { module.swiftSettings?.append(contentsOf: optimized) }
-        if !computeLayers.contains(name) { module.swiftSettings?.append(contentsOf: skipLoopHoisting) }
+        if !computeLayers.contains(name) { module.swiftSettings?.append(contentsOf: skipLoopPasses) }
         if coldModules.contains(module.name) { module.swiftSettings?.append(contentsOf: unoptimized) }
     }
     return modules
