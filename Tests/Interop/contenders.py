@@ -37,13 +37,13 @@ def cached(path: Path, make: Callable[[Path], None]) -> Path:
     return path
 
 
-def settle(node: Node) -> None:
+def settle(node: Node, seconds: float = 0.5) -> None:
     """Waits until the node has no work of its own left, such as an index or a compaction."""
 
     def is_idle() -> bool:
         before = node.cpu()
-        time.sleep(0.5)
-        return node.cpu() - before < 0.01
+        time.sleep(seconds)
+        return node.cpu() - before < seconds / 50
 
     wait_for(is_idle, f"{node.name} is idle", 1800, 0)
 
@@ -94,15 +94,16 @@ class Contender(Network):
             shutil.copytree(node.folder, folder)
 
     @contextmanager
-    def node(self, database: Path | None = None, *options: str) -> Iterator[Node]:
+    def node(self, database: Path | None = None, *options: str, genesis: dict | None = None) -> Iterator[Node]:
         """A node on a copy of the database, or at the genesis block."""
         name = f"{self.title} {len(self.nodes) + 1}".replace(" ", "-")
+        path = self.write(f"{name}.json", genesis) if genesis else self.genesis
         if database:
             shutil.copytree(database, Path(self.folder, name))
         if self.is_geth:
-            node = self.start_geth(name, self.genesis, *GETH_CACHE, *POOL, *options, network_id=CHAIN_ID)
+            node = self.start_geth(name, path, *GETH_CACHE, *POOL, *options, network_id=CHAIN_ID)
         else:
-            node = self.start_starling(name, self.genesis, "--nodiscover", *POOL, *options, engine=True)
+            node = self.start_starling(name, path, "--nodiscover", *POOL, *options, engine=True)
         try:
             yield node
         finally:

@@ -17,18 +17,20 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+import gossiping
+import importing
 import reading
 import serving
 from calling import FILTERS, pending, read, search, submit
 from chains import Accounts, FullBlocks, History, transfers
 from contenders import Contender, progress, settle
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
-from figures import ROOT, Figure, Turn, command_line, in_turns, table, write
+from figures import ROOT, Figure, Turn, command_line, in_turns, order, table, write
 from nodes import Node, cpu_seconds, wait_for
 
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
-ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "cluster"]
+ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
 
 
 @dataclass(frozen=True)
@@ -38,10 +40,11 @@ class Sizes:
     # A turn has this part of its usual number of items.
     share: float
     turns: int
+    imported_blocks: int
 
 
-FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5)
-QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3)
+FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256)
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 16)
 
 
 class Comparison:
@@ -57,7 +60,8 @@ class Comparison:
 
     def run(self) -> Iterator[Figure]:
         groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
-        for names, rows in [*groups, (["rpc"], self.rpc), (["cluster"], self.cluster)]:
+        groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
+        for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
 
@@ -159,6 +163,48 @@ class Comparison:
                 total += sum(map(len, parts))
             for node in nodes.values():
                 wait_for(lambda node=node: pending(node) == total, f"{node.name} has all {total} in its pool", 10)
+
+    def gossip(self) -> Iterator[Figure]:
+        stream, chain = transfers(), Accounts(1000)
+        with ExitStack() as stack:
+            nodes = {}
+            for title, one in self.contenders.items():
+                node = nodes[title] = stack.enter_context(one.node(one.database(chain), "--maxpeers", "200"))
+                # go-ethereum ignores transactions until a consensus client has confirmed its head.
+                beacon = importing.beacon_of(node)
+                beacon.engines[0].call("engine_forkchoiceUpdatedV2", beacon.state(), None)
+            for rate, goal, delay_goal in ((20, 2.5, 0.01), (200, 3.5, None)):
+                cost = Figure("gossip", f"a transaction gossiped at {rate} TPS", least_ratio=goal)
+                delay = Figure("gossip", f"announcement delay at {rate} TPS", most_seconds=delay_goal)
+                for number in self.rounds:
+                    messages = gossiping.script(list(itertools.islice(stream, self.count(5 * rate))), rate, number)
+                    for title in order(self.titles, number):
+                        result = gossiping.gossip(nodes[title], messages)
+                        if number > 0:
+                            cost.add(title, result.cpu)
+                            delay.add(title, result.delay)
+                progress(f"gossip at {rate} TPS measured")
+                yield from (cost, delay)
+
+    def imports(self) -> Iterator[Figure]:
+        """Each of eight turns imports the next eighth of the chain."""
+        count = self.sizes.imported_blocks
+        path = importing.payloads(self.contenders[OURS], count)
+        for name, is_pooled in (("a block of pooled transactions", True), ("a block of unknown transactions", False)):
+            cost = Figure("import", f"{name}, CPU time", least_ratio=2)
+            elapsed = Figure("import", f"{name}, elapsed time", least_ratio=1.5)
+            with ExitStack() as stack, open(path) as file:
+                nodes = {title: stack.enter_context(one.node(genesis=importing.GENESIS)) for title, one in self.contenders.items()}
+                for number, size in enumerate([1] + 8 * [count // 8]):
+                    blocks = [json.loads(line) for line in itertools.islice(file, size)]
+                    for title in order(self.titles, number):
+                        seconds, cpu = importing.import_blocks(nodes[title], blocks, is_pooled)
+                        if number > 0:
+                            elapsed.add(title, seconds)
+                            cost.add(title, cpu)
+            for title, turns in cost.turns.items():
+                progress(f"{cost.name} of {title} by turn, in ms: " + " ".join(f"{1e3 * one:.0f}" for one in turns))
+            yield from (cost, elapsed)
 
     def cluster(self) -> Iterator[Figure]:
         """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
