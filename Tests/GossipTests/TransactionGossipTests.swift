@@ -168,6 +168,27 @@ struct Sent {
         #expect((10...12).contains(sent), "a message each 20 ms")
     }
 
+    /// Adds 100 transactions that are only announced. Returns the number of messages, and how many were sent without delay.
+    private func announce(every gap: Duration) -> (messages: Int, immediate: Int) {
+        var rounds = GossipRounds()
+        rounds.join([peers[0]])
+        var (immediate, delayed, hashes) = (0, 0, 0)
+        for nonce in 0..<100 as Range<UInt64> {
+            rounds.add(wallet, [wallet.transfer(nonce, gas: 100_000, data: [UInt8](repeating: 0, count: 4096))])
+            let first = rounds.actions()
+            rounds.wait(nonce < 99 ? gap : .milliseconds(120))
+            let later = rounds.actions()
+            (immediate, delayed) = (immediate + first.messages, delayed + later.messages)
+            hashes += first.announced[1, default: []].count + later.announced[1, default: []].count
+        }
+        #expect(hashes == 100)
+        return (immediate + delayed, immediate)
+    }
+
+    @Test func announcementsAreImmediateAtLowRates() { #expect(announce(every: .milliseconds(30)).immediate == 100) }
+
+    @Test func announcementsAreBatchedAtHighRates() { #expect(announce(every: .milliseconds(5)).messages <= 8) }
+
     @Test func packetsAreBounded() {
         var rounds = GossipRounds()
         rounds.join([peers[0]])

@@ -18,6 +18,9 @@ struct TransactionEgress: Sendable {
 
     /// A pass over the pool announces this many hashes per `pollInterval`. go-ethereum tracks 4,096 per peer.
     private static let syncBatch: Int = 1_024
+    /// After announcing fewer hashes than this, the node waits only a proportional part of `announceInterval`. With the
+    /// default interval, batches stay small and prompt below 50 transactions per second, and grow above that.
+    private static let fullBatch: Int = 5
     private static let pollInterval: Duration = .milliseconds(250)
     /// How long a peer's claim to be ahead holds transactions back if no sync follows from it.
     private static let maxHold: Duration = .seconds(60)
@@ -38,7 +41,8 @@ struct TransactionEgress: Sendable {
     /// When to continue passes over the pool, and to look at held peers again.
     private var pollDue: Instant?
     private var lastBroadcast: Instant?
-    private var lastAnnouncement: Instant?
+    /// The earliest time for the next batch of announcements.
+    private var nextAnnouncement: Instant?
 
     init(limits: TransactionGossipLimits, choice: PushChoice) { (self.limits, self.choice) = (limits, choice) }
 
@@ -128,7 +132,7 @@ struct TransactionEgress: Sendable {
         if Self.isDue(broadcastDue, now: now), Self.isDue(lastBroadcast, after: limits.broadcastInterval, now: now) {
             flushTransactions(&peers, pool, &out, now: now)
         }
-        if Self.isDue(announceDue, now: now), Self.isDue(lastAnnouncement, after: limits.announceInterval, now: now) {
+        if Self.isDue(announceDue, now: now), Self.isDue(nextAnnouncement, now: now) {
             flushAnnouncements(&peers, pool, &out, now: now)
         }
         (broadcastDue, announceDue) = (nil, nil)
@@ -142,7 +146,7 @@ struct TransactionEgress: Sendable {
                 broadcastDue = (lastBroadcast ?? now) + limits.broadcastInterval
             }
             if !peers.states[index].announcements.isEmpty {
-                announceDue = (lastAnnouncement ?? now) + limits.announceInterval
+                announceDue = max(nextAnnouncement ?? now, now)
             }
         }
     }
@@ -301,10 +305,12 @@ struct TransactionEgress: Sendable {
         var packets: PacketGrouping = PacketGrouping()
         for index in peers.states.indices
         where !peers.states[index].announcements.isEmpty && isOpen(peers.states[index], now: now) {
-            lastAnnouncement = now
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
                 packets.add(nextAnnouncements(&peers.states[index], pool), to: peers.states[index].peer)
             }
+        }
+        if let size = packets.groups.lazy.map(\.hashes.count).max() {
+            nextAnnouncement = now + limits.announceInterval * min(size, Self.fullBatch) / Self.fullBatch
         }
         for (hashes, receivers) in packets.groups {
             let transactions: [PooledTransaction] = hashes.compactMap { pool[$0]?.pooled }

@@ -10,7 +10,7 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     public var queuePerPeer = 4_096
     /// The minimum interval between batches of transactions: under load messages get longer, not more frequent.
     public var broadcastInterval = Duration.milliseconds(20)
-    /// The minimum interval between batches of announcements. Receivers wait half a second anyway.
+    /// The interval between batches of announcements under load. After a small batch it is shorter, down to a fifth.
     public var announceInterval = Duration.milliseconds(100)
     /// The maximum number of messages to one peer in a batch.
     public var packetsPerBatch = 4
