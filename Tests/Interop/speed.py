@@ -44,7 +44,7 @@ class Sizes:
 
 
 FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256)
-QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 16)
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8)
 
 
 class Comparison:

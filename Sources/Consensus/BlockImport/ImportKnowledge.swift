@@ -30,20 +30,31 @@ public struct ImportKnowledge: Sendable {
         return known
     }()
 
+    /// Returns the transactions with their senders. Unknown senders are recovered in parallel.
+    ///
+    /// - Throws: `inTransaction` for the first invalid signature.
     func recovered(_ transactions: [Transaction], at fork: Fork) throws(ExecutionError) -> [RecoveredTransaction] {
-        var recovered: [RecoveredTransaction] = []
-        recovered.reserveCapacity(transactions.count)
-        for (index, transaction) in transactions.enumerated() {
-            if let sender = senders[transaction.hash] {
-                recovered.append(RecoveredTransaction(transaction, sender: sender))
-                continue
+        var all: [RecoveredTransaction] = []
+        all.reserveCapacity(transactions.count)
+        var unknown: [Int] = []
+        for transaction in transactions {
+            let sender: Address? = senders[transaction.hash]
+            if sender == nil { unknown.append(all.count) }
+            all.append(RecoveredTransaction(transaction, sender: sender ?? Address()))
+        }
+        let results: [Result<Address, ExecutionError>] = ParallelLoop.current.get()
+            .map(count: unknown.count, chunkSize: 16) { [unknown] position in
+                Result { () throws(ExecutionError) in
+                    try RecoveredTransaction(recovering: transactions[unknown[position]], at: fork).sender
+                }
             }
+        for (index, result) in zip(unknown, results) {
             do throws(ExecutionError) {
-                recovered.append(try RecoveredTransaction(recovering: transaction, at: fork))
+                all[index].sender = try result.get()
             } catch {
                 throw .inTransaction(index: index, error)
             }
         }
-        return recovered
+        return all
     }
 }

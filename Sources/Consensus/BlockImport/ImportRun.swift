@@ -24,11 +24,9 @@ struct ImportRun {
     /// As `KeptState.isPinned`, for `state`.
     private var isPinned: Bool = false
 
-    /// The maximum number of cached trie nodes and accounts: some tens of megabytes. A larger state is discarded
-    /// after the block.
-    static let maxCachedState = 100_000
-    /// The same for a side branch. Discarding its state is costly: the next block replays all changes since the fork.
-    private static let maxSideState: Int = 500_000
+    /// The maximum number of cached trie nodes, accounts and slots: about 100 MB. A larger state is discarded after the
+    /// block. The next block then reads the upper trie again, and on a side branch it replays all changes since the fork.
+    static let maxCachedState: Int = 500_000
 
     init(importer: ChainImporter, known: ImportKnowledge, movesHead: Bool = true, now: Instant) {
         self.importer = importer
@@ -195,7 +193,7 @@ struct ImportRun {
         if cached == nil { cached = try self.state(after: parent) }
         guard var next = cached.take() else { return nil }
         let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
-        if next.cachedCount <= (isPinned ? Self.maxSideState : Self.maxCachedState) { state = next }
+        if next.cachedCount <= Self.maxCachedState { state = next }
         return execution
     }
 

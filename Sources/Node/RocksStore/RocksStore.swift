@@ -153,6 +153,8 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
 
     func enter() throws(StorageError) {
         guard gate.enter() else { throw .closed }
+        // RocksDB's per-thread performance counters, which nobody reads, cost up to a tenth of a scan or write.
+        rocksdb_set_perf_level(Int32(rocksdb_disable))
     }
 
     public func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
@@ -256,8 +258,6 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         try enter()
         defer { gate.leave() }
         guard has(column) else { return }
-        // By default RocksDB counts each step for this thread, which nobody reads: a twentieth of a long scan.
-        rocksdb_set_perf_level(Int32(rocksdb_disable))
         let chosen = limit <= Self.maxCachedScan ? options.short : options.long
         let iterator = rocksdb_create_iterator_cf(database, chosen, handle(column))
         // The iterator refers to the options' upper bound.

@@ -6,6 +6,7 @@ import KeyValue
 import Primitives
 import SansIO
 import Storage
+import Synchronization
 import Testing
 
 struct ImporterTests {
@@ -156,6 +157,43 @@ struct ImporterTests {
             wrong.failure?.error.reason == .execution(.inTransaction(index: 1, .nonceTooHigh(expected: 0, found: 1))))
         known.senders[transfers[0].hash] = CliqueFixture.address("X")
         #expect(node.importer.importBlocks([block], known: known, now: node.now).newHead?.hash == block.hash)
+    }
+
+    @Test("senders are recovered in parallel, and the first invalid signature is reported")
+    func parallelRecovery() throws {
+        let node = try CliqueFixture(signers: "A")
+        let transfers = (0..<50).flatMap {
+            [CliqueFixture.transfer("X", nonce: $0), CliqueFixture.transfer("Y", nonce: $0)]
+        }
+        let block = try node.built(on: try node.head(), by: "A", transfers).block
+        var known = ImportKnowledge.checkedBodies
+        known.senders = [transfers[2].hash: CliqueFixture.address("X")]
+        let loops = Atomic(0)
+        func outcome(_ transactions: [Transaction]) -> ImportOutcome {
+            let backwards = ParallelLoop { count, body in
+                loops.add(1, ordering: .relaxed)
+                (0..<count).reversed().forEach(body)
+            }
+            let block = Block(header: block.header, body: BlockBody(transactions: transactions))
+            return ParallelLoop.current.withValue(backwards) {
+                node.importer.importBlocks([block], known: known, now: node.now)
+            }
+        }
+        var forged = block.transactions
+        try #require(forged.count == 100)
+        // An `s` above the order of the curve.
+        for index in [40, 90] {
+            forged[index] = try Transaction(
+                encoded: Array(forged[index].encoded.dropLast(32)) + [UInt8](repeating: 0xff, count: 32))
+        }
+        guard case .execution(.inTransaction(index: 40, .invalidTransaction))? = outcome(forged).failure?.error.reason
+        else {
+            Issue.record("transaction 40 wasn't rejected")
+            return
+        }
+        #expect(outcome(block.transactions).newHead?.hash == block.hash)
+        let count = loops.load(ordering: .relaxed)
+        #expect(count == 2)
     }
 
     @Test("an unknown parent, and a block from the future that is imported when its time has come")

@@ -128,7 +128,12 @@ public struct ExecutionOutcome: Hashable, Sendable {
     }
 
     /// The `receiptsRoot` of the block's header.
-    public var receiptsRoot: Hash32 { OrderedTrie.root(of: receipts.map(\.consensusEncoding)) }
+    public var receiptsRoot: Hash32 {
+        // Encoding a receipt hashes its logs for the bloom.
+        OrderedTrie.root(
+            of: ParallelLoop.current.get().map(count: receipts.count, chunkSize: 128) { receipts[$0].consensusEncoding }
+        )
+    }
 }
 
 /// Executes transactions. An executor that runs contracts conforms to `ContractExecutor`, which needs less.

@@ -27,9 +27,10 @@ extension ChainStore {
         guard head.block.hash == parent, let nodes = diff.nodes else {
             return try move(head, to: BlockID(number: block.number - 1, hash: parent), then: (block, diff), &batch)
         }
-        for row in diff.rows + nodes {
-            batch.put(.stateHistory, Schema.historyKey(row.key, block), row.old ?? [])
-            batch.set(row.key, to: row.new)
+        // One table at a time, so that its index stays in the CPU cache while the store inserts the keys.
+        for rows in [diff.rows, nodes] {
+            for row in rows { batch.put(.stateHistory, Schema.historyKey(row.key, block), row.old ?? []) }
+            for row in rows { batch.set(row.key, to: row.new) }
         }
         head.move(to: block, over: head.block.number, keeping: statesKept, &batch)
     }

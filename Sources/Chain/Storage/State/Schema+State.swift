@@ -111,6 +111,9 @@ enum StateTable: UInt8, CaseIterable {
 struct StateKey: Hashable {
     let table: StateTable
     let key: [UInt8]
+
+    /// `Array` would feed the hasher one byte at a time.
+    func hash(into hasher: inout Hasher) { key.withUnsafeBytes { hasher.combine(bytes: $0) } }
 }
 
 extension StateKey: Comparable {

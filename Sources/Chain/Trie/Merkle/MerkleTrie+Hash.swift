@@ -137,11 +137,11 @@ extension MerkleTrie {
                         let reference = arena.reference(to: index)
                         let isOnItsOwn = reference.isHash || index == root
                         guard isOnItsOwn || withPaths else { continue }
+                        let isKept: Bool = isOnItsOwn && !(withPaths && arena[index].kind == .leaf)
                         collected.append(
                             HashedNode(
                                 path: withPaths ? paths[start + offset] : [], hash: reference.hash,
-                                encoding: Array(bytes[range]),
-                                isOnItsOwn: isOnItsOwn && !(withPaths && arena[index].kind == .leaf)))
+                                encoding: isKept ? Array(bytes[range]) : [], isOnItsOwn: isKept))
                     }
                 }
             }
@@ -152,6 +152,8 @@ extension MerkleTrie {
     private mutating func setReferences(
         _ nodes: ArraySlice<UInt32>, _ ranges: [Range<Int>], _ bytes: UnsafeRawBufferPointer
     ) {
+        // `rootHash` has usually hashed the nodes before they are collected.
+        guard nodes.contains(where: { arena[$0].referenceCount == 0 }) else { return }
         let hashes = Keccak256.hashes(of: ranges, in: bytes)
         for (offset, index) in nodes.enumerated() where arena[index].referenceCount == 0 {
             let range = ranges[offset]

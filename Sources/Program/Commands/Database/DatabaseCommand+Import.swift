@@ -8,7 +8,9 @@ import Files
 import Foundation
 import KeyValue
 import Networks
+import Primitives
 import SansIO
+import StarlingRuntime
 import Storage
 
 extension DatabaseCommand {
@@ -151,7 +153,9 @@ private struct FileImport {
         var known = ImportKnowledge()
         known.hasCheckedBodies = areChecked
         known.state = state
-        let outcome = importer.importBlocks(batch.map(\.block), known: known, durable: isLast, now: now)
+        let outcome = ParallelLoop.onAllCores {
+            importer.importBlocks(batch.map(\.block), known: known, durable: isLast, now: now)
+        }
         state = outcome.state
         try keepReceipts(of: batch.prefix(outcome.imported.count))
         if let failure = outcome.failure {
