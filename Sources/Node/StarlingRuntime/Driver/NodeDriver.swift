@@ -19,6 +19,7 @@ import SansIO
 /// It is `@unchecked Sendable`: all variables are only used on `home`.
 final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let home: any EventLoop
+    let inbox: HomeInbox
     /// Kept until the last lookup of a host name has ended.
     let loops: EventLoops
     let setup: ConnectionSetup
@@ -73,6 +74,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     ) {
         self.core = core
         self.home = home
+        inbox = HomeInbox(on: home)
         self.loops = loops
         self.setup = setup
         self.jobs = jobs
@@ -126,6 +128,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
+        inbox.drain()
         if let deadline = core.deadline, deadline <= now { pass(.deadlineReached) }
         flush()
     }
@@ -240,8 +243,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         jobs.submit { state in
             // Jobs that were still waiting when the node stopped are cancelled.
             let isDone = state == .active || job.outlivesStop
-            if isDone { if let recorder = self.recorder { recorder.run(job, id) } else { job.work() } }
-            self.home.execute {
+            if isDone { ParallelLoop.onAllCores { self.recorder?.run(job, id) ?? job.work() } }
+            self.inbox.post {
                 self.runningJobs -= 1
                 guard isDone else { return self.checkIdle() }
                 self.traffic.jobsCompleted += 1
