@@ -68,10 +68,7 @@ public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
 
     /// The descriptor with which connections negotiate the version.
     public var descriptor: CapabilityDescriptor {
-        var descriptor: CapabilityDescriptor = .init(name: name, messageCount: messageCount, limits: Self.limits)
-        // Most announced hashes are known, and most others are only requested half a second later.
-        descriptor.deferrableMessage = EthMessageID.newPooledTransactionHashes.rawValue
-        return descriptor
+        CapabilityDescriptor(name: name, messageCount: messageCount, limits: Self.limits)
     }
 
     public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }

@@ -23,13 +23,4 @@ struct ConnectionSetup: Sendable {
         self.clock = clock
         self.logger = logger
     }
-
-    /// Whether the events may wait in the `HomeInbox`. Larger batches gain nothing from that.
-    func isDeferrable(_ events: [ConnectionEvent], weight: Int) -> Bool {
-        weight <= 2_048
-            && events.allSatisfy { event in
-                guard case .message(let capability, let id, _) = event else { return false }
-                return hello.capabilities[capability].deferrableMessage == id
-            }
-    }
 }

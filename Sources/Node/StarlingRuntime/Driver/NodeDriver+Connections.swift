@@ -9,7 +9,7 @@ import Primitives
 extension NodeDriver: ConnectionOwner {
     /// A peer has connected. The handler's events come from the same loop, so they reach the node after this.
     func accepted(_ handler: ConnectionHandler, from endpoint: Endpoint) {
-        inbox.post {
+        home.execute {
             self.links[handler.id] = Link(handler: handler)
             self.traffic.connectionsAccepted += 1
             if self.isStopping {
@@ -22,11 +22,11 @@ extension NodeDriver: ConnectionOwner {
 
     func connectionOpened(_ connection: ConnectionHandler) {
         let local = connection.localEndpoint
-        inbox.post { self.links[connection.id]?.localEndpoint = local }
+        home.execute { self.links[connection.id]?.localEndpoint = local }
     }
 
     func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
-        inbox.post(isDeferrable: setup.isDeferrable(events, weight: weight)) {
+        home.execute {
             if case .closed(let cause) = events.last {
                 self.links[connection.id]?.hasEnded = true
                 self.setup.logger.trace(
@@ -38,11 +38,11 @@ extension NodeDriver: ConnectionOwner {
     }
 
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {
-        inbox.post { self.handle(.congested(connection.id, isCongested)) }
+        home.execute { self.handle(.congested(connection.id, isCongested)) }
     }
 
     func connectionClosed(_ connection: ConnectionHandler) {
-        inbox.post {
+        home.execute {
             guard let link = self.links.removeValue(forKey: connection.id) else { return }
             if !link.hasEnded { self.endedUnopened(connection, dialed: link.dialed) }
             self.checkIdle()

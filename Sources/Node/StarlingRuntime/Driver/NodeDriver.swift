@@ -19,7 +19,6 @@ import SansIO
 /// It is `@unchecked Sendable`: all variables are only used on `home`.
 final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let home: any EventLoop
-    let inbox: HomeInbox
     /// Kept until the last lookup of a host name has ended.
     let loops: EventLoops
     let setup: ConnectionSetup
@@ -74,7 +73,6 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     ) {
         self.core = core
         self.home = home
-        inbox = HomeInbox(on: home)
         self.loops = loops
         self.setup = setup
         self.jobs = jobs
@@ -128,7 +126,6 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
-        inbox.drain()
         if let deadline = core.deadline, deadline <= now { pass(.deadlineReached) }
         flush()
     }
@@ -244,7 +241,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
             // Jobs that were still waiting when the node stopped are cancelled.
             let isDone = state == .active || job.outlivesStop
             if isDone { ParallelLoop.onAllCores { self.recorder?.run(job, id) ?? job.work() } }
-            self.inbox.post {
+            self.home.execute {
                 self.runningJobs -= 1
                 guard isDone else { return self.checkIdle() }
                 self.traffic.jobsCompleted += 1

@@ -6,8 +6,6 @@ public struct CapabilityDescriptor: Sendable {
     public var messageCount: UInt8
     /// The per-peer limits on inbound messages.
     public var limits: IngressLimits
-    /// The id of a frequent message that isn't urgent. A runtime may delay it briefly to handle several at once.
-    package var deferrableMessage: UInt8?
 
     /// Creates the descriptor of one version of a capability that reserves `messageCount` message ids.
     public init(name: CapabilityName, messageCount: UInt8, limits: IngressLimits) {
