@@ -19,19 +19,6 @@ import Testing
         #expect(hash.hash(Array(input.prefix(7)), Array(input.dropFirst(7))) == expected)
     }
 
-    @Test func whatAPeerKnowsIsBounded() {
-        var random = NodeRandom(seed: 1)
-        let hashes = (0..<1000).map { _ in Hash32(random.bytes(32)) ?? .zero }
-        var known = KnownHashes(capacity: 100)
-        for hash in hashes {
-            let (first, second) = (known.insert(hash), known.insert(hash))
-            #expect(first && !second)
-            #expect(known.count <= 100)
-        }
-        #expect(hashes.suffix(50).allSatisfy(known.contains))
-        #expect(!hashes.prefix(900).contains(where: known.contains))
-    }
-
     @Test func theSquareRootIsRoundedUp() {
         #expect([0, 1, 2, 3, 4, 5, 9, 10, 50, 100].map(PushChoice.count) == [0, 1, 2, 2, 2, 3, 3, 4, 8, 10])
     }

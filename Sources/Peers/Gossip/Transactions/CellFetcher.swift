@@ -86,6 +86,20 @@ struct CellFetcher: Sendable {
     /// Removes and returns the peer that sent the proofs of a transaction whose validation has ended.
     mutating func takeProver(of hash: Hash32) -> Peer? { contains(hash) ? nil : provers.removeValue(forKey: hash) }
 
+    /// Ends the validation of a transaction, and returns the peer that sent false blobs or proofs, if any. The proofs come
+    /// with the transaction, and the blobs from any peer that has them. Proofs of the wrong version are no offence: the peer
+    /// may not have reached the fork.
+    ///
+    /// - Parameter sender: the peer that sent the blobs.
+    mutating func culprit(of hash: Hash32, _ error: PoolError?, sender: Peer?) -> Peer? {
+        let prover: Peer? = takeProver(of: hash) ?? sender
+        switch error {
+        case .falseBlobs: return sender
+        case .falseProofs: return prover
+        default: return nil
+        }
+    }
+
     /// Handles timeouts, and returns the requests to send.
     mutating func advance(now: Instant) -> (late: [ConnectionID], requests: [Request]) {
         var late: [ConnectionID] = []

@@ -21,7 +21,8 @@ struct GossipPeer: Sendable {
     }
 
     let peer: Peer
-    var known: KnownHashes
+    /// Its column in `GossipPeers.knowledge`.
+    let column: PeerKnowledge.Column
     /// The head that the peer claims; nil if it hasn't said.
     private(set) var head: ChainPosition?
     /// Since when this head is ahead of the node's own.
@@ -51,9 +52,8 @@ struct GossipPeer: Sendable {
     private var isPaused: Bool = false
     var worth = TransactionWorth()
 
-    init(_ peer: Peer, limits: TransactionGossipLimits, now: Instant) {
-        self.peer = peer
-        known = KnownHashes(capacity: limits.knownPerPeer)
+    init(_ peer: Peer, column: PeerKnowledge.Column, limits: TransactionGossipLimits, now: Instant) {
+        (self.peer, self.column) = (peer, column)
         served = TokenBucket(burst: Double(limits.servedBurst), perSecond: Double(limits.servedPerSecond), now: now)
         announced = TokenBucket(
             burst: Double(limits.announcementBurst), perSecond: Double(limits.announcementsPerSecond), now: now)

@@ -1,6 +1,7 @@
 import DequeModule
 import DevP2P
 import Primitives
+import SansIO
 
 /// The peers of transaction gossip, ordered by connection id. They can be changed in place, without a copy.
 struct GossipPeers: Sendable {
@@ -10,6 +11,7 @@ struct GossipPeers: Sendable {
     private(set) var connections: [ConnectionID] = []
     private(set) var ids: [NodeID] = []
     var states: [GossipPeer] = []
+    var knowledge: PeerKnowledge = PeerKnowledge()
 
     var isEmpty: Bool { states.isEmpty }
 
@@ -21,18 +23,41 @@ struct GossipPeers: Sendable {
         return index < connections.count && connections[index] == connection ? index : nil
     }
 
-    mutating func insert(_ state: GossipPeer) {
-        let index = lowerBound(state.peer.connection)
-        connections.insert(state.peer.connection, at: index)
-        ids.insert(state.peer.id, at: index)
-        states.insert(state, at: index)
+    /// Adds a peer, and returns its index.
+    mutating func insert(_ peer: Peer, limits: TransactionGossipLimits, now: Instant) -> Int {
+        let index: Int = lowerBound(peer.connection)
+        connections.insert(peer.connection, at: index)
+        ids.insert(peer.id, at: index)
+        states.insert(GossipPeer(peer, column: knowledge.addColumn(), limits: limits, now: now), at: index)
+        return index
     }
 
     mutating func remove(_ peer: Peer) {
         guard let index = index(of: peer) else { return }
         connections.remove(at: index)
         ids.remove(at: index)
-        states.remove(at: index)
+        knowledge.removeColumn(states.remove(at: index).column)
+    }
+
+    /// What the peer at an index knows of a transaction.
+    func knowledge(of hash: Hash32, at index: Int) -> PeerKnowledge.State { knowledge[hash, states[index].column] }
+
+    /// Records that the peer at an index knows a transaction. Returns false if that was recorded already.
+    @discardableResult
+    mutating func record(_ hash: Hash32, as state: PeerKnowledge.State = .held, at index: Int) -> Bool {
+        knowledge.insert(hash, states[index].column, as: state)
+    }
+
+    /// Records the peers that announced a transaction before it arrived.
+    mutating func recordArrival(of hash: Hash32, announcedBy announcers: [ConnectionID]) {
+        for connection in announcers {
+            if let index = index(of: connection) { record(hash, at: index) }
+        }
+    }
+
+    /// The connections of the peers that are known to have a transaction.
+    func holders(of hash: Hash32) -> [ConnectionID] {
+        states.indices.filter { knowledge(of: hash, at: $0) == .held }.map { connections[$0] }
     }
 
     /// Appends an offer to a peer's backlog. Beyond the peer's share, the oldest offers are dropped.

@@ -68,7 +68,7 @@ struct TransactionEgress: Sendable {
             guard let sender = pool[hash]?.sender else { continue }
             let isDirect: [Bool] = direct[sender] ?? choose(among: peers, topic: sender.bytes)
             direct[sender] = isDirect
-            for index in peers.states.indices where !peers.states[index].known.contains(hash) {
+            for index in peers.states.indices where peers.knowledge(of: hash, at: index) == .unknown {
                 peers.states[index].enqueue(.init(hash: hash), inFull: isDirect[index], limit: limits.queuePerPeer)
             }
         }
@@ -171,7 +171,7 @@ struct TransactionEgress: Sendable {
             items.append(item)
             served.append(entry)
             bytes += item.count
-            peers.states[index].known.insert(hash)
+            peers.record(hash, at: index)
         }
         // After a full request the peer has more to request, and pushes would duplicate that.
         if hashes.count < limits.hashesPerRequest, bytes < limits.bytesPerRequest {
@@ -226,7 +226,7 @@ struct TransactionEgress: Sendable {
         for last in served.reversed() where seen.insert(last.sender).inserted {
             let next: ArraySlice<PoolEntry> = (pool.queue(of: last.sender)?.ready(from: last.nonce &+ 1) ?? [])
                 .prefix(limits.hashesPerRequest)
-                .prefix { Self.isPushed($0) && peers.states[index].known[$0.hash] == .announced }
+                .prefix { Self.isPushed($0) && peers.knowledge(of: $0.hash, at: index) == .announced }
             guard !next.isEmpty, choose(among: peers, topic: last.sender.bytes)[index] else { continue }
             for entry in next {
                 peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
@@ -268,7 +268,8 @@ struct TransactionEgress: Sendable {
         where !peers.states[index].transactions.isEmpty && isOpen(peers.states[index], now: now) {
             lastBroadcast = now
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].transactions.isEmpty {
-                packets.add(nextTransactions(&peers.states[index], pool), to: peers.states[index].peer)
+                packets.add(
+                    nextTransactions(&peers.states[index], &peers.knowledge, pool), to: peers.states[index].peer)
             }
         }
         for (hashes, receivers) in packets.groups {
@@ -279,20 +280,24 @@ struct TransactionEgress: Sendable {
 
     /// Takes transactions from a peer's queue up to the size of a packet. Those that may not be pushed move to its
     /// announcements, which keeps their order.
-    private func nextTransactions(_ peer: inout GossipPeer, _ pool: TransactionPool) -> [Hash32] {
+    private func nextTransactions(_ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool)
+        -> [Hash32]
+    {
         var hashes: [Hash32] = []
         var bytes: Int = 0
         while bytes < EthLimits.packetBytes, let item = peer.transactions.popFirst() {
             guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash),
                 peer.window?.admits(entry, of: pool) ?? true
             else { continue }
-            let isInOrder: Bool = predecessor.map { peer.known[$0] == .held } ?? true
+            let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
             guard availableUploadBytes > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }
             // A message with the same transaction twice is a protocol violation.
-            guard peer.known.insert(item.hash) || item.isRebroadcast && !hashes.contains(item.hash) else { continue }
+            guard known.insert(item.hash, peer.column) || item.isRebroadcast && !hashes.contains(item.hash) else {
+                continue
+            }
             hashes.append(item.hash)
             bytes += entry.transaction.size
         }
@@ -306,7 +311,8 @@ struct TransactionEgress: Sendable {
         for index in peers.states.indices
         where !peers.states[index].announcements.isEmpty && isOpen(peers.states[index], now: now) {
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
-                packets.add(nextAnnouncements(&peers.states[index], pool), to: peers.states[index].peer)
+                packets.add(
+                    nextAnnouncements(&peers.states[index], &peers.knowledge, pool), to: peers.states[index].peer)
             }
         }
         if let size = packets.groups.lazy.map(\.hashes.count).max() {
@@ -327,7 +333,9 @@ struct TransactionEgress: Sendable {
     }
 
     /// Takes hashes from a peer's queue up to the size of a packet.
-    private func nextAnnouncements(_ peer: inout GossipPeer, _ pool: TransactionPool) -> [Hash32] {
+    private func nextAnnouncements(_ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool)
+        -> [Hash32]
+    {
         var hashes: [Hash32] = []
         let isInSync: Bool = peer.sync != nil || peer.needsSync
         while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = peer.announcements.popFirst() {
@@ -337,11 +345,11 @@ struct TransactionEgress: Sendable {
             }
             // The pass over the pool has yet to reach the sender's earlier transactions, and will announce this one after them.
             if isInSync, let previous = pool.entryWithPredecessor(item.hash)?.predecessor,
-                !peer.known.contains(previous)
+                known[previous, peer.column] == .unknown
             {
                 continue
             }
-            if peer.known.insert(item.hash, isHeld: false) || item.isRebroadcast { hashes.append(item.hash) }
+            if known.insert(item.hash, peer.column, as: .announced) || item.isRebroadcast { hashes.append(item.hash) }
         }
         return hashes
     }

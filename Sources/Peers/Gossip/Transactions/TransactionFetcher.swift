@@ -152,6 +152,9 @@ struct TransactionFetcher: Sendable {
         return true
     }
 
+    /// The connections of the peers that have announced a wanted transaction.
+    func announcers(of hash: Hash32) -> [ConnectionID] { wanted[hash]?.announcers.map(\.connection) ?? [] }
+
     /// Removes a transaction that has arrived.
     ///
     /// - Returns: the peers that announced it, and whether they told the truth about type and size.
@@ -227,11 +230,8 @@ struct TransactionFetcher: Sendable {
         sources[peer.connection]?.lacking = min(max(0, lacking), limits.maxLacking + 1)
     }
 
-    /// Handles what is due, and returns the requests to send.
-    ///
-    /// - Returns: the peers whose requests timed out, and the new requests.
-    mutating func advance(now: Instant) -> (late: [Peer], requests: [Request]) {
-        var late: [Peer] = []
+    /// Handles what is due: reports the peers whose requests have timed out, and sends new requests.
+    mutating func advance(_ out: inout Outbox<TransactionGossipAction>, now: Instant) {
         defer { nextTimeout = timeouts.next }
         while let connection = timeouts.popDue(now) {
             guard let source = sources[connection], let flight = source.flight else { continue }
@@ -241,7 +241,7 @@ struct TransactionFetcher: Sendable {
                 sources[connection]?.givenUp = source.givenUp.suffix(15) + [flight.id]
                 for hash in flight.hashes { abandon(hash, by: connection) }
             } else {
-                late.append(source.peer)
+                out.append(.offence(.requestTimeout, by: source.peer))
                 sources[connection]?.flight?.isLate = true
                 timeouts.set(connection, to: now + Self.patience)
                 // The other announcers are asked next. This one stays, because its response may be cut off.
@@ -254,7 +254,9 @@ struct TransactionFetcher: Sendable {
                 if wanted[hash]?.stage == .waiting { queue(hash) }
             }
         }
-        return (late, requests(now: now))
+        for request in requests(now: now) {
+            out.append(.send(.getPooledTransactions(requestID: request.id, request.hashes), to: [request.peer]))
+        }
     }
 
     /// Creates a request for each idle peer that has announced something queued. A random peer comes first, so that the

@@ -11,6 +11,7 @@ extension TransactionGossip {
         of transactions: [PooledTransaction], from peer: Peer, pool: TransactionPool, now: Instant
     ) {
         for transaction in transactions {
+            recordArrival(of: transaction.hash)
             let others = announcers(of: transaction).filter { EthVersion(of: $0).hasCells }
             // What the pool would refuse anyway isn't worth its blobs.
             guard isUnknown(transaction.hash, pool: pool, now: now),
@@ -32,19 +33,6 @@ extension TransactionGossip {
         case .breach: actions.append(.offence(.protocolBreach, by: peer))
         }
         advanceCells(now: now)
-    }
-
-    /// Charges whoever has sent false blobs or proofs. They may be two peers: the proofs come with the transaction, the blobs
-    /// from any peer that has them. Proofs of the wrong version are no offence: the peer may not have reached the fork.
-    ///
-    /// - Parameter peer: the peer that sent the blobs.
-    mutating func judgeBlobs(of hash: Hash32, _ error: PoolError?, from peer: Peer?) {
-        let prover = cells.takeProver(of: hash) ?? peer
-        switch error {
-        case .falseBlobs: if let peer { actions.append(.offence(.protocolBreach, by: peer)) }
-        case .falseProofs: if let prover { actions.append(.offence(.protocolBreach, by: prover)) }
-        default: break
-        }
     }
 
     mutating func advanceCells(now: Instant) {

@@ -29,9 +29,10 @@ extension TransactionGossip {
         // From peers with only some of the cells, blobs can't be fetched.
         let hasBlobs = !EthVersion(of: peer).hasCells || CellMask.data.isSubset(of: announcements.cells)
         for entry in announcements.entries {
-            peers.states[index].known.insert(entry.hash)
+            let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
+            if !isNew { peers.record(entry.hash, at: index) }
             if hasBlobs { cells.announced(entry.hash, by: peer) }
-            guard isUnknown(entry.hash, pool: pool, now: now), entry.isSupported(withBlobs: takesBlobs && hasBlobs),
+            guard isNew, entry.isSupported(withBlobs: takesBlobs && hasBlobs),
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
@@ -40,7 +41,7 @@ extension TransactionGossip {
                 isQueued = true
             }
         }
-        if isQueued { advanceFetcher(now: now) }
+        if isQueued { fetcher.advance(&actions, now: now) }
     }
 
     mutating func receivedAnswer(
@@ -80,7 +81,7 @@ extension TransactionGossip {
                 fetcher.forget(hash)
             }
         }
-        advanceFetcher(now: now)
+        fetcher.advance(&actions, now: now)
     }
 
     /// Hands new transactions out for validation. Those that can't be validated now go to the peer's backlog.
@@ -94,7 +95,8 @@ extension TransactionGossip {
         let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
         for transaction in transactions {
-            peers.states[index].known.insert(transaction.hash)
+            peers.record(transaction.hash, at: index)
+            recordArrival(of: transaction.hash)
             if transaction.transaction.type != .blob {
                 _ = announcers(of: transaction)
             } else if !fetcher.checking(transaction, from: peer) {
@@ -127,6 +129,14 @@ extension TransactionGossip {
         return announcers.filter(\.isHonest).map(\.peer)
     }
 
+    mutating func recordArrival(of hash: Hash32) {
+        peers.recordArrival(of: hash, announcedBy: fetcher.announcers(of: hash))
+    }
+
+    mutating func sweepKnowledge(pool: TransactionPool) {
+        peers.knowledge.sweep { pool.contains($0) || validating[$0] != nil || cells.contains($0) }
+    }
+
     mutating func isUnknown(_ hash: Hash32, pool: TransactionPool, now: Instant) -> Bool {
         guard !pool.contains(hash), validating[hash] == nil, !included.contains(hash), !cells.contains(hash) else {
             return false
@@ -142,15 +152,6 @@ extension TransactionGossip {
         } catch {
             actions.append(.offence(error.offence, by: peer))
             return nil
-        }
-    }
-
-    mutating func advanceFetcher(now: Instant) {
-        let (late, requests) = fetcher.advance(now: now)
-        for peer in late { actions.append(.offence(.requestTimeout, by: peer)) }
-        for request in requests {
-            actions.append(
-                .send(.getPooledTransactions(requestID: request.id, request.hashes), to: [request.peer]))
         }
     }
 }

@@ -59,8 +59,7 @@ extension TransactionGossip {
     package mutating func deferFetch(of candidate: PoolCandidate, from peer: Peer?, now: Instant) {
         let hash: Hash32 = candidate.transaction.hash
         var sources: [ConnectionID] = peer.flatMap { peers.index(of: $0) }.map { [peers.connections[$0]] } ?? []
-        sources += peers.states.indices.filter { peers.states[$0].known[hash] == .held }.map { peers.connections[$0] }
-        // The filters of known hashes forget old ones.
+        sources += peers.holders(of: hash)
         if sources.isEmpty, peer == nil { sources = peers.connections }
         deferred.insert(
             TransactionSummary(candidate.pooled), sender: candidate.sender, account: candidate.account,

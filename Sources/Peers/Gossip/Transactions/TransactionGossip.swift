@@ -84,7 +84,7 @@ public struct TransactionGossip: Sendable {
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
         if let due = retryDue, due <= now { retry(pool: pool, now: now) }
-        advanceFetcher(now: now)
+        fetcher.advance(&actions, now: now)
         advanceCells(now: now)
         if let due = rebroadcast?.deadline, due <= now, let leftOut = rebroadcast?.idle(pool: pool, now: now) {
             send(again: leftOut, pool: pool, now: now)
@@ -99,9 +99,8 @@ public struct TransactionGossip: Sendable {
 
     package mutating func peerJoined(_ peer: Peer, head: ChainPosition?, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
-        var state: GossipPeer = GossipPeer(peer, limits: limits, now: now)
-        egress.start(&state, head: head, pool, now: now)
-        peers.insert(state)
+        let index: Int = peers.insert(peer, limits: limits, now: now)
+        egress.start(&peers.states[index], head: head, pool, now: now)
         fetcher.peerJoined(peer)
         egress.flush(&peers, pool, &actions, now: now)
     }
@@ -112,7 +111,7 @@ public struct TransactionGossip: Sendable {
         fetcher.peerLeft(peer)
         cells.peerLeft(peer)
         deferred.peerLeft(peer.connection)
-        advanceFetcher(now: now)
+        fetcher.advance(&actions, now: now)
         advanceCells(now: now)
     }
 
@@ -121,6 +120,8 @@ public struct TransactionGossip: Sendable {
     public mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
         guard !hashes.isEmpty else { return }
         rebroadcast?.arm(now: now)
+        sweepKnowledge(pool: pool)
+        for hash in hashes { recordArrival(of: hash) }
         egress.enqueue(hashes, &peers, pool, now: now)
         egress.flush(&peers, pool, &actions, now: now)
     }
@@ -142,9 +143,11 @@ public struct TransactionGossip: Sendable {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
         if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
         if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
-        judgeBlobs(of: hash, error, from: peer)
+        if let liar = cells.culprit(of: hash, error, sender: peer) {
+            actions.append(.offence(.protocolBreach, by: liar))
+        }
         if error?.allowsOtherCopy ?? false {
-            if fetcher.retry(hash) { advanceFetcher(now: now) }
+            if fetcher.retry(hash) { fetcher.advance(&actions, now: now) }
         } else {
             fetcher.forget(hash)
         }
@@ -177,6 +180,7 @@ public struct TransactionGossip: Sendable {
         _ message: EthMessage, from peer: Peer, pool: TransactionPool, now: Instant
     ) -> Bool {
         guard let index = peers.index(of: peer) else { return message.isTransactionGossip }
+        sweepKnowledge(pool: pool)
         switch message {
         case .transactions(let list): receivedTransactions(list, from: peer, pool: pool, now: now)
         case .newPooledTransactionHashes(let announcements):

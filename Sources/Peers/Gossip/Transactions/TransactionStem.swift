@@ -61,7 +61,9 @@ struct TransactionStem: Sendable {
         let next = now + (indices.isEmpty ? .seconds(1) : Self.embargo + random.duration(below: Self.embargo))
         while let hash = due.popDue(now) {
             let told = withheld[hash] ?? []
-            let hasSpread = peers.states.contains { !told.contains($0.peer.id) && $0.known.contains(hash) }
+            let hasSpread: Bool = peers.states.indices.contains {
+                !told.contains(peers.ids[$0]) && peers.knowledge(of: hash, at: $0) != .unknown
+            }
             guard let entry = pool[hash], !hasSpread, told.count < Self.width else {
                 withheld[hash] = nil
                 released.append(hash)
