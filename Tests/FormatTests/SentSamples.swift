@@ -19,7 +19,7 @@ import Storage
 /// The messages between nodes, and those between a node and programs beside it.
 enum SentSamples {
     static func all() throws -> [(name: String, bytes: [UInt8])] {
-        try eth() + snap() + base() + topics() + blocks() + qbft() + discovery() + sidecar() + programs()
+        try eth() + snap() + base() + topics() + blocks() + txids() + qbft() + discovery() + sidecar() + programs()
     }
 
     private static func payload(_ write: (inout RLPWriter) -> Void) -> [UInt8] {
@@ -138,6 +138,15 @@ enum SentSamples {
         ]
         let id = TopicsCapability.messageID([1, 2, 3], Topic("sample"))
         return samples("topics/1", messages) + [("topics/1 message id", id.bytes)]
+    }
+
+    private static func txids() -> [(String, [UInt8])] {
+        let salt = ShortIDSalt(key0: 1, key1: 2)
+        let messages: [(String, TxIDsMessage)] = [
+            ("Salt", .salt(salt)), ("NewIDs", .newIDs(first: 300, ack: 7, Samples.hashes.map(salt.id))),
+            ("Expand", .expand(ack: 9, positions: [0, 8])),
+        ]
+        return samples("txids/1", messages)
     }
 
     private static func blocks() -> [(String, [UInt8])] {

@@ -35,6 +35,7 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("eth", "messages of eth/68 and eth/69", maxBytes: 16_384, seeds: Seeds.eth, run: fuzzEth),
         FuzzTarget("topics", "messages of topics/1", maxBytes: 4096, seeds: Seeds.topics, run: fuzzTopics),
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),
+        FuzzTarget("txids", "messages of txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
         FuzzTarget(
             "transaction", "transactions of all types", maxBytes: 4096, seeds: Seeds.transaction, run: fuzzTransaction),
         FuzzTarget("block", "headers, blocks, receipts", maxBytes: 8192, seeds: Seeds.block, run: fuzzBlock),

@@ -114,6 +114,14 @@ extension Seeds {
         return messages.map(encoded)
     }
 
+    @Sendable static func txids() -> [[UInt8]] {
+        let messages: [TxIDsMessage] = [
+            .salt(ShortIDSalt(key0: 1, key1: .max)), .newIDs(first: 300, ack: 7, [0, 0xffff_ffff_ffff, 5]),
+            .expand(ack: 9, positions: [0, 8]), .expand(ack: .max, positions: []),
+        ]
+        return messages.map(encoded)
+    }
+
     @Sendable static func blocks() -> [[UInt8]] {
         guard let chain = FixedChain.shared else { return [] }
         let blocks = (0..<3).map { GossipBlock(block: chain.blocks[$0], totalDifficulty: chain.totalDifficulties[$0]) }

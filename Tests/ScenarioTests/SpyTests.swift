@@ -3,6 +3,7 @@ import DevP2P
 import EthCrypto
 import EthNode
 import EthWire
+import Gossip
 import Links
 import NodeCore
 import Primitives
@@ -15,6 +16,13 @@ import Testing
 struct SpyTests {
     private static let count = isLongRun ? 200 : 40
 
+    /// Sends no salt, so that its peers announce full hashes.
+    private struct Spy: Behaviour {
+        func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+            outgoing.capability == TxIDsCapability.name ? [] : [outgoing.message]
+        }
+    }
+
     /// Each honest node sends one transaction.
     ///
     /// - Returns: the share whose sender the spies name, and the mean time until a transaction is in a block at its sender.
@@ -26,6 +34,7 @@ struct SpyTests {
             configuration.chain.hasPrivateTransactions = isPrivate
             try simulation.add(configuration).eventLimit = 0
         }
+        for node in simulation.nodes where node.index % 10 == 9 { simulation.setBehaviour(Spy(), of: node) }
         simulation.run(for: .seconds(45))
         var suspects: [Hash32: Int] = [:]
         simulation.inputObserver = { node, input, _ in

@@ -18,6 +18,8 @@ extension EthNode {
         case .blocks(let event): handle(event)
         case .snap(let event): handle(event)
         case .earlier(let event): handle(event)
+        case .txids(let event):
+            transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         // These are for the program that runs the node.
         case .consensus(let event): node.emit(.event(event))
         }

@@ -12,7 +12,7 @@ public import SansIO
 import Storage
 import Sync
 
-/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap` and `gossip`, and the consensus engine.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `txids`, and the consensus engine.
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
@@ -75,7 +75,7 @@ public struct EthNode: CapabilityHosting {
     // MARK: As a host
 
     /// All versions of `eth`, then `blocks`, then the versions of `snap` and of the consensus, if there are any; then
-    /// `gossip`.
+    /// `gossip` and `txids`.
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }

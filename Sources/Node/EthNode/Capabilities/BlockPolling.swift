@@ -29,7 +29,11 @@ struct BlockPolling: Sendable {
 
     /// Records an event of a capability.
     mutating func record(_ event: ChainHosts.Event) {
-        if case .eth(.message(_, let message)) = event { require(if: !message.isTransactionGossip) } else { require() }
+        switch event {
+        case .eth(.message(_, let message)): require(if: !message.isTransactionGossip)
+        case .txids: break
+        default: require()
+        }
     }
 
     /// Records the result of one of the chain's own jobs.

@@ -144,6 +144,14 @@ struct ChainContext: Sendable {
         hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.send(message, to: receivers, &$1) }
     }
 
+    /// Sends `txids/1` messages.
+    mutating func send(_ messages: [(message: TxIDsMessage, peer: Peer)]) {
+        guard !messages.isEmpty else { return }
+        hosts.with(ChainHosts.Event.txids, { $1(&$0.txids) }, &kernel) { _, node in
+            for (message, peer) in messages { node.send(message, to: peer) }
+        }
+    }
+
     /// Pauses or resumes reading from a peer whose transactions wait for validation.
     mutating func setBackpressure(_ isOn: Bool, on peer: Peer) {
         hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.setBackpressure(isOn, on: peer, &$1) }

@@ -17,6 +17,7 @@ struct ChainHosts: HostGroup {
         case snap(SnapSessions.Event)
         case consensus(any Sendable)
         case earlier(EarlierGossip.Event)
+        case txids(TxIDsCapability.Event)
     }
 
     var eth: CapabilityHost<EthSessions>
@@ -26,6 +27,7 @@ struct ChainHosts: HostGroup {
     var consensus: any ConsensusHosting
     /// For peers that have blocks and nothing newer for them than `gossip/1`.
     var earlier = CapabilityHost(EarlierGossip())
+    var txids: CapabilityHost<TxIDsCapability> = CapabilityHost(TxIDsCapability())
 
     /// In the order in which they are offered to peers.
     static let all: [HostMember<Self>] = [
@@ -34,6 +36,7 @@ struct ChainHosts: HostGroup {
         HostMember(Event.snap) { $1(&$0.snap) },
         driver,
         HostMember(Event.earlier) { $1(&$0.earlier) },
+        HostMember(Event.txids) { $1(&$0.txids) },
     ]
 
     /// The place of the driver in `all`.

@@ -108,6 +108,8 @@ struct Transactions: Sendable {
     ///
     /// - Returns: whether gossip had any work.
     mutating func drainEffects(_ node: inout ChainContext) -> Bool {
+        let shortIDs: [(message: TxIDsMessage, peer: Peer)] = gossip.takeShortIDMessages()
+        node.send(shortIDs)
         let actions = gossip.takeActions()
         for action in actions {
             if case .validate(let fresh, let peer) = action {
@@ -119,7 +121,7 @@ struct Transactions: Sendable {
         let changes: [(peer: Peer, isPaused: Bool)] = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
         if let report = local.takeReport() { node.emit(.event(report)) }
-        return !actions.isEmpty || !changes.isEmpty
+        return !actions.isEmpty || !changes.isEmpty || !shortIDs.isEmpty
     }
 
     private mutating func validate(_ fresh: [PooledTransaction], from peer: Peer, _ node: inout ChainContext) {

@@ -11,6 +11,8 @@ struct GossipPeer: Sendable {
         let hash: Hash32
         /// Whether it is sent even if the peer knows it.
         var isRebroadcast: Bool = false
+        /// Whether it has just become ready in the pool.
+        var isNew: Bool = false
     }
 
     /// A transaction that the peer has offered, and that this node couldn't fetch or validate at that time.

@@ -12,6 +12,9 @@ struct GossipPeers: Sendable {
     private(set) var ids: [NodeID] = []
     var states: [GossipPeer] = []
     var knowledge: PeerKnowledge = PeerKnowledge()
+    var shortIDs: ShortIDExchange
+
+    init(shortIDs: ShortIDExchange) { self.shortIDs = shortIDs }
 
     var isEmpty: Bool { states.isEmpty }
 
@@ -29,6 +32,7 @@ struct GossipPeers: Sendable {
         connections.insert(peer.connection, at: index)
         ids.insert(peer.id, at: index)
         states.insert(GossipPeer(peer, column: knowledge.addColumn(), limits: limits, now: now), at: index)
+        shortIDs.peerJoined(peer)
         return index
     }
 
@@ -36,6 +40,7 @@ struct GossipPeers: Sendable {
         guard let index = index(of: peer) else { return }
         connections.remove(at: index)
         ids.remove(at: index)
+        shortIDs.peerLeft(peer)
         knowledge.removeColumn(states.remove(at: index).column)
     }
 
@@ -48,9 +53,9 @@ struct GossipPeers: Sendable {
         knowledge.insert(hash, states[index].column, as: state)
     }
 
-    /// Records the peers that announced a transaction before it arrived.
+    /// Records the peers that announced a transaction before it arrived: `announcers` by its hash, and others by its short ID.
     mutating func recordArrival(of hash: Hash32, announcedBy announcers: [ConnectionID]) {
-        for connection in announcers {
+        for connection in announcers + shortIDs.arrived(hash) {
             if let index = index(of: connection) { record(hash, at: index) }
         }
     }

@@ -69,7 +69,8 @@ struct TransactionEgress: Sendable {
             let isDirect: [Bool] = direct[sender] ?? choose(among: peers, topic: sender.bytes)
             direct[sender] = isDirect
             for index in peers.states.indices where peers.knowledge(of: hash, at: index) == .unknown {
-                peers.states[index].enqueue(.init(hash: hash), inFull: isDirect[index], limit: limits.queuePerPeer)
+                peers.states[index].enqueue(
+                    .init(hash: hash, isNew: true), inFull: isDirect[index], limit: limits.queuePerPeer)
             }
         }
     }
@@ -308,35 +309,51 @@ struct TransactionEgress: Sendable {
         _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
     ) {
         var packets: PacketGrouping = PacketGrouping()
+        var largest: Int = 0
         for index in peers.states.indices
         where !peers.states[index].announcements.isEmpty && isOpen(peers.states[index], now: now) {
+            let peer: Peer = peers.states[index].peer
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
-                packets.add(
-                    nextAnnouncements(&peers.states[index], &peers.knowledge, pool), to: peers.states[index].peer)
+                let (hashes, areNew): ([Hash32], Bool) = nextAnnouncements(
+                    &peers.states[index], &peers.knowledge, pool)
+                largest = max(largest, hashes.count)
+                // A short ID saves bytes only if the transaction will probably arrive without a request.
+                let rest: [Hash32] = peers.shortIDs.announce(hashes, to: peer) {
+                    areNew && pool[$0].map(Self.isPushed) == true
+                }
+                packets.add(rest, to: peer)
             }
         }
-        if let size = packets.groups.lazy.map(\.hashes.count).max() {
-            nextAnnouncement = now + limits.announceInterval * min(size, Self.fullBatch) / Self.fullBatch
+        if largest > 0 {
+            nextAnnouncement = now + limits.announceInterval * min(largest, Self.fullBatch) / Self.fullBatch
         }
-        for (hashes, receivers) in packets.groups {
-            let transactions: [PooledTransaction] = hashes.compactMap { pool[$0]?.pooled }
-            let hasBlobs: Bool = transactions.contains { $0.sidecar != nil }
-            // The size of a blob transaction depends on the version.
-            for withCells in hasBlobs ? [false, true] : [false] {
-                let those: [Peer] = hasBlobs ? receivers.filter { EthVersion(of: $0).hasCells == withCells } : receivers
-                guard let version = those.first.map({ EthVersion(of: $0) }) else { continue }
-                let announcements: TransactionAnnouncements = TransactionAnnouncements(
-                    transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
-                out.append(.send(.newPooledTransactionHashes(announcements), to: those))
-            }
+        for (hashes, receivers) in packets.groups { announce(hashes, to: receivers, pool, &out) }
+    }
+
+    /// Sends the `eth` announcement of those transactions that are still in the pool.
+    func announce(_ hashes: [Hash32], to receivers: [Peer], _ pool: TransactionPool, _ out: inout Actions) {
+        let transactions: [PooledTransaction] = hashes.compactMap { pool[$0]?.pooled }
+        guard !transactions.isEmpty else { return }
+        let hasBlobs: Bool = transactions.contains { $0.sidecar != nil }
+        // The size of a blob transaction depends on the version.
+        for withCells in hasBlobs ? [false, true] : [false] {
+            let those: [Peer] = hasBlobs ? receivers.filter { EthVersion(of: $0).hasCells == withCells } : receivers
+            guard let version = those.first.map({ EthVersion(of: $0) }) else { continue }
+            let announcements: TransactionAnnouncements = TransactionAnnouncements(
+                transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
+            out.append(.send(.newPooledTransactionHashes(announcements), to: those))
         }
     }
 
     /// Takes hashes from a peer's queue up to the size of a packet.
-    private func nextAnnouncements(_ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool)
-        -> [Hash32]
-    {
+    ///
+    /// - Returns: the hashes, and whether all of them are new transactions. Rebroadcasts and passes over the pool never use
+    ///   short IDs, so they also repair a collision of IDs.
+    private func nextAnnouncements(
+        _ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool
+    ) -> (hashes: [Hash32], areNew: Bool) {
         var hashes: [Hash32] = []
+        var areNew: Bool = true
         let isInSync: Bool = peer.sync != nil || peer.needsSync
         while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = peer.announcements.popFirst() {
             guard pool.contains(item.hash) else { continue }
@@ -349,8 +366,10 @@ struct TransactionEgress: Sendable {
             {
                 continue
             }
-            if known.insert(item.hash, peer.column, as: .announced) || item.isRebroadcast { hashes.append(item.hash) }
+            guard known.insert(item.hash, peer.column, as: .announced) || item.isRebroadcast else { continue }
+            hashes.append(item.hash)
+            areNew = areNew && item.isNew
         }
-        return hashes
+        return (hashes, areNew)
     }
 }

@@ -132,13 +132,16 @@ struct TransactionFetcher: Sendable {
     ///
     /// - Parameter isStated: false if this node has made the entry for a transaction that the peer offered earlier.
     ///   That one won't arrive unrequested, so it doesn't wait.
+    /// - Parameter isOverdue: whether the node has already waited for the transaction, after its short ID arrived.
     /// - Returns: whether the transaction was waiting for a peer that can be asked.
-    mutating func announced(_ entry: Entry, by peer: Peer, isStated: Bool = true, now: Instant) -> Bool {
+    mutating func announced(_ entry: Entry, by peer: Peer, isStated: Bool = true, isOverdue: Bool = false, now: Instant)
+        -> Bool
+    {
         let connection = peer.connection
         guard hasRoom(peer), !isAnnounced(entry.hash, by: connection) else { return false }
         let announcer = Wanted.Announcer(connection: connection, type: entry.type, size: entry.size, isStated: isStated)
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
-            let waits: Bool = isStated && entry.type != TransactionType.blob.rawValue
+            let waits: Bool = isStated && !isOverdue && entry.type != TransactionType.blob.rawValue
             wanted[entry.hash] = Wanted(stage: waits ? .waiting : .queued, announcers: [announcer])
             if waits { waiting.append((entry.hash, now + limits.arrivalWait)) }
         }

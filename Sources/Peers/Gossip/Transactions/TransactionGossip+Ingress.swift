@@ -37,7 +37,7 @@ extension TransactionGossip {
             else { continue }
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
                 postpone(GossipPeer.Offer(entry: entry, isStated: true), of: index, now: now)
-            } else if fetcher.announced(entry, by: peer, now: now) {
+            } else if fetcher.announced(entry, by: peer, isOverdue: peers.shortIDs.wasExpanded(entry.hash), now: now) {
                 isQueued = true
             }
         }

@@ -43,7 +43,7 @@ public struct TransactionGossip: Sendable {
     var egress: TransactionEgress
     var fetcher: TransactionFetcher
     var cells: CellFetcher
-    var peers = GossipPeers()
+    var peers: GossipPeers
     var deferred: DeferredTransactions = DeferredTransactions()
     /// Nil until `follow` is called.
     var rebroadcast: Rebroadcast?
@@ -62,7 +62,9 @@ public struct TransactionGossip: Sendable {
     public init(localID: NodeID, random: NodeRandom, limits: TransactionGossipLimits = TransactionGossipLimits()) {
         var random = random
         self.limits = limits
-        egress = TransactionEgress(limits: limits, choice: PushChoice(hash: SipHash(random: &random), localID: localID))
+        let secret: SipHash = SipHash(random: &random)
+        egress = TransactionEgress(limits: limits, choice: PushChoice(hash: secret, localID: localID))
+        peers = GossipPeers(shortIDs: ShortIDExchange(salt: ShortIDSalt(derivedFrom: secret), limits: limits))
         fetcher = TransactionFetcher(limits: limits, random: random)
         cells = CellFetcher(limits: limits)
         refused = RecentSet(capacity: limits.maxRemembered, lifetime: limits.refusalLifetime)
@@ -78,12 +80,14 @@ public struct TransactionGossip: Sendable {
 
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        .earliest(.earliest(fetcher.deadline, cells.deadline, egress.deadline), retryDue, rebroadcast?.deadline)
+        let fetch: Instant? = .earliest(fetcher.deadline, cells.deadline, peers.shortIDs.deadline)
+        return .earliest(.earliest(fetch, egress.deadline), retryDue, rebroadcast?.deadline)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
         if let due = retryDue, due <= now { retry(pool: pool, now: now) }
+        peers.shortIDs.deadlineReached(now: now)
         fetcher.advance(&actions, now: now)
         advanceCells(now: now)
         if let due = rebroadcast?.deadline, due <= now, let leftOut = rebroadcast?.idle(pool: pool, now: now) {

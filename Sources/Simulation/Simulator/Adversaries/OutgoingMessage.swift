@@ -34,7 +34,8 @@ public struct OutgoingMessage: Sendable {
 
     /// Whether it only announces something.
     var isAnnouncement: Bool {
-        ethID?.isAnnouncement ?? blocksID.map { $0 == .newBlockHashes } ?? topicsID.map { $0 == .have } ?? false
+        if capability == TxIDsCapability.name { return message.id == TxIDsMessage.newIDsID }
+        return ethID?.isAnnouncement ?? blocksID.map { $0 == .newBlockHashes } ?? topicsID.map { $0 == .have } ?? false
     }
 
     /// The decoded message, if it is one of `eth`; else nil.

@@ -1,0 +1,24 @@
+package import DevP2P
+import Primitives
+package import SansIO
+
+// Announcements by short IDs (txids/1).
+extension TransactionGossip {
+    /// Removes and returns the `txids/1` messages to send.
+    package mutating func takeShortIDMessages() -> [(message: TxIDsMessage, peer: Peer)] {
+        peers.shortIDs.outbox.drain()
+    }
+
+    /// Handles a `txids/1` message. It is ignored unless the peer has an `eth` session.
+    package mutating func received(_ message: TxIDsMessage, from peer: Peer, pool: TransactionPool, now: Instant) {
+        guard let index = peers.index(of: peer) else { return }
+        let outcome: ShortIDExchange.Outcome = peers.shortIDs.received(message, from: peer, now: now) {
+            pool.contains($0) || validating[$0] != nil || included.contains($0)
+        }
+        switch outcome {
+        case .held(let hashes): for hash in hashes { peers.record(hash, at: index) }
+        case .expand(let hashes): egress.announce(hashes, to: [peers.states[index].peer], pool, &actions)
+        case .violation: actions.append(.offence(.protocolBreach, by: peer))
+        }
+    }
+}
