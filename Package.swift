@@ -164,7 +164,7 @@ let wire = layer(
         module("NodeRecord", "Primitives SansIO RLP EthCrypto"),
         module("RLPx", "Primitives SansIO RLP EthCrypto"),
         module("DevP2P", "CSnappy Primitives SansIO KeyValue RLP EthCrypto NodeRecord RLPx DequeModule"),
-        module("EthWire", "Primitives RLP Chain DevP2P"),
+        module("EthWire", "Primitives RLP EthCrypto Chain DevP2P"),
         module("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
         module("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
         module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),

@@ -90,8 +90,15 @@ struct EthSessions: Capability {
         self.chain = chain
         self.server = server
         recent = RecentHeaders(head: chain.head.id)
-        descriptors = EthVersion.offered(withCells: withCells).map(\.descriptor)
-            .filter { $0.name.version <= newest ?? .max }
+        descriptors = EthVersion.offered(withCells: withCells).filter { $0.number <= newest ?? .max }.map(
+            Self.descriptor)
+    }
+
+    /// Returns the descriptor of a version, with which connections drop duplicate transaction gossip.
+    static func descriptor(of version: EthVersion) -> CapabilityDescriptor {
+        var descriptor: CapabilityDescriptor = version.descriptor
+        descriptor.isDuplicate = { EthMessage.isDuplicate(id: $0, payload: $1, version: version, in: $2) }
+        return descriptor
     }
 
     /// Whether the peer's Status has arrived and is compatible.
@@ -243,6 +250,6 @@ struct EthSessions: Capability {
 
     /// Sends a message to those of `peers` whose Status is compatible. It is encoded once for each version.
     func send(_ message: EthMessage, to peers: [Peer], _ node: inout CapabilityContext<Self>) {
-        node.broadcast(message, to: peers.filter(isOpen))
+        node.broadcast(message, to: peers.filter(isOpen), gossipKeys: message.gossipKeys)
     }
 }

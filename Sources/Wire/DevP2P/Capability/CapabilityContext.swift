@@ -68,12 +68,18 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// compressed once per version; peers with an older version come first.
     @inlinable
     public mutating func broadcast(_ message: C.Message, to receivers: [Peer]? = nil) {
-        let receivers = receivers ?? peers
+        broadcast(message, to: receivers ?? peers, gossipKeys: [])
+    }
+
+    /// Sends a message whose gossip items the connections enter into their `DuplicateFilter`.
+    @inlinable
+    package mutating func broadcast(_ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64]) {
         for (offset, version) in slots.versions.enumerated() {
             var encoded: OutboundMessage?
             for peer in receivers where slots.version(of: peer.connection) == version {
-                let outbound =
+                var outbound: OutboundMessage =
                     encoded ?? OutboundMessage(message, version: version, capability: slots.first + offset)
+                outbound.gossipKeys = gossipKeys
                 encoded = outbound
                 node.effects.append(.send(peer.connection, outbound))
             }

@@ -16,6 +16,8 @@ public struct OutboundMessage: Sendable {
     public var stream: UInt64?
     /// The streams that end with this message.
     public var endedStreams: [UInt64] = []
+    /// The keys of the gossip items in the message, for the connection's `DuplicateFilter`.
+    @usableFromInline package var gossipKeys: [UInt64] = []
 
     /// Creates a message from a payload that is already snappy-compressed.
     public init(capability: Int, id: UInt8, payload: [UInt8], uploadClass: UploadClass = .relay) {

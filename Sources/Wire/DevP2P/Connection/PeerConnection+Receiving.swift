@@ -135,8 +135,14 @@ extension PeerConnection {
     private mutating func receive(_ message: InboundMessage, _ codes: MessageCodes, _ now: Instant) {
         switch message {
         case .capability(let place, let id, let payload):
+            let capability: Int = codes.ranges[place].capability
+            if duplicates.isCurrent(now: now),
+                hello.capabilities[capability].isDuplicate?(id, payload, duplicates) == true
+            {
+                return
+            }
             ingress.add(place: place, bytes: payload.count)
-            events.append(.message(capability: codes.ranges[place].capability, id: id, payload: payload))
+            events.append(.message(capability: capability, id: id, payload: payload))
         case .ping:
             guard pings.take(now: now) else { return end(.pingFlood, now) }
             send(code: BaseMessage.pong, payload: BaseMessage.emptyList(isCompressed: isCompressed), now: now)

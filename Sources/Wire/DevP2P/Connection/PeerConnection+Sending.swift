@@ -9,6 +9,7 @@ extension PeerConnection {
         for message in messages {
             guard let code = codes.code(capability: message.capability, id: message.id) else { continue }
             guard let payload = isCompressed ? message.payload : message.rlp else { continue }
+            if !message.gossipKeys.isEmpty { duplicates.insert(message.gossipKeys, now: now) }
             send(code: code, payload: payload, now: now)
         }
     }

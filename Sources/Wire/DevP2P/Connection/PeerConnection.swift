@@ -59,6 +59,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     var controlBytes = 0
     var events: [ConnectionEvent] = []
     var ingress = IngressBudget()
+    var duplicates: DuplicateFilter = DuplicateFilter()
     var pings: TokenBucket
     var timers: ConnectionTimers
 

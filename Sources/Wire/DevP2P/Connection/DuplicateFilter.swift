@@ -1,0 +1,36 @@
+import SansIO
+
+/// The gossip items that a connection has sent within the last second.
+///
+/// Two peers often get an item at about the same time, and send it to each other. Such a message tells the node nothing
+/// that it needs, so the connection drops it before it reaches the home loop. The filter is a direct-mapped cache: it may
+/// forget an item early, and then the node handles the duplicate itself.
+package struct DuplicateFilter: Sendable {
+    /// Shorter than any interval at which a peer sends an item again because the node may have lost it.
+    private static let lifetime: Duration = .seconds(1)
+    private static let slotCounts: ClosedRange<Int> = 16...512
+
+    /// The items' keys. 0 marks a free slot.
+    private var slots: [UInt64] = []
+    private var insertedCount: Int = 0
+    private var expiry: Instant = Instant(nanoseconds: .min)
+
+    /// Whether the item was sent recently.
+    package func contains(_ key: UInt64) -> Bool { key != 0 && !slots.isEmpty && slots[slot(of: key)] == key }
+
+    /// Whether `contains` may be consulted now.
+    func isCurrent(now: Instant) -> Bool { now < expiry }
+
+    mutating func insert(_ keys: [UInt64], now: Instant) {
+        if !isCurrent(now: now) {
+            // The size follows the rate of the previous period.
+            let wanted: Int = 1 << (Int.bitWidth - insertedCount.leadingZeroBitCount)
+            let count: Int = min(max(wanted, Self.slotCounts.lowerBound), Self.slotCounts.upperBound)
+            (slots, insertedCount, expiry) = (Array(repeating: 0, count: count), 0, now + Self.lifetime)
+        }
+        for key in keys.suffix(slots.count) { slots[slot(of: key)] = key }
+        insertedCount += keys.count
+    }
+
+    private func slot(of key: UInt64) -> Int { Int(truncatingIfNeeded: key) & (slots.count - 1) }
+}

@@ -1,0 +1,59 @@
+import Chain
+import DevP2P
+import EthCrypto
+import EthWire
+import Primitives
+import SansIO
+import Testing
+
+@testable import EthNode
+
+@Suite("A connection drops gossip that crosses its own") struct DuplicateGossipTests {
+    private static func transaction(_ nonce: UInt64, isLegacy: Bool) throws -> Transaction {
+        let key = try Stage.key(1)
+        if isLegacy {
+            return LegacyTransaction(chainID: 1, nonce: nonce, gasPrice: 1, gasLimit: 21_000, to: Address())
+                .signed(by: key)
+        }
+        return DynamicFeeTransaction(
+            chainID: 1, nonce: nonce, maxPriorityFeePerGas: 1, maxFeePerGas: 1, gasLimit: 21_000, to: Address()
+        ).signed(by: key)
+    }
+
+    private static func message(_ transactions: [Transaction], isPush: Bool) -> EthMessage {
+        isPush
+            ? .transactions(EncodedList(transactions))
+            : .newPooledTransactionHashes(TransactionAnnouncements(transactions.map { .init($0) }))
+    }
+
+    /// A node sends `sent`, and its peer then sends `answer`. Returns whether the node's connection passes that on.
+    private func isDelivered(_ answer: EthMessage, after sent: EthMessage, delay: Duration = .zero) throws -> Bool {
+        let (first, second, now) = (try Stage.key(1), try Stage.key(2), Stage.start)
+        let descriptor = EthSessions.descriptor(of: .eth69)
+        let hello = LocalHello(clientID: "test", capabilities: [descriptor])
+        var node = PeerConnection(
+            initiatorTo: second.publicKey, identity: first, hello: hello, random: NodeRandom(seed: 1), now: now)
+        var peer = PeerConnection(recipient: second, hello: hello, random: NodeRandom(seed: 2), now: now)
+        for _ in 0..<3 {
+            peer.receive(node.takeBytes()[...], now: now)
+            node.receive(peer.takeBytes()[...], now: now)
+        }
+        #expect(node.takeEvents(now: now).count == 2, "identified and ready")
+        var outbound = OutboundMessage(sent, version: .eth69, capability: 0)
+        outbound.gossipKeys = sent.gossipKeys
+        node.send([outbound], now: now)
+        peer.send([OutboundMessage(answer, version: .eth69, capability: 0)], now: now)
+        node.receive(peer.takeBytes()[...], now: now + delay)
+        return !node.takeEvents(now: now + delay).isEmpty
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func onlyRecentRepetitionsAreDropped(isPush: Bool, isLegacy: Bool) throws {
+        let (known, new) = (try Self.transaction(0, isLegacy: isLegacy), try Self.transaction(1, isLegacy: isLegacy))
+        let (sent, repeated) = (Self.message([known], isPush: !isPush), Self.message([known], isPush: isPush))
+        #expect(try !isDelivered(repeated, after: sent))
+        #expect(try isDelivered(repeated, after: sent, delay: .seconds(1)))
+        #expect(try isDelivered(Self.message([known, new], isPush: isPush), after: sent))
+        #expect(try isDelivered(.getPooledTransactions(requestID: 1, [known.hash]), after: sent))
+    }
+}
