@@ -9,43 +9,55 @@ import Primitives
 extension NodeDriver: ConnectionOwner {
     /// A peer has connected. The handler's events come from the same loop, so they reach the node after this.
     func accepted(_ handler: ConnectionHandler, from endpoint: Endpoint) {
-        home.execute {
-            self.links[handler.id] = Link(handler: handler)
-            self.traffic.connectionsAccepted += 1
-            if self.isStopping {
-                handler.eventLoop.execute { handler.abort() }
-            } else {
-                self.handle(.accepted(handler.id, from: endpoint))
-            }
-        }
+        post(.accepted(from: endpoint), of: handler)
     }
 
     func connectionOpened(_ connection: ConnectionHandler) {
-        let local = connection.localEndpoint
-        home.execute { self.links[connection.id]?.localEndpoint = local }
+        post(.opened(local: connection.localEndpoint), of: connection)
     }
 
     func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
-        home.execute {
-            if case .closed(let cause) = events.last {
-                self.links[connection.id]?.hasEnded = true
-                self.setup.logger.trace(
-                    "connection ended", metadata: ["connection": "\(connection.id)", "cause": "\(cause)"])
-            }
-            self.handle(.connection(connection.id, events))
-            connection.taken(weight)
-        }
+        post(.events(events, weight: weight), of: connection)
     }
 
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {
-        home.execute { self.handle(.congested(connection.id, isCongested)) }
+        post(.congested(isCongested), of: connection)
     }
 
-    func connectionClosed(_ connection: ConnectionHandler) {
+    func connectionClosed(_ connection: ConnectionHandler) { post(.closed, of: connection) }
+
+    private func post(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
+        guard inbox.append(report, of: connection) else { return }
         home.execute {
-            guard let link = self.links.removeValue(forKey: connection.id) else { return }
-            if !link.hasEnded { self.endedUnopened(connection, dialed: link.dialed) }
-            self.checkIdle()
+            for (connection, report) in self.inbox.drain() { self.handle(report, of: connection) }
+            self.flush()
+        }
+    }
+
+    private func handle(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
+        let id: ConnectionID = connection.id
+        switch report {
+        case .accepted(let endpoint):
+            links[id] = Link(handler: connection)
+            traffic.connectionsAccepted += 1
+            if isStopping {
+                connection.eventLoop.execute { connection.abort() }
+            } else {
+                pass(.accepted(id, from: endpoint))
+            }
+        case .opened(let local): links[id]?.localEndpoint = local
+        case .events(let events, let weight):
+            if case .closed(let cause) = events.last {
+                links[id]?.hasEnded = true
+                setup.logger.trace("connection ended", metadata: ["connection": "\(id)", "cause": "\(cause)"])
+            }
+            pass(.connection(id, events))
+            connection.taken(weight)
+        case .congested(let isCongested): pass(.congested(id, isCongested))
+        case .closed:
+            if let link = links.removeValue(forKey: id), !link.hasEnded {
+                endedUnopened(connection, dialed: link.dialed)
+            }
         }
     }
 

@@ -24,6 +24,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let setup: ConnectionSetup
     let events: EventFeed
     let jobs: NIOThreadPool
+    let inbox: ConnectionInbox = ConnectionInbox()
     private let recorder: (any NodeRecorder)?
 
     var core: NodeCore
@@ -93,7 +94,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     }
 
     /// The node's only entrance: an input that took another way would be missing in its record.
-    private func pass(_ input: NodeInput) {
+    func pass(_ input: NodeInput) {
         if let recorder { recorder.handle(input, now: now, by: &core) } else { core.handle(input, now: now) }
     }
 
