@@ -12,12 +12,6 @@ import SansIO
 ///     transaction without blobs -> requested from one announcer -> complete
 ///                                  <- no or few cells, timeout: the next announcer; none left: given up
 struct CellFetcher: Sendable {
-    struct Request: Sendable {
-        let id: UInt64
-        let peer: Peer
-        let hash: Hash32
-    }
-
     enum Outcome {
         case complete(PooledTransaction)
         /// The peer doesn't have the cells, or is late.
@@ -100,14 +94,14 @@ struct CellFetcher: Sendable {
         }
     }
 
-    /// Handles timeouts, and returns the requests to send.
-    mutating func advance(now: Instant) -> (late: [ConnectionID], requests: [Request]) {
-        var late: [ConnectionID] = []
+    /// Reports the peers whose requests have timed out, and sends new requests.
+    mutating func advance(_ peers: borrowing GossipPeers, _ out: inout Outbox<TransactionGossipAction>, now: Instant) {
         while let failed = requests.popTimedOut(now: now) {
-            late.append(failed.connection)
+            if let index = peers.index(of: failed.connection) {
+                out.append(.offence(.requestTimeout, by: peers.states[index].peer))
+            }
             entries[failed.pending]?.isRequested = false
         }
-        var new: [Request] = []
         for hash in order {
             guard let entry = entries[hash], !entry.isRequested else { continue }
             guard !entry.sources.isEmpty else {
@@ -118,16 +112,10 @@ struct CellFetcher: Sendable {
             guard let free else { continue }
             let peer = entry.sources[free]
             guard let id = requests.add(hash, to: peer, timeout: limits.requestTimeout, now: now) else { continue }
-            new.append(Request(id: id, peer: peer, hash: hash))
+            out.append(.send(.getCells(requestID: id, CellsRequest(hashes: [hash], cells: Self.cells)), to: [peer]))
             entries[hash]?.sources.remove(at: free)
             entries[hash]?.isRequested = true
         }
-        return (late, new)
-    }
-
-    /// The message of a request.
-    static func message(_ request: Request) -> EthMessage {
-        .getCells(requestID: request.id, CellsRequest(hashes: [request.hash], cells: cells))
     }
 
     /// Handles a response.

@@ -19,7 +19,7 @@ extension TransactionGossip {
             else { continue }
             cells.add(transaction, from: peer, others: others)
         }
-        advanceCells(now: now)
+        cells.advance(peers, &actions, now: now)
     }
 
     mutating func receivedCells(
@@ -32,15 +32,6 @@ extension TransactionGossip {
         case .missing: break
         case .breach: actions.append(.offence(.protocolBreach, by: peer))
         }
-        advanceCells(now: now)
-    }
-
-    mutating func advanceCells(now: Instant) {
-        let (late, requests) = cells.advance(now: now)
-        for connection in late {
-            guard let peer = peers.states.first(where: { $0.peer.connection == connection })?.peer else { continue }
-            actions.append(.offence(.requestTimeout, by: peer))
-        }
-        for request in requests { actions.append(.send(CellFetcher.message(request), to: [request.peer])) }
+        cells.advance(peers, &actions, now: now)
     }
 }

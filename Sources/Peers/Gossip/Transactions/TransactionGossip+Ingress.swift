@@ -9,7 +9,7 @@ extension TransactionGossip {
     mutating func receivedTransactions(
         _ list: EncodedList<Transaction>, from peer: Peer, pool: TransactionPool, now: Instant
     ) {
-        guard let transactions = decode(list, from: peer) else { return }
+        guard let transactions = list.decoded(from: peer, &actions) else { return }
         // Blob transactions are never sent unrequested (EIP-4844), and no message contains a transaction twice.
         guard transactions.allSatisfy({ $0.type != .blob }), Set(transactions.map(\.hash)).count == transactions.count
         else {
@@ -53,7 +53,7 @@ extension TransactionGossip {
             actions.append(.offence(.protocolBreach, by: peer))
             return
         }
-        let transactions = decode(list, from: peer) ?? []
+        let transactions = list.decoded(from: peer, &actions) ?? []
         let hashes = Set(transactions.map(\.hash))
         fetcher.settle(flight, delivered: hashes, by: peer)
         let version = EthVersion(of: peer)
@@ -144,13 +144,15 @@ extension TransactionGossip {
         refused.expire(now)
         return !refused.contains(hash)
     }
+}
 
-    /// Decodes the items of a list; nil if one of them is malformed, which is the peer's offence.
-    private mutating func decode<Item>(_ list: EncodedList<Item>, from peer: Peer) -> [Item]? {
+extension EncodedList {
+    /// Decodes the items that a peer has sent. If one is malformed, reports the offence and returns nil.
+    fileprivate func decoded(from peer: Peer, _ out: inout Outbox<TransactionGossipAction>) -> [Element]? {
         do throws(WireError) {
-            return try list.decoded()
+            return try decoded()
         } catch {
-            actions.append(.offence(error.offence, by: peer))
+            out.append(.offence(error.offence, by: peer))
             return nil
         }
     }

@@ -89,7 +89,7 @@ public struct TransactionGossip: Sendable {
         if let due = retryDue, due <= now { retry(pool: pool, now: now) }
         peers.shortIDs.deadlineReached(now: now)
         fetcher.advance(&actions, now: now)
-        advanceCells(now: now)
+        cells.advance(peers, &actions, now: now)
         if let due = rebroadcast?.deadline, due <= now, let leftOut = rebroadcast?.idle(pool: pool, now: now) {
             send(again: leftOut, pool: pool, now: now)
         }
@@ -116,7 +116,7 @@ public struct TransactionGossip: Sendable {
         cells.peerLeft(peer)
         deferred.peerLeft(peer.connection)
         fetcher.advance(&actions, now: now)
-        advanceCells(now: now)
+        cells.advance(peers, &actions, now: now)
     }
 
     /// Sends and announces transactions that have become ready in the pool. Those with blobs, large ones, and those that may not
