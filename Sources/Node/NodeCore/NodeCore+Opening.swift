@@ -21,6 +21,7 @@ extension NodeCore {
                 sealV4: seal, random: random, now: now)
             discovery.reachable = configuration.addresses.reachable
             discovery.verifiesAll = configuration.maxPeers > 0
+            if discovery.verifiesAll { discovery.sample = CandidateSample() }
             return discovery
         } catch {
             throw .record("the node record can't be created: \(error)")
@@ -36,12 +37,11 @@ extension NodeCore {
     mutating func carryOutDiscovery() {
         guard configuration.discoveryEnabled else { return }
         noteExpirations()
-        var effects = discovery.takeEffects()
-        while !effects.isEmpty {
+        // Further rounds contain the responses to requests of protocols that no host answers.
+        while case let effects = discovery.takeEffects(), !effects.isEmpty {
             for effect in effects { carryOut(effect) }
-            // The responses to requests of protocols that no host answers.
-            effects = discovery.takeEffects()
         }
+        discovery.sample?.demand = peers.candidateDemand
     }
 
     private mutating func carryOut(_ effect: DiscoveryEffect) {

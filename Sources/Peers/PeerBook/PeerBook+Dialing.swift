@@ -38,7 +38,8 @@ extension PeerBook {
             candidates.setBusy(id)
             connections.open(
                 .init(connection: target.connection, endpoint: target.endpoint, isInbound: false, node: id, since: now))
-            emit(.dialing(id, target.endpoint, dialReason(for: candidate)))
+            emit(.dialing(id, target.endpoint, candidate.dialReason(trusted: trusted, contacts: contacts)))
+            ramp.dialed(now: now)
             targets.append(target)
         }
         return targets
@@ -113,7 +114,7 @@ extension PeerBook {
     /// (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
         let free = dialedSlots - connections.dialedCount
-        guard free > 0, connections.peerCount < limits.maxPeers else { return false }
+        guard free > 0, peerCount < limits.maxPeers, dialedCount + dialingCount < ramp.limit else { return false }
         return connections.dialingCount < min(2 * free, limits.maxActiveDials)
     }
 
@@ -126,11 +127,12 @@ extension PeerBook {
                 && !(link.node.map(isStatic) ?? false)
         }
     }
+}
 
-    private func dialReason(for candidate: CandidatePool.Candidate) -> DialReason {
-        let id = candidate.contact.id
-        if candidate.isStatic { return .staticPeer }
-        if trusted.contains(id) { return .trustedPeer }
-        return contacts.anchors.contains(id) ? .anchor : .discovered
+extension CandidatePool.Candidate {
+    fileprivate func dialReason(trusted: Set<NodeID>, contacts: KnownContacts) -> DialReason {
+        if isStatic { return .staticPeer }
+        if trusted.contains(contact.id) { return .trustedPeer }
+        return contacts.anchors.contains(contact.id) ? .anchor : .discovered
     }
 }

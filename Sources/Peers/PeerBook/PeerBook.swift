@@ -31,6 +31,7 @@ package struct PeerBook: Sendable {
     var networkChange: Instant?
     var candidates: CandidatePool
     var backoff: DialBackoff
+    var ramp: DialRamp
     var contacts: KnownContacts
     var connections: ConnectionTable
     var rotation: Rotation
@@ -56,6 +57,7 @@ package struct PeerBook: Sendable {
         self.random = random
         candidates = CandidatePool(capacity: limits.maxCandidates, hearsayPerPeer: limits.maxHearsayPerPeer)
         backoff = DialBackoff(capacity: limits.maxDialBackoffs)
+        ramp = DialRamp(limits)
         contacts = KnownContacts(capacity: limits.maxKnownContacts)
         connections = ConnectionTable(inboundThrottle: limits.inboundThrottle)
         rotation = Rotation(limits, table, random: &self.random, now: now)
@@ -79,10 +81,13 @@ package struct PeerBook: Sendable {
     /// The static nodes that have an address, ordered by id.
     package var staticContacts: [NodeContact] { candidates.statics.sorted().compactMap { candidates[$0]?.contact } }
     /// Whether there are free slots for dialed peers.
-    package var lacksDialedPeers: Bool {
-        connections.dialedCount < dialedSlots && connections.peerCount < limits.maxPeers
-    }
+    package var lacksDialedPeers: Bool { dialedCount < dialedSlots && peerCount < limits.maxPeers }
     var dialedSlots: Int { isUnreachable ? limits.maxDialedIfUnreachable : limits.maxDialed }
+    /// The number of further candidates needed for the free outbound slots, and for a reserve to rotate peers with.
+    package var candidateDemand: Int {
+        let free: Int = lacksDialedPeers ? max(0, min(dialedSlots, ramp.limit) - dialedCount - dialingCount) : 0
+        return max(0, free + limits.maxTrials + 2 - candidates.readyCount)
+    }
 
     /// Whether the node may connect even if all slots are taken, and is never disconnected for an offence.
     package func isTrusted(_ id: NodeID) -> Bool { trusted.contains(id) }
@@ -113,13 +118,14 @@ package struct PeerBook: Sendable {
 
     /// When `deadlineReached` is due.
     package var deadline: Instant? {
-        [candidates.nextReady, removalQuota.nextReview, rotation.nextIdlerCheck].compactMap { $0 }
-            .reduce(rotation.nextRotation, min)
+        let dial: Instant? = .earliest(candidates.nextReady, ramp.deadline)
+        return .earliest(.earliest(dial, removalQuota.nextReview), rotation.nextIdlerCheck, rotation.nextRotation)
     }
 
     /// Makes candidates ready whose delay is over, so that `startDials` dials them, and reviews and rotates peers.
     package mutating func deadlineReached(now: Instant) {
         candidates.wake(now: now)
+        ramp.advance(now: now)
         if let due = removalQuota.nextReview, due <= now { reviewSpared(now: now) }
         if rotation.nextRotation <= now { rotate(now: now) }
         if let due = rotation.nextIdlerCheck, due <= now { replaceIdlers(now: now) }

@@ -56,6 +56,9 @@ package struct PeerLimits: Hashable, Sendable {
 
     // MARK: Dials
 
+    /// Maximum number of outbound connections at the start. It rises by one per second (`DialRamp`).
+    package var initialDialed: Int = .max
+
     /// Maximum number of dials under way.
     package var maxActiveDials = 50
 

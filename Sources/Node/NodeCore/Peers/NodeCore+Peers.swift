@@ -10,7 +10,7 @@ import Topics
 extension NodeCore {
     static func makePeerBook(_ configuration: NodeConfiguration, random: NodeRandom, now: Instant) -> PeerBook {
         var limits = PeerLimits(maxPeers: configuration.maxPeers)
-        limits.minDialed = 8
+        (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = configuration.reach != nil
         limits.minNodeIDWork = configuration.minNodeIDWork
         return PeerBook(

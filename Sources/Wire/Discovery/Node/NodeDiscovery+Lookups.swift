@@ -51,7 +51,7 @@ extension NodeDiscovery {
             sides.query(contact, for: .nodes(target: target), by: version, as: local, now: now)
             handleOutcomes(now)
         }
-        if lookups.endIfFinished(liveCount: table.liveCount, now: now, random: &random) { counters.lookups += 1 }
+        if lookups.endIfFinished(liveCount: knownCount, now: now, random: &random) { counters.lookups += 1 }
     }
 
     /// Handles nodes that the peer at `relay` has relayed, as far as it may relay them.
@@ -59,12 +59,13 @@ extension NodeDiscovery {
         _ contacts: [NodeContact], from relay: IPAddress, by version: DiscoveryVersion, now: Instant
     ) {
         var merged: [NodeContact] = []
-        for contact in contacts where contact.id != id && mayRelay(contact, from: relay) {
+        for contact in contacts where contact.id != id && local.accepts(contact, from: relay) {
             table.add(contact, from: .found, by: DiscoveryVersions(version), now: now, random: &random)
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]
             merged.append(entry?.contact ?? contact)
             if entry.map({ !$0.liveVersions.contains(version) }) ?? (verifiesAll && announced[contact.id] == nil) {
+                if enqueueInSample(.init(contact: contact, version: version), isVerified: false) { continue }
                 verifications.add(contact, by: version, now: now)
             }
         }
@@ -75,11 +76,6 @@ extension NodeDiscovery {
     package mutating func learn(_ contacts: [NodeContact], from namer: IPAddress, now: Instant) {
         for version in versions.all { learn(contacts, from: namer, by: version, now: now) }
         startDueWork(now)
-    }
-
-    private func mayRelay(_ contact: NodeContact, from relay: IPAddress) -> Bool {
-        RelayRules.mayName(contact.ip, port: contact.udpPort, from: relay) && reachable.contains(contact.ip)
-            && (try? contact.publicKey.validated()) != nil
     }
 
     mutating func beginVerifications(_ now: Instant) {
@@ -98,5 +94,13 @@ extension NodeDiscovery {
         let spoken = table.versions(of: contact.id).intersection(versions).all
         guard let first = spoken.first else { return }
         ping(contact, by: spoken.count > 1 && Bool.random(using: &random) ? spoken[1] : first, now: now)
+    }
+}
+
+extension LocalNode {
+    /// Whether a relayed contact is valid and reachable, and the peer at `relay` may name it.
+    fileprivate func accepts(_ contact: NodeContact, from relay: IPAddress) -> Bool {
+        RelayRules.mayName(contact.ip, port: contact.udpPort, from: relay) && reachable.contains(contact.ip)
+            && (try? contact.publicKey.validated()) != nil
     }
 }

@@ -44,7 +44,7 @@ extension NodeDiscovery {
             sides.v4.respond(to: peer, with: nodes, as: local, now: now)
             handleOutcomes(now)
         case .recordsRequested(let request):
-            let records = records(for: request)
+            let records: [NodeRecord] = table.records(for: request, own: local.record, random: &random)
             sides.v5?.respond(to: request, with: records, as: local)
             handleOutcomes(now)
         case .talkRequested(let request): outbox.append(.talkRequested(request))
@@ -56,25 +56,6 @@ extension NodeDiscovery {
         counters.datagramsSent += 1
         counters.bytesSent += UInt64(datagram.count)
         outbox.append(.send(datagram, to: endpoint))
-    }
-
-    /// The records of nodes at the requested distances, at most 16 (discv5-wire.md, "FINDNODE Request"). A node whose
-    /// record doesn't name the endpoint at which it answers is left out: others wouldn't reach it.
-    private mutating func records(for request: RecordRequest) -> [NodeRecord] {
-        var records: [NodeRecord] = []
-        var seen: Set<Int> = []
-        for distance in request.distances where distance <= MessageV5.maxDistance && seen.insert(distance).inserted {
-            guard records.count < KademliaTable.bucketSize else { break }
-            if distance == 0 {
-                records.append(local.record)
-                continue
-            }
-            let nodes = table.live(at: distance, by: .v5)
-                .filter { RelayRules.mayRelay($0.ip, from: request.peer.endpoint.ip) }
-            records += nodes.compactMap { node in node.record.flatMap { $0.names(node.udpEndpoint) ? $0 : nil } }
-                .shuffled(using: &random)
-        }
-        return Array(records.prefix(KademliaTable.bucketSize))
     }
 
     private mutating func verified(
@@ -97,9 +78,8 @@ extension NodeDiscovery {
             lookups.regained(contact.id)
             outbox.append(.returned(contact.id, at: contact.ip))
         }
-        if announced[contact.id] == nil {
-            lookups.discovered(liveCount: table.liveCount, now: now, random: &random)
-        }
+        if enqueueInSample(.init(contact: contact, version: version, seq: seq), isVerified: true) { return }
+        if announced[contact.id] == nil { lookups.discovered(liveCount: knownCount, now: now, random: &random) }
         report(known(contact), seq: seq, by: version)
     }
 

@@ -43,6 +43,8 @@ package struct NodeDiscovery: Sendable {
     var sides: DiscoverySides
     /// Whether relayed nodes for which the table has no place are verified too, because the owner wants to dial them.
     package var verifiesAll = true
+    /// If set, new nodes are verified and reported only as the owner needs them; otherwise at once.
+    package var sample: CandidateSample?
 
     /// Another endpoint at which a node of the table has answered, and the sequence number of its record in that
     /// answer.
@@ -202,6 +204,7 @@ package struct NodeDiscovery: Sendable {
         beginLookup(now)
         advanceLookup(now)
         pingEntryPoints(now)
+        drawCandidates(now)
         beginVerifications(now)
         beginRecordFetches(now)
         updateDeadline()
@@ -210,7 +213,7 @@ package struct NodeDiscovery: Sendable {
     mutating func updateDeadline() {
         var earliest = lookups.deadline
         if let next = sides.deadline { earliest = min(earliest, next) }
-        if let next = table.deadline { earliest = min(earliest, next) }
+        if let next = Instant?.earliest(table.deadline, sample?.deadline) { earliest = min(earliest, next) }
         if let next = lookups.entryDeadline(liveCount: table.liveCount) { earliest = min(earliest, next) }
         deadline = earliest
     }

@@ -1,0 +1,27 @@
+import NodeRecord
+import Primitives
+import SansIO
+
+// Verification on demand, for owners that have set `sample`.
+extension NodeDiscovery {
+    /// The number of nodes that are live or wait in the sample. Lookups follow each other quickly only while it is small.
+    var knownCount: Int { max(table.liveCount, sample?.count ?? 0) }
+
+    /// Adds a node to the sample, unless it was drawn or reported before. Returns whether it has to wait there.
+    mutating func enqueueInSample(_ entry: CandidateSample.Entry, isVerified: Bool) -> Bool {
+        guard sample?.wasDrawn(entry.contact.id) == false, announced[entry.contact.id] == nil else { return false }
+        sample?.add(entry, isVerified: isVerified, random: &random)
+        return true
+    }
+
+    /// Draws the nodes that are due. Those that are live in the table need no further ping.
+    mutating func drawCandidates(_ now: Instant) {
+        while let entry = sample?.draw(now: now, random: &random) {
+            if let known = table[entry.contact.id], known.liveVersions.contains(entry.version) {
+                report(known.contact, seq: entry.seq, by: entry.version)
+            } else {
+                verifications.add(entry.contact, by: entry.version, now: now)
+            }
+        }
+    }
+}
