@@ -1,4 +1,4 @@
-"""A light peer that dials a node and speaks eth/69 and snap/1 (devp2p: rlpx.md, eth.md, snap.md).
+"""A light peer that dials a node and speaks eth/69 and snap/1 (devp2p: rlpx.md, eth.md, snap.md), and optionally txids/1.
 
 It doesn't check the MACs of what it receives: that would cost it as much time as the node has for an answer.
 """
@@ -18,7 +18,8 @@ from Crypto.Cipher import AES
 from coding import bounds, content, encode, keccak, split
 
 HELLO, DISCONNECT, PING, PONG = range(4)
-ETH, SNAP = 16, 16 + 18
+ETH, SNAP, TXIDS = 16, 16 + 18, 16 + 18 + 8
+SALT, NEW_IDS = TXIDS, TXIDS + 1
 STATUS, TRANSACTIONS, ANNOUNCEMENT = ETH, ETH + 2, ETH + 8
 # The code of a response is that of its request plus one.
 GET_HEADERS, GET_BODIES, GET_RECEIPTS, GET_ACCOUNTS = ETH + 3, ETH + 5, ETH + 15, SNAP
@@ -56,16 +57,24 @@ def sealed(plain: bytes, remote: bytes) -> bytes:
 class Peer:
     """A session with a node. It claims to have the node's chain."""
 
-    def __init__(self, enode: str) -> None:
+    def __init__(self, enode: str, has_txids: bool = False) -> None:
         url, key = urlsplit(enode), coincurve.PrivateKey()
         self.socket = socket.create_connection((url.hostname, url.port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.received_bytes = 0
         self.exchange_keys(key, bytes.fromhex(url.username))
         self.is_compressed = False
-        self.send(HELLO, encode([5, b"measuring peer", [[b"eth", 69], [b"snap", 1]], 0, public(key)]))
+        capabilities = [[b"eth", 69], [b"snap", 1]] + [[b"txids", 1]] * has_txids
+        self.send(HELLO, encode([5, b"measuring peer", capabilities, 0, public(key)]))
         self.expect(HELLO)
         self.is_compressed = True
         self.send(STATUS, self.expect(STATUS))
+        # Both sides use the node's salt, so that a transaction has one short ID.
+        self.salt: tuple[int, int] | None = None
+        if has_txids:
+            self.send(SALT, salt := self.expect(SALT))
+            key0, key1 = (int.from_bytes(content(item), "big") for item in split(salt))
+            self.salt = (key0, key1)
         # So that the node's work for the handshake is no part of a measurement.
         self.send(PING, b"\xc0")
         self.expect(PONG)
@@ -99,7 +108,14 @@ class Peer:
             part = self.socket.recv(count - len(data))
             assert part, "the node has closed the connection"
             data += part
+        self.received_bytes += count
         return data
+
+    def discard(self) -> None:
+        """Reads what has arrived, without decrypting it. No later message can be decrypted."""
+        count = len(self.socket.recv(1 << 16))
+        assert count, "the node has closed the connection"
+        self.received_bytes += count
 
     def tag(self, seed: bytes) -> bytes:
         self.mac.update(xor(self.mac_cipher.encrypt(self.mac.digest()[:16]), seed))

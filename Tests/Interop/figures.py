@@ -13,7 +13,7 @@ from contenders import progress
 
 ROOT = Path(__file__).resolve().parents[2]
 RATE = "a second"
-FACTORS = {"us": 1e6, "ms": 1e3}
+FACTORS = {"us": 1e6, "ms": 1e3, "B": 1}
 
 
 @dataclass
@@ -26,14 +26,15 @@ class Turn:
 
 @dataclass
 class Figure:
-    """A row: the seconds for one item in each turn, by the title of the column."""
+    """A row: the seconds or bytes for one item in each turn, by the title of the column."""
 
     group: str
     name: str
-    # The least ratio to the reference column, or the most seconds.
+    # The least ratio to the reference column, or the highest value.
     least_ratio: float | None = None
-    most_seconds: float | None = None
+    most: float | None = None
     is_rate: bool = False
+    is_bytes: bool = False
     turns: dict[str, list[float]] = field(default_factory=dict)
 
     def add(self, title: str, seconds: float) -> None:
@@ -47,6 +48,8 @@ class Figure:
         return self.median(other) / self.median(ours) if other in self.turns else None
 
     def unit(self, ours: str) -> str:
+        if self.is_bytes:
+            return "B"
         return RATE if self.is_rate else "us" if self.median(ours) < 1e-3 else "ms"
 
     def value(self, title: str, unit: str) -> float:
@@ -58,9 +61,9 @@ class Figure:
 
     def goal(self, ours: str, reference: str) -> tuple[str, bool] | None:
         """The goal and whether it is reached, if there is one and this run can tell."""
-        if self.most_seconds:
+        if self.most:
             unit = self.unit(ours)
-            return f"value <= {self.most_seconds * FACTORS[unit]:g} {unit}", self.median(ours) <= self.most_seconds
+            return f"value <= {self.most * FACTORS[unit]:g} {unit}", self.median(ours) <= self.most
         ratio = self.ratio(ours, reference)
         return (f"ratio >= {self.least_ratio:g}", ratio >= self.least_ratio) if ratio and self.least_ratio else None
 

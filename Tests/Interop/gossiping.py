@@ -11,11 +11,12 @@ import statistics
 import time
 from collections import defaultdict
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from coding import content, encode, keccak, split
-from devp2p import ANNOUNCEMENT, TRANSACTIONS, Peer
+from devp2p import ANNOUNCEMENT, NEW_IDS, TRANSACTIONS, Peer
 from nodes import Node
+from short_ids import ID_BYTES, short_id
 
 PEERS, OBSERVERS, PUSHERS = 50, 4, 4
 SPREAD_SECONDS = 0.1
@@ -35,9 +36,10 @@ class Message:
 
 @dataclass(frozen=True)
 class Result:
-    """CPU seconds per transaction, and the median seconds until a peer receives its announcement."""
+    """CPU seconds and bytes sent per transaction, and the median seconds until a peer receives its announcement."""
 
     cpu: float
+    sent_bytes: float
     delay: float
 
 
@@ -62,11 +64,25 @@ def script(transactions: list[bytes], rate: int, seed: int) -> list[Message]:
     return sorted(messages, key=lambda message: message.time)
 
 
+def with_short_ids(messages: list[Message], ids: dict[bytes, bytes]) -> list[Message]:
+    """Replaces the announcements by those of txids/1. A run is shorter than the window, so nothing is acknowledged."""
+    positions: dict[int, int] = defaultdict(int)
+
+    def shortened(message: Message) -> Message:
+        batch = [ids[content(item)] for item in split(split(message.payload)[2])]
+        payload = encode([positions[message.peer], 0, b"".join(batch)])
+        positions[message.peer] += len(batch)
+        return replace(message, code=NEW_IDS, payload=payload)
+
+    return [shortened(message) if message.code == ANNOUNCEMENT else message for message in messages]
+
+
 class Audience:
     """Reads what the node sends. Only the observers decrypt it, so that this script keeps up."""
 
-    def __init__(self, peers: list[Peer], selector: selectors.BaseSelector) -> None:
+    def __init__(self, peers: list[Peer], selector: selectors.BaseSelector, ids: dict[bytes, bytes]) -> None:
         self.peers, self.selector = peers, selector
+        self.hashes = {one: transaction_hash for transaction_hash, one in ids.items()}
         # For each observer, the times at which the node got the transactions that it hasn't forwarded yet.
         self.awaited: list[dict[bytes, float]] = [{} for _ in range(OBSERVERS)]
         self.delays: list[float] = []
@@ -80,28 +96,37 @@ class Audience:
             if key.data < OBSERVERS:
                 self.observe(self.awaited[key.data], *self.peers[key.data].receive())
             else:
-                assert self.peers[key.data].socket.recv(1 << 16), "the node has closed a connection"
+                self.peers[key.data].discard()
         return bool(ready)
 
     def observe(self, awaited: dict[bytes, float], code: int, payload: bytes) -> None:
         if code == TRANSACTIONS:
             for item in split(payload):
                 awaited.pop(keccak(content(item)), None)
-        elif code == ANNOUNCEMENT:
-            hashes = map(content, split(split(payload)[2]))
+        elif code in (ANNOUNCEMENT, NEW_IDS):
+            field = split(payload)[2]
+            if code == ANNOUNCEMENT:
+                hashes = list(map(content, split(field)))
+            else:
+                ids = content(field)
+                hashes = [self.hashes[ids[start : start + ID_BYTES]] for start in range(0, len(ids), ID_BYTES)]
             self.delays += [time.monotonic() - awaited.pop(one) for one in hashes if one in awaited]
 
 
-def gossip(node: Node, messages: list[Message]) -> Result:
+def gossip(node: Node, messages: list[Message], has_txids: bool = False) -> Result:
     """Plays the messages. Fails unless every observer receives every transaction or its hash."""
     with ExitStack() as stack:
         enode = node.enode
-        peers = [stack.enter_context(Peer(enode)) for _ in range(PEERS)]
-        audience = Audience(peers, stack.enter_context(selectors.DefaultSelector()))
+        peers = [stack.enter_context(Peer(enode, has_txids)) for _ in range(PEERS)]
+        hashes = [message.introduces for message in messages if message.introduces]
+        ids = {one: short_id(salt, one) for one in hashes} if (salt := peers[0].salt) else {}
+        if ids:
+            messages = with_short_ids(messages, ids)
+        audience = Audience(peers, stack.enter_context(selectors.DefaultSelector()), ids)
         # A node first announces its pool to new peers.
         while audience.read(0.6):
             pass
-        began, before = time.monotonic(), node.cpu()
+        began, before, bytes_before = time.monotonic(), node.cpu(), sum(peer.received_bytes for peer in peers)
         for message in messages:
             while (remaining := began + message.time - time.monotonic()) > 0:
                 audience.read(remaining)
@@ -112,5 +137,8 @@ def gossip(node: Node, messages: list[Message]) -> Result:
             peers[message.peer].send(message.code, message.payload)
         while any(audience.awaited):
             assert audience.read(10), f"{node.name} hasn't forwarded {max(map(len, audience.awaited))} transactions"
-        count = sum(message.introduces is not None for message in messages)
-        return Result((node.cpu() - before) / count, statistics.median(audience.delays))
+        cpu = node.cpu() - before
+        while audience.read(0.1):
+            pass
+        sent_bytes = sum(peer.received_bytes for peer in peers) - bytes_before
+        return Result(cpu / len(hashes), sent_bytes / len(hashes), statistics.median(audience.delays))

@@ -98,7 +98,7 @@ class Comparison:
 
     def logs(self, nodes: dict[str, Node], kind: str) -> Figure:
         blocks = self.sizes.history.blocks
-        figure = Figure("logs", f"eth_getLogs by {kind} over {blocks:,} blocks", most_seconds=0.05)
+        figure = Figure("logs", f"eth_getLogs by {kind} over {blocks:,} blocks", most=0.05)
 
         def turn(title: str, number: int) -> Turn:
             return search(nodes[title], kind, blocks, number)
@@ -175,7 +175,8 @@ class Comparison:
                 beacon.engines[0].call("engine_forkchoiceUpdatedV2", beacon.state(), None)
             for rate, goal, delay_goal in ((20, 2.5, 0.01), (200, 3.5, None)):
                 cost = Figure("gossip", f"a transaction gossiped at {rate} TPS", least_ratio=goal)
-                delay = Figure("gossip", f"announcement delay at {rate} TPS", most_seconds=delay_goal)
+                delay = Figure("gossip", f"announcement delay at {rate} TPS", most=delay_goal)
+                sent = Figure("gossip", f"bytes sent per transaction at {rate} TPS", is_bytes=True)
                 for number in self.rounds:
                     messages = gossiping.script(list(itertools.islice(stream, self.count(5 * rate))), rate, number)
                     for title in order(self.titles, number):
@@ -183,8 +184,15 @@ class Comparison:
                         if number > 0:
                             cost.add(title, result.cpu)
                             delay.add(title, result.delay)
+                            sent.add(title, result.sent_bytes)
                 progress(f"gossip at {rate} TPS measured")
-                yield from (cost, delay)
+                yield from (cost, delay, sent)
+            # Only Starling has txids/1.
+            sent = Figure("gossip", "bytes sent per transaction at 200 TPS, with txids", most=1500, is_bytes=True)
+            for number in self.rounds[1:]:
+                messages = gossiping.script(list(itertools.islice(stream, self.count(1000))), 200, number)
+                sent.add(OURS, gossiping.gossip(nodes[OURS], messages, has_txids=True).sent_bytes)
+            yield sent
 
     def imports(self) -> Iterator[Figure]:
         """Each of eight turns imports the next eighth of the chain."""
@@ -224,7 +232,7 @@ class Comparison:
                 assert done.returncode in (0, 2), f"the load on {title} has failed:\n{done.stdout}{done.stderr}"
                 return Turn(seconds / len(nodes) / json.loads(done.stdout)["included"])
 
-            figure = Figure("transactions", "a transaction at a node of a cluster of 4", most_seconds=100e-6)
+            figure = Figure("transactions", "a transaction at a node of a cluster of 4", most=100e-6)
             yield in_turns(figure, titles, self.rounds[1:], turn)
 
 
