@@ -12,8 +12,8 @@ import Testing
     private static func transaction(_ nonce: UInt64, isLegacy: Bool) throws -> Transaction {
         let key = try Stage.key(1)
         if isLegacy {
-            return LegacyTransaction(chainID: 1, nonce: nonce, gasPrice: 1, gasLimit: 21_000, to: Address())
-                .signed(by: key)
+            return LegacyTransaction(nonce: nonce, gasPrice: 1, gasLimit: 21_000, to: Address())
+                .signed(by: key, chainID: 1)
         }
         return DynamicFeeTransaction(
             chainID: 1, nonce: nonce, maxPriorityFeePerGas: 1, maxFeePerGas: 1, gasLimit: 21_000, to: Address()
