@@ -22,6 +22,8 @@ PEERS, OBSERVERS, PUSHERS = 50, 4, 4
 SPREAD_SECONDS = 0.1
 # A peer combines the announcements of one such interval into a message.
 BATCH_SECONDS = 0.01
+# The first messages are not measured.
+WARM_UP_SECONDS = 1
 
 
 @dataclass(frozen=True)
@@ -113,6 +115,18 @@ class Audience:
             self.delays += [time.monotonic() - awaited.pop(one) for one in hashes if one in awaited]
 
 
+def play(messages: list[Message], audience: Audience, began: float) -> None:
+    """Sends each message at its time after `began`."""
+    for message in messages:
+        while (remaining := began + message.time - time.monotonic()) > 0:
+            audience.read(remaining)
+        if message.introduces:
+            audience.read(0)
+            for awaited in audience.awaited:
+                awaited[message.introduces] = time.monotonic()
+        audience.peers[message.peer].send(message.code, message.payload)
+
+
 def gossip(node: Node, messages: list[Message], has_txids: bool = False) -> Result:
     """Plays the messages. Fails unless every observer receives every transaction or its hash."""
     with ExitStack() as stack:
@@ -123,22 +137,20 @@ def gossip(node: Node, messages: list[Message], has_txids: bool = False) -> Resu
         if ids:
             messages = with_short_ids(messages, ids)
         audience = Audience(peers, stack.enter_context(selectors.DefaultSelector()), ids)
-        # A node first announces its pool to new peers.
+        # The node's work for the new sessions isn't measured.
         while audience.read(0.6):
             pass
-        began, before, bytes_before = time.monotonic(), node.cpu(), sum(peer.received_bytes for peer in peers)
-        for message in messages:
-            while (remaining := began + message.time - time.monotonic()) > 0:
-                audience.read(remaining)
-            if message.introduces:
-                audience.read(0)
-                for awaited in audience.awaited:
-                    awaited[message.introduces] = time.monotonic()
-            peers[message.peer].send(message.code, message.payload)
+        began = time.monotonic()
+        play([message for message in messages if message.time < WARM_UP_SECONDS], audience, began)
+        audience.delays.clear()
+        cpu_before, bytes_before = node.cpu(), sum(peer.received_bytes for peer in peers)
+        measured = [message for message in messages if message.time >= WARM_UP_SECONDS]
+        play(measured, audience, began)
         while any(audience.awaited):
             assert audience.read(10), f"{node.name} hasn't forwarded {max(map(len, audience.awaited))} transactions"
-        cpu = node.cpu() - before
+        cpu = node.cpu() - cpu_before
         while audience.read(0.1):
             pass
         sent_bytes = sum(peer.received_bytes for peer in peers) - bytes_before
-        return Result(cpu / len(hashes), sent_bytes / len(hashes), statistics.median(audience.delays))
+        count = sum(message.introduces is not None for message in measured)
+        return Result(cpu / count, sent_bytes / count, statistics.median(audience.delays))

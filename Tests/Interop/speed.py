@@ -164,35 +164,36 @@ class Comparison:
             for node in nodes.values():
                 wait_for(lambda node=node: pending(node) == total, f"{node.name} has all {total} in its pool", 10)
 
+    def gossip_turn(self, title: str, rate: int, seed: int, has_txids: bool = False) -> gossiping.Result:
+        """Each turn has a new node. One with a pool would push fewer transactions, because its new peers lack earlier nonces."""
+        one = self.contenders[title]
+        count = gossiping.WARM_UP_SECONDS * rate + self.count(5 * rate)
+        messages = gossiping.script(list(itertools.islice(transfers(), count)), rate, seed)
+        with one.node(one.database(Accounts(1000)), "--maxpeers", "200") as node:
+            # go-ethereum ignores transactions until a consensus client has confirmed its head.
+            beacon = importing.beacon_of(node)
+            beacon.engines[0].call("engine_forkchoiceUpdatedV2", beacon.state(), None)
+            settle(node)
+            return gossiping.gossip(node, messages, has_txids)
+
     def gossip(self) -> Iterator[Figure]:
-        stream, chain = transfers(), Accounts(1000)
-        with ExitStack() as stack:
-            nodes = {}
-            for title, one in self.contenders.items():
-                node = nodes[title] = stack.enter_context(one.node(one.database(chain), "--maxpeers", "200"))
-                # go-ethereum ignores transactions until a consensus client has confirmed its head.
-                beacon = importing.beacon_of(node)
-                beacon.engines[0].call("engine_forkchoiceUpdatedV2", beacon.state(), None)
-            for rate, goal, delay_goal in ((20, 2.5, 0.01), (200, 3.5, None)):
-                cost = Figure("gossip", f"a transaction gossiped at {rate} TPS", least_ratio=goal)
-                delay = Figure("gossip", f"announcement delay at {rate} TPS", most=delay_goal)
-                sent = Figure("gossip", f"bytes sent per transaction at {rate} TPS", is_bytes=True)
-                for number in self.rounds:
-                    messages = gossiping.script(list(itertools.islice(stream, self.count(5 * rate))), rate, number)
-                    for title in order(self.titles, number):
-                        result = gossiping.gossip(nodes[title], messages)
-                        if number > 0:
-                            cost.add(title, result.cpu)
-                            delay.add(title, result.delay)
-                            sent.add(title, result.sent_bytes)
-                progress(f"gossip at {rate} TPS measured")
-                yield from (cost, delay, sent)
-            # Only Starling has txids/1.
-            sent = Figure("gossip", "bytes sent per transaction at 200 TPS, with txids", most=1500, is_bytes=True)
+        for rate, goal, delay_goal in ((20, 2.5, 0.01), (200, 3.5, None)):
+            cost = Figure("gossip", f"a transaction gossiped at {rate} TPS", least_ratio=goal)
+            delay = Figure("gossip", f"announcement delay at {rate} TPS", most=delay_goal)
+            sent = Figure("gossip", f"bytes sent per transaction at {rate} TPS", is_bytes=True)
             for number in self.rounds[1:]:
-                messages = gossiping.script(list(itertools.islice(stream, self.count(1000))), 200, number)
-                sent.add(OURS, gossiping.gossip(nodes[OURS], messages, has_txids=True).sent_bytes)
-            yield sent
+                for title in order(self.titles, number):
+                    result = self.gossip_turn(title, rate, number)
+                    cost.add(title, result.cpu)
+                    delay.add(title, result.delay)
+                    sent.add(title, result.sent_bytes)
+            progress(f"gossip at {rate} TPS measured")
+            yield from (cost, delay, sent)
+        # Only Starling has txids/1.
+        sent = Figure("gossip", "bytes sent per transaction at 200 TPS, with txids", most=1500, is_bytes=True)
+        for number in self.rounds[1:]:
+            sent.add(OURS, self.gossip_turn(OURS, 200, number, has_txids=True).sent_bytes)
+        yield sent
 
     def imports(self) -> Iterator[Figure]:
         """Each of eight turns imports the next eighth of the chain."""
