@@ -19,7 +19,8 @@ import Storage
 /// The messages between nodes, and those between a node and programs beside it.
 enum SentSamples {
     static func all() throws -> [(name: String, bytes: [UInt8])] {
-        try eth() + snap() + base() + topics() + blocks() + txids() + qbft() + discovery() + sidecar() + programs()
+        try eth() + snap() + base() + topics() + pieces() + blocks() + txids() + qbft() + discovery() + sidecar()
+            + programs()
     }
 
     private static func payload(_ write: (inout RLPWriter) -> Void) -> [UInt8] {
@@ -147,6 +148,22 @@ enum SentSamples {
             ("Expand", .expand(ack: 9, positions: [0, 8])),
         ]
         return samples("txids/1", messages)
+    }
+
+    private static func pieces() -> [(String, [UInt8])] {
+        let channel: PieceChannel = PieceChannel(topic: Topic("sample"))
+        let content: [UInt8] = (0..<20_000).map { UInt8($0 % 251) }
+        guard
+            let manifest = PieceManifest(
+                payload: content, on: channel, subject: ids[0], timestamp: 1_760_000_000, key: Samples.keys[0])
+        else { return [] }
+        let messages: [(String, PiecesMessage)] = [
+            ("Subscribe", .subscribe(channel, stripes: PieceSet(index: 9))),
+            ("Unsubscribe", .unsubscribe(PieceChannel(genesis: Hash32()))), ("Ping", .ping(1)), ("Pong", .pong(1)),
+            ("Manifest", .manifest(manifest)), ("Piece", .piece(manifest.id, index: 1, hops: 2, [1, 2, 3])),
+            ("Have", .have(manifest.id, PieceSet(first: 2))), ("Want", .want(manifest.id, PieceSet(index: 1))),
+        ]
+        return samples("pieces/1", messages)
     }
 
     private static func blocks() -> [(String, [UInt8])] {

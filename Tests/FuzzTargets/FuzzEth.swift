@@ -26,7 +26,7 @@ private func checkEth(_ payload: [UInt8], _ version: EthVersion) throws(BrokenPr
 }
 
 /// The one form of a message: written anew it is the same, up to bytes behind it.
-private func checkEncoding(
+func checkEncoding(
     _ message: some VersionedMessage, version: UInt64, of payload: [UInt8], _ name: String
 ) throws(BrokenProperty) {
     var writer = RLPWriter()

@@ -37,6 +37,8 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),
         FuzzTarget("txids", "messages of txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
         FuzzTarget(
+            "pieces", "messages and transfers of pieces/1", maxBytes: 4096, seeds: Seeds.pieces, run: fuzzPieces),
+        FuzzTarget(
             "transaction", "transactions of all types", maxBytes: 4096, seeds: Seeds.transaction, run: fuzzTransaction),
         FuzzTarget("block", "headers, blocks, receipts", maxBytes: 8192, seeds: Seeds.block, run: fuzzBlock),
         FuzzTarget("record", "ENR and enode URLs", maxBytes: 512, seeds: Seeds.record, run: fuzzRecord),

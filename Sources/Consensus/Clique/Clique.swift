@@ -11,7 +11,7 @@ import Storage
 ///     chainChanged -> planning (a job) -> planned, until its time -> building -> sealed -> committed -> chainChanged
 ///
 /// Signers exchange nothing but blocks, so peers don't negotiate this capability.
-public struct Clique: ConsensusDriver {
+public struct Clique: ManifestSigner, ConsensusDriver {
     public typealias Message = NoMessages
 
     /// A request by the program that runs the node.
@@ -66,6 +66,8 @@ public struct Clique: ConsensusDriver {
     }
 
     public var producer: Address? { key?.publicKey.address }
+
+    public var manifestKey: PrivateKey? { key }
 
     public mutating func started(_ node: inout CapabilityContext<Self>) { plan(&node) }
 

@@ -18,7 +18,7 @@ import Storage
 /// Validators send their messages to each other directly, and know each other by their node keys. If a validator isn't
 /// connected to all others, or if the first round has failed, its messages also travel by a topic, which other nodes relay.
 /// Other programs have no such topic; they are passed on each valid message (`passOn`), as Besu does.
-public struct QBFT: ConsensusPlugin {
+public struct QBFT: ManifestSigner, ConsensusPlugin {
     public typealias Message = QBFTMessage
 
     /// A request by the program that runs the node.
@@ -92,6 +92,8 @@ public struct QBFT: ConsensusPlugin {
     }
 
     public var producer: Address? { key?.publicKey.address }
+
+    public var manifestKey: PrivateKey? { key }
 
     public static func validate(genesis: Genesis) -> String? { QBFTConfig.obstacle(in: genesis.config) }
 

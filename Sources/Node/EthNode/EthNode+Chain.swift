@@ -49,7 +49,8 @@ extension EthNode {
         (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
         let job = ChainJob(
             updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
-            senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses)
+            senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses,
+            readsValidators: pieces != nil)
         node.run(work.name) { .chain(job.run(work)) }
     }
 
@@ -117,6 +118,7 @@ extension EthNode {
         from former: UInt64, to head: ChainHead, by work: ChainQueue.Work, _ result: ChainJobResult
     ) {
         node.advertise(head)
+        if let validators = result.validators { pieces?.update(validators: validators, &node) }
         transactions.headMoved(result, &node)
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))
@@ -150,6 +152,7 @@ extension EthNode {
 
     /// Tells peers of a block that was imported.
     mutating func publish(_ block: Block, _ head: ChainHead, from peer: Peer? = nil, isOwn: Bool = false) {
+        if isOwn { pieces?.publish(block, totalDifficulty: head.totalDifficulty, &node) }
         relay.publish(
             block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, downloads.blocks, &node)
     }

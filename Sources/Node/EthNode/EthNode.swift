@@ -11,6 +11,7 @@ import Primitives
 public import SansIO
 import Storage
 import Sync
+import Topics
 
 /// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `txids`, and the consensus engine.
 ///
@@ -28,6 +29,8 @@ public struct EthNode: CapabilityHosting {
     var chain: ChainQueue
     var intake = BlockIntake()
     var relay: BlockRelay
+    /// Nil if the consensus doesn't use `pieces/1`.
+    var pieces: PieceRelay?
     var transactions: Transactions
     var downloads: Downloads
     /// Decides what is downloaded and kept of blocks that aren't executed.
@@ -67,6 +70,7 @@ public struct EthNode: CapabilityHosting {
             throw .storage("\(error)")
         }
         relay = BlockRelay(head: head.number, period: configuration.rules.period, now: now)
+        pieces = PieceRelay(configuration, genesis: genesis.hash, head: head, store: store)
     }
 
     /// The configuration given to the initializer.
@@ -145,6 +149,10 @@ public struct EthNode: CapabilityHosting {
             case let batch as SubmissionBatch: transactions.submit(batch, &node)
             case let submission as CheckedSubmission: transactions.submit(submission, &node)
             case let command as DevelopmentCommand: handle(command)
+            case let event as PieceEvent:
+                if let block = pieces?.handle(event, pool: transactions.pool, &node) {
+                    intake.received(block, chain, &node)
+                }
             default: node.callConsensus(call)
             }
         case .clockSet:
@@ -168,6 +176,7 @@ public struct EthNode: CapabilityHosting {
         node.emit(.candidateFilter(node.candidateFilter))
         node.emit(.recordEntry("eth", rlp: node.advertised.recordEntry))
         node.callAll(.started)
+        pieces?.subscribe(&node)
         announceState()
         startFollowing()
         beginChainWork()

@@ -4,11 +4,14 @@ import Topics
 
 /// The hosts of a node's capabilities.
 struct HostTable: HostGroup {
-    /// The hosts in the order of registration, which are all but `topics`.
+    /// The hosts in the order of registration, which are all but `topics` and `pieces`.
     private(set) var registered: [any CapabilityHosting] = []
-    /// Every node has topics; they are the last capability.
+    /// Every node has `topics` and `pieces`. They are the last capabilities.
     var topics = CapabilityHost(TopicsCapability())
-    private(set) var members = [HostMember<HostTable>({ $0 }) { $1(&$0.topics) }]
+    var pieces: CapabilityHost<PiecesCapability> = CapabilityHost(PiecesCapability())
+    private(set) var members: [HostMember<HostTable>] = [
+        HostMember<HostTable>({ $0 }) { $1(&$0.topics) }, HostMember<HostTable>({ $0 }) { $1(&$0.pieces) },
+    ]
     var roster = HostRoster<any Sendable>()
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()

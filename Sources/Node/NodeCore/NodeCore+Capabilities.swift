@@ -1,5 +1,6 @@
 import DevP2P
 import Discovery
+import EthCrypto
 import NodeRecord
 import PeerBook
 import Primitives
@@ -34,16 +35,8 @@ extension NodeCore {
 
     /// Carries out a host's request to `topics`.
     private mutating func carryOut(_ request: TopicRequest, of owner: Int) {
-        withHosts { hosts, node in
-            hosts.with({ $0 }, { $1(&$0.topics) }, &node) { topics, node in
-                switch request {
-                case .subscribe(let topic): topics.subscribe(to: topic, owner: owner, &node)
-                case .unsubscribe(let topic): topics.unsubscribe(from: topic, owner: owner, &node)
-                case .publish(let topic, let bytes): topics.publish(bytes, on: topic, owner: owner, &node)
-                case .judge(let message, let verdict): topics.judge(message, verdict, owner: owner, &node)
-                }
-            }
-        }
+        let key: PrivateKey = configuration.key
+        withHosts { $0.perform(request, of: owner, key: key, &$1) }
     }
 
     private mutating func carryOut(_ event: TopicsCapability.Event) {
@@ -106,6 +99,8 @@ extension NodeCore {
         case .clockDifference(let id, let difference): noteClock(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event as TopicsCapability.Event): carryOut(event)
+        case .event(let event as PieceEvent): withHosts { $0.deliver(event, &$1) }
+        case .event(let request as PieceRequest): withHosts { $0.perform(request, of: host, &$1) }
         case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }
         case .event(let event): emit(.capability(hosts.registered[host].descriptors[0].name, event))
         }

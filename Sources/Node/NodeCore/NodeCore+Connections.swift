@@ -35,7 +35,7 @@ extension NodeCore {
             connectionEvent(id, event)
             // A batch may contain the message that opens the session and the messages after it. The session must be
             // open before these are handled.
-            guard connections.isOpening(id) else { continue }
+            guard connections.isOpening(id) || hosts.isManifest(event) else { continue }
             var budget = Self.maxOpeningEffects
             carryOutHosts(&budget)
         }

@@ -18,7 +18,7 @@ public struct NodeSnapshot: Sendable {
     public package(set) var status: NodeStatus
     /// The connected peers, sorted by connection ID.
     public package(set) var peers: [PeerStatus] = []
-    /// One entry for each version of each capability, in the order of registration, `topics` last.
+    /// One entry for each version of each capability, in the order of registration, `topics` and `pieces` last.
     public package(set) var capabilities: [CapabilityStatus] = []
     /// The custom metrics that capabilities report.
     public package(set) var metrics: [NamedMetric] = []
@@ -103,7 +103,7 @@ extension NodeCore {
         var snapshot = NodeSnapshot(status, takenAt: now, unixTime: time.wall.unixTime(at: now))
         snapshot.peers = peerStatuses
         snapshot.capabilities = capabilityStatuses
-        snapshot.metrics = hosts.registered.flatMap(\.namedMetrics)
+        snapshot.metrics = hosts.registered.flatMap(\.namedMetrics) + hosts.pieces.namedMetrics
         snapshot.bans = peers.bans(now: now)
         snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
         snapshot.upload = uploadStatus

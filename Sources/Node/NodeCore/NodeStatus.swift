@@ -68,7 +68,7 @@ public struct CapabilityStatus: Sendable, Hashable {
 
 // The state of a running node, for other rooms. `snapshot` has all of it.
 extension NodeCore {
-    /// The capabilities in the order of registration, `topics` last.
+    /// The capabilities in the order of registration, `topics` and `pieces` last.
     public var capabilityStatuses: [CapabilityStatus] {
         hosts.all.flatMap { host in
             zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, counted in
@@ -78,7 +78,7 @@ extension NodeCore {
     }
 
     /// The names of the capabilities that every node has.
-    public static var builtIn: [CapabilityName] { TopicsCapability.descriptors.map(\.name) }
+    public static var builtIn: [CapabilityName] { [TopicsCapability.name, PiecesCapability.name] }
 
     /// The peer count, start time and node record (ENR).
     ///

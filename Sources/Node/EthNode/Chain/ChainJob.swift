@@ -20,6 +20,8 @@ struct ChainJob: Sendable {
     let senders: [Address]
     /// Those of them whose accounts must be read even if the new block hasn't changed them.
     let unreadSenders: [Address]
+    /// Whether to read the validators after a new head, for `PieceRelay`.
+    var readsValidators: Bool = false
 
     var importer: ChainImporter { updater.importer }
     var store: ChainStore { importer.chain }
@@ -61,6 +63,9 @@ struct ChainJob: Sendable {
         if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)
+        }
+        if readsValidators, let head = result.outcome.newHead {
+            result.validators = PieceRelay.readValidators(after: head, importer.rules, store)
         }
         return result
     }
@@ -123,6 +128,8 @@ struct ChainJob: Sendable {
 struct ChainJobResult: Sendable {
     var update: ChainUpdate = ChainUpdate()
     var accounts: [Address: PoolAccount] = [:]
+    /// The validators after the new head, if they were read.
+    var validators: [Address]?
     /// The block after which the state is now; nil if there is none.
     var state: BlockID?
     /// The result of `ChainQueue.Work.change`.

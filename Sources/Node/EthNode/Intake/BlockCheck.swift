@@ -61,7 +61,8 @@ struct BlockCheck: Sendable {
                 importer.rules.isBetter($0, than: head, chain: importer.chain, choice: importer.forkChoice)
             } ?? false
         return CheckedBlock(
-            block: try decoded(), author: author, verified: verified, isBetter: isBetter, source: block.source)
+            block: try decoded(), author: author, verified: verified, isBetter: isBetter, totalDifficulty: total,
+            source: block.source)
     }
 
     private func checkBody() throws(BlockCheckResult.Fault) {

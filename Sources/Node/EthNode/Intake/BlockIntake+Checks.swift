@@ -71,7 +71,7 @@ extension BlockIntake {
         finish(block.hash)
         switch result.verdict {
         case .right(let checked) where admits(checked, now: node.now):
-            if case .gossip = block.source.path { node.withBlocks { $0.verified(block.hash, &$1) } }
+            relay(checked, &node)
             return checked
         // The parent may be in the chain queue. Then it is imported first.
         case .orphan(let checked) where admits(checked, now: node.now): return checked
@@ -86,6 +86,17 @@ extension BlockIntake {
         case .fault(.refused(let error)): refuse(block.source, block.header, error, &node)
         }
         return nil
+    }
+
+    /// Forwards a block with a valid header and body over `blocks/1`, before it is executed.
+    private func relay(_ checked: CheckedBlock, _ node: inout ChainContext) {
+        switch checked.source.path {
+        case .eth: break
+        case .gossip: node.withBlocks { $0.verified(checked.block.hash, &$1) }
+        case .pieces(let lack):
+            guard let total = checked.totalDifficulty else { return }
+            node.withBlocks { $0.relay(checked.block, totalDifficulty: total, lack: lack, &$1) }
+        }
     }
 
     /// The chain's queue has no room for a block.
@@ -120,6 +131,7 @@ extension BlockIntake {
             return head
         }
         switch (failure.error.reason, failure.error.cause) {
+        case (.unknownParent, _) where checked.source.isPieces: forget(block.hash, checked.source, &node)
         case (.unknownParent, _):
             let head = PeerHead(hash: block.hash, number: block.number)
             downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
@@ -138,7 +150,7 @@ extension BlockIntake {
         if header.hashOmitsSeals {
             // Anybody can put false seals on a valid block. So other copies with this hash may be valid, and only the
             // sender of this copy is at fault.
-            node.report(.invalidBlock, by: source.peer)
+            if !source.isPieces { node.report(.invalidBlock, by: source.peer) }
             return forget(error.hash, source, &node)
         }
         reject(error.hash, now: node.now)
@@ -157,6 +169,7 @@ extension BlockIntake {
         case .gossip:
             let offence: Offence? = isHeader ? .invalidHeader : nil
             node.withBlocks { $0.blockRejected(hash, offence: offence, from: source.peer, &$1) }
+        case .pieces: node.withBlocks { $0.blockRejected(hash, offence: nil, from: source.peer, &$1) }
         }
     }
 
@@ -167,6 +180,7 @@ extension BlockIntake {
         switch block.source.path {
         case .eth: node.report(.protocolBreach, by: block.source.peer)
         case .gossip: node.withBlocks { $0.bodyMismatched(block.hash, &$1) }
+        case .pieces: forget(block, &node)
         }
     }
 
@@ -181,7 +195,10 @@ extension BlockIntake {
     private func forget(
         _ hash: Hash32, _ source: BlockSource, isForGood: Bool = false, _ node: inout ChainContext
     ) {
-        guard case .gossip = source.path else { return }
-        node.withBlocks { $0.forget(hash, isForGood: isForGood, &$1) }
+        switch source.path {
+        case .eth: break
+        case .gossip: node.withBlocks { $0.forget(hash, isForGood: isForGood, &$1) }
+        case .pieces: PieceRelay.stopExpecting(TopicMessageID(prefixOf: hash), &node)
+        }
     }
 }

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthWire
+import Gossip
 import Primitives
 
 /// The peer that sent a block, and the protocol. It stays with the block until the block is judged, so that credits
@@ -12,10 +13,15 @@ struct BlockSource: Sendable {
         case eth
         /// A block of `blocks/1`: `BlockGossip` knows which peer sent which part.
         case gossip
+        /// A payload of `pieces/1`, with the transactions that the pool lacked. The peer forwarded the last piece
+        /// without seeing the block, so it is never at fault, and may not have the block.
+        case pieces(lack: RepairSize?)
     }
 
     let peer: Peer
     let path: Path
+
+    var isPieces: Bool { if case .pieces = path { true } else { false } }
 }
 
 /// A block as a peer has pushed it. Nothing has been checked.
@@ -60,6 +66,8 @@ struct CheckedBlock: Sendable {
     let verified: VerifiedHeader?
     /// Whether the block would become the head. Then the limit for other blocks doesn't apply.
     let isBetter: Bool
+    /// Nil if the parent was unknown.
+    var totalDifficulty: UInt256?
     let source: BlockSource
 }
 

@@ -34,7 +34,7 @@ extension BlockGossip {
             return receivedLateForm(compact, hash, from: peer, &node)
         }
         let isPulled = mesh.arrived(id, from: peer.connection, now: node.now)
-        guard isNearHead(compact.header.number) else {
+        guard limits.isNear(compact.header.number, head: headNumber) else {
             if isFirst { node.emit(.announced(hash, number: compact.header.number, from: peer)) }
             return
         }
@@ -215,7 +215,7 @@ extension BlockGossip {
                 $0.announced = $0.announced ?? node.now
                 $0.announcements += 1
             }
-            if isNearHead(block.number) {
+            if limits.isNear(block.number, head: headNumber) {
                 near.append(TopicMessageID(prefixOf: block.hash))
             } else if isFirst, !isKnown(block.hash) {
                 node.emit(.announced(block.hash, number: block.number, from: peer))
@@ -228,10 +228,5 @@ extension BlockGossip {
 
     /// Whether a block was checked, or is being checked. A block with a wrong body doesn't count: the true one may
     /// follow.
-    private func isKnown(_ hash: Hash32) -> Bool { seen.contains(hash) || held[hash] != nil }
-
-    private func isNearHead(_ number: UInt64) -> Bool {
-        number >= headNumber
-            ? number - headNumber <= limits.fetchedAboveHead : headNumber - number <= limits.fetchedBelowHead
-    }
+    func isKnown(_ hash: Hash32) -> Bool { seen.contains(hash) || held[hash] != nil }
 }

@@ -21,16 +21,10 @@ extension BlockGossip {
     ) {
         let hash = block.hash
         if held[hash]?.isPushed == true { return accepted(hash, &node) }
-        let forms = [held.remove(hash)?.origin?.partial, assembly.take(hash)].compactMap { $0 }
-        seen.insert(hash, now: node.now)
-        for partial in forms { judge(partial, by: block, &node) }
-        held.insert(GossipBlock(block: block, totalDifficulty: totalDifficulty), from: [])
+        hold(GossipBlock(block: block, totalDifficulty: totalDifficulty), &node)
         held.setPushed(hash)
         held.setAccepted(hash)
-        log.update(hash, number: block.number) {
-            $0.received = $0.received ?? node.now
-            $0.accepted = node.now
-        }
+        log.update(hash, number: block.number) { $0.accepted = node.now }
         let id = TopicMessageID(prefixOf: hash)
         let bytes = held[hash]?.compactBytes ?? 0
         if isOwn {
@@ -39,6 +33,16 @@ extension BlockGossip {
             mesh.relay(id, bytes: bytes, topic: Self.topic, isAnnounced: true, now: node.now)
         }
         carryOut(&node)
+    }
+
+    /// Holds a block whose body is known to be valid, in place of any unchecked copy, and judges its forms.
+    mutating func hold(_ block: GossipBlock, _ node: inout CapabilityContext<Self>) {
+        let hash: Hash32 = block.block.hash
+        let forms = [held.remove(hash)?.origin?.partial, assembly.take(hash)].compactMap { $0 }
+        seen.insert(hash, now: node.now)
+        for partial in forms { judge(partial, by: block.block, &node) }
+        held.insert(block, from: [])
+        log.update(hash, number: block.block.number) { $0.received = $0.received ?? node.now }
     }
 
     /// Relays a block that was emitted as an event, after its header, seal and body roots were checked and its parent
@@ -137,16 +141,7 @@ extension BlockGossip {
     mutating func compact(_ held: HeldBlocks.Held, _ node: inout CapabilityContext<Self>) -> CompactBlock {
         if let compact = held.compact { return compact }
         let block = held.block.block
-        let brought = Set(held.brought)
-        var prefilled: [Int] = []
-        var bytes = 0
-        for (index, transaction) in block.transactions.enumerated() {
-            guard brought.contains(UInt16(truncatingIfNeeded: index)) || fresh.contains(transaction.hash),
-                bytes + transaction.size <= limits.maxPrefilledBytes
-            else { continue }
-            bytes += transaction.size
-            prefilled.append(index)
-        }
+        let prefilled: [Int] = limits.prefilled(in: block, brought: Set(held.brought), fresh: fresh)
         let compact = CompactBlock(
             block, totalDifficulty: held.block.totalDifficulty, nonce: node.random.next(), prefilled: prefilled,
             demand: demand)

@@ -1,3 +1,7 @@
+import Chain
+import Primitives
+import SansIO
+
 /// The limits and timeouts of block gossip, in addition to those of the mesh (`TopicLimits`).
 public struct BlockGossipLimits: Hashable, Sendable {
     /// The number of blocks remembered as seen.
@@ -72,4 +76,29 @@ public struct BlockGossipLimits: Hashable, Sendable {
     public var softResponseBytes = 4 << 20
 
     public init() {}
+}
+
+extension BlockGossipLimits {
+    /// Whether a block is close enough to the head to be assembled and fetched by gossip.
+    func isNear(_ number: UInt64, head: UInt64) -> Bool {
+        number >= head ? number - head <= fetchedAboveHead : head - number <= fetchedBelowHead
+    }
+
+    /// The indices of the transactions that a compact block includes in full.
+    ///
+    /// - Parameters:
+    ///   - brought: the indices of transactions that this node lacked.
+    ///   - fresh: transactions that have just entered the pool.
+    func prefilled(in block: Block, brought: Set<UInt16>, fresh: RecentSet<Hash32>) -> [Int] {
+        var prefilled: [Int] = []
+        var bytes: Int = 0
+        for (index, transaction) in block.transactions.enumerated() {
+            guard brought.contains(UInt16(truncatingIfNeeded: index)) || fresh.contains(transaction.hash),
+                bytes + transaction.size <= maxPrefilledBytes
+            else { continue }
+            bytes += transaction.size
+            prefilled.append(index)
+        }
+        return prefilled
+    }
 }

@@ -27,6 +27,20 @@ public struct RepairDemand: Sendable {
         if lacked.count > max(1, limits.repairMemory) { lacked.removeFirst() }
     }
 
+    /// The demand for a block that is sent in pieces; nil if repair symbols can't cover it.
+    ///
+    /// A proposer may never have received a block, and so know no demand. The symbols therefore take at least as many
+    /// bytes as the short IDs, which covers about 3 % of a block of plain transfers.
+    package func forPieces(transactions: Int, parts: Int) -> RepairDemand? {
+        let floor: Double = Double(ShortIDHash.byteCount * transactions) / 64 / max(1, limits.repairMargin)
+        var raised: RepairDemand = self
+        raised.lacked.append(
+            RepairSize(transactions: Int(floor) * transactions / max(1, parts), parts: Int(floor)))
+        guard let size = raised.size(transactions: transactions, parts: parts) else { return nil }
+        return raised.lacked.allSatisfy { $0.parts <= size.parts && $0.transactions <= size.transactions }
+            ? raised : nil
+    }
+
     /// The numbers of repair symbols for a block: the demand or, if the caps can't cover the demand, the minimum.
     ///
     /// - Parameters:

@@ -38,7 +38,9 @@ struct NewCommand: ParsableCommand {
         guard isWord, (2...8).contains(name.utf8.count), name.first?.isLetter ?? false else {
             throw ValidationError("\(name): use 2 to 8 lower-case letters and digits, beginning with a letter")
         }
-        guard !StarlingProgram.pluginNames.contains(name), !["eth", "snap", "blocks", "topics"].contains(name) else {
+        guard !StarlingProgram.pluginNames.contains(name),
+            !["eth", "snap", "blocks", "topics", "pieces"].contains(name)
+        else {
             throw ValidationError("\(name) is already built in; choose another name")
         }
         guard !FileManager.default.fileExists(atPath: name) else {

@@ -88,6 +88,8 @@ package struct HostAnswer<Event: Sendable>: Sendable {
 /// Which host of a group has which capability, when each wants to be called, and what they want done.
 @usableFromInline
 package struct HostRoster<Event: Sendable>: Sendable {
+    package typealias Effects = Deque<(host: Int, effect: HostEffect<Event>)>
+
     /// The index of the first capability in the node's list.
     @usableFromInline package fileprivate(set) var first = 0
     package fileprivate(set) var descriptors: [CapabilityDescriptor] = []
@@ -118,6 +120,14 @@ package struct HostRoster<Event: Sendable>: Sendable {
     /// Removes and returns the next effect, with the place of its host.
     @inlinable
     package mutating func popEffect() -> (host: Int, effect: HostEffect<Event>)? { effects.popFirst() }
+
+    /// Removes and returns the pending effects. Appending them again lets newer effects overtake them.
+    package mutating func takeEffects() -> Effects {
+        defer { effects = [] }
+        return effects
+    }
+
+    package mutating func append(_ pending: Effects) { effects.append(contentsOf: pending) }
 }
 
 extension HostGroup {

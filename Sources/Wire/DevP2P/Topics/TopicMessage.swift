@@ -7,6 +7,7 @@ public struct TopicMessage: Sendable {
     /// The content.
     public let bytes: [UInt8]
     /// The mesh neighbour that forwarded the message first. It need not be the author, nor share the capability.
+    /// For a message that arrived in pieces, it is the peer that sent the last piece, without validating the message.
     public let peer: Peer
 
     /// Creates a message as received from `peer`. `id` is not checked against `bytes`.

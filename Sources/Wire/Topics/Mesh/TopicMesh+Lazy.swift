@@ -61,7 +61,7 @@ extension TopicMesh {
             wanted[id]?.announcers.insert(slot)
         } else if wanted.count < limits.maxWanted || hasShare {
             wanted[id] = WantedMessage(announcers: PeerSet([slot]))
-            wantedDeadlines.set(id, to: now + limits.wantDelay)
+            wantedDeadlines.set(id, to: firstRequest(of: id, now: now))
         }
     }
 

@@ -135,7 +135,8 @@ extension TopicMesh {
         while let old = cache.evict(limits, beat: beat) { actions.append(.forget(old)) }
     }
 
-    private mutating func enter(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
+    /// Adds a message that has no sender in the mesh.
+    mutating func enter(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
         guard isJoined(topic) else { return }
         _ = takePromise(id)
         cache[id]?.isLost = false
@@ -153,6 +154,7 @@ extension TopicMesh {
     }
 
     private mutating func forward(_ id: TopicMessageID, to receivers: PeerSet, isAnnounced: Bool) {
+        let receivers: PeerSet = announceToPiecePeers(id, among: receivers)
         cache[id]?.isAccepted = true
         cache[id]?.announcedFrom = isAnnounced ? beat : nil
         cache[id]?.receivers = receivers

@@ -59,7 +59,7 @@ extension TopicMesh {
         guard pulling.members.contains(slot), let roundTrip = pulling.roundTrip(slot), let promise = wanted[id],
             let connection = peers[slot].connection, peers[slot].penalty == 0,
             peers[slot].wanted < limits.maxWantedPerPeer, !promise.awaited.contains(slot),
-            promise.expected.map({ now + roundTrip * 2 < $0 }) ?? true
+            expected[id]?.deadline ?? now <= now, promise.expected.map({ now + roundTrip * 2 < $0 }) ?? true
         else { return }
         wanted[id]?.rushed.insert(slot)
         wanted[id]?.expected = now + roundTrip

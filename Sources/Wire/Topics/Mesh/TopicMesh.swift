@@ -33,6 +33,7 @@ public struct TopicMesh: Sendable {
     var wantedDeadlines = DeadlineHeap<TopicMessageID>()
     var refusals = Refusals()
     var pulling = PullingPeers()
+    var expected: ExpectedMessages = ExpectedMessages()
     var retained: RetainedPeers
     /// Messages to be announced before the next heartbeat; see `hurry`.
     var urgent: [TopicMessageID] = []

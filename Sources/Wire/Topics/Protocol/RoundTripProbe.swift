@@ -1,7 +1,6 @@
 package import SansIO
 
-/// Measures the round trip to one peer of `blocks/1`, by a request for no blocks. The request also tells the peer that
-/// this node pulls (docs/specs/blocks-1.md).
+/// Schedules and times the round-trip probes to one peer: an empty GetBlocks in `blocks/1`, or a Ping in `pieces/1`.
 package struct RoundTripProbe: Sendable {
     private var pending: (id: UInt64, sentAt: Instant)?
     private var next: Instant?

@@ -1,0 +1,85 @@
+import DevP2P
+import EthCrypto
+import Primitives
+import SansIO
+import Topics
+
+// Routes requests and events between the registered hosts, `topics/1` and `pieces/1`.
+extension HostTable {
+    /// Performs a host's request for a topic.
+    ///
+    /// - Parameter key: the node key, which signs the manifests of large messages.
+    mutating func perform(
+        _ request: TopicRequest, of owner: Int, key: PrivateKey, _ node: inout HostContext<any Sendable>
+    ) {
+        switch request {
+        case .subscribe(let topic):
+            withTopics(&node) { $0.subscribe(to: topic, owner: owner, &$1) }
+            guard let open = topics.capability.subscription(to: topic, owner: owner), !open.publishers.isEmpty else {
+                return
+            }
+            let publishers: Set<Address> = Set(
+                open.publishers.compactMap { Address($0.bytes.suffix(Address.byteCount)) })
+            withPieces(&node) {
+                $0.subscribe(to: PieceChannel(topic: topic), publishers: publishers, owner: .topic(topic), &$1)
+            }
+        case .unsubscribe(let topic):
+            guard topics.capability.subscription(to: topic, owner: owner) != nil else { return }
+            withTopics(&node) { $0.unsubscribe(from: topic, owner: owner, &$1) }
+            withPieces(&node) { $0.unsubscribe(from: PieceChannel(topic: topic), &$1) }
+        case .publish(let topic, let bytes):
+            let timestamp: UInt64 = node.wall.unixTime(at: node.now).unixSeconds
+            if let manifest = topics.capability.manifest(
+                for: bytes, on: topic, owner: owner, key: key, timestamp: timestamp)
+            {
+                var peers: [ConnectionID]?
+                withPieces(&node) { peers = $0.publish(manifest, payload: bytes, &$1) }
+                if let peers { withTopics(&node) { $0.publishedPieces(of: manifest, to: peers, &$1) } }
+            }
+            withTopics(&node) { $0.publish(bytes, on: topic, owner: owner, &$1) }
+        case .judge(let message, let verdict): withTopics(&node) { $0.judge(message, verdict, owner: owner, &$1) }
+        }
+    }
+
+    /// Performs a host's request for its own channel.
+    mutating func perform(_ request: PieceRequest, of host: Int, _ node: inout HostContext<any Sendable>) {
+        // A manifest must precede the host's announcements, or peers would request the whole payload.
+        let pending: HostRoster<any Sendable>.Effects = roster.takeEffects()
+        withPieces(&node) { pieces, node in
+            switch request {
+            case .subscribe(let channel, let publishers):
+                pieces.subscribe(to: channel, publishers: publishers, owner: .host(host), &node)
+            case .publish(let manifest, let payload): _ = pieces.publish(manifest, payload: payload, &node)
+            }
+        }
+        roster.append(pending)
+    }
+
+    /// Passes an event of `pieces/1` to the owner of its channel.
+    mutating func deliver(_ event: PieceEvent, _ node: inout HostContext<any Sendable>) {
+        switch event.owner {
+        case .topic(let topic): withTopics(&node) { $0.handle(event, on: topic, &$1) }
+        case .host(let host): call(host, .commandReceived(event), &node)
+        }
+    }
+
+    /// Whether an event is a manifest, whose effects must be performed before an announcement that follows it.
+    func isManifest(_ event: ConnectionEvent) -> Bool {
+        guard case .message(let index, let id, _) = event else { return false }
+        return id == PiecesMessage.Kind.manifest.rawValue && index == pieces.index
+    }
+
+    private mutating func withTopics(
+        _ node: inout HostContext<any Sendable>,
+        _ body: (inout TopicsCapability, inout CapabilityContext<TopicsCapability>) -> Void
+    ) {
+        with({ $0 }, { $1(&$0.topics) }, &node, body)
+    }
+
+    private mutating func withPieces(
+        _ node: inout HostContext<any Sendable>,
+        _ body: (inout PiecesCapability, inout CapabilityContext<PiecesCapability>) -> Void
+    ) {
+        with({ $0 }, { $1(&$0.pieces) }, &node, body)
+    }
+}

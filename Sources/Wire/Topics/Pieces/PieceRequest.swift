@@ -1,0 +1,8 @@
+package import Primitives
+
+/// A host's request to `pieces/1`. The host emits it as an event, which the kernel intercepts.
+package enum PieceRequest: Sendable {
+    /// Subscribes to a channel, or replaces its trusted publishers.
+    case subscribe(PieceChannel, publishers: Set<Address>)
+    case publish(PieceManifest, payload: [UInt8])
+}

@@ -1,0 +1,97 @@
+import DevP2P
+import EthCrypto
+import KeyValue
+import NodeCore
+import Primitives
+import SansIO
+import Testing
+import Topics
+
+/// Emits the messages of a topic, and rejects those that begin with a zero byte.
+private struct Snapshots: Capability {
+    typealias Message = NoMessages
+    typealias Event = [UInt8]
+    typealias Command = [UInt8]
+
+    static let name: CapabilityName = CapabilityName("snapshots", version: 1)
+
+    let publishers: Set<NodeID>
+
+    mutating func started(_ node: inout CapabilityContext<Self>) {
+        node.subscribe(to: Topic("snapshots", publishers: publishers))
+    }
+
+    mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        node.emit(message.bytes)
+        return message.bytes.first == 0 ? .reject : .accept
+    }
+
+    mutating func commandReceived(_ bytes: [UInt8], _ node: inout CapabilityContext<Self>) {
+        node.publish(bytes, on: Topic("snapshots"))
+    }
+}
+
+@Suite("Large topic messages over pieces/1, between whole nodes")
+struct LargeTopicTests {
+    enum LastNode: CaseIterable {
+        case current, old, trustsAnotherPublisher
+    }
+
+    private static let (topics, pieces): (Int, Int) = (1, 2)
+
+    /// Three nodes in a line. The first is the trusted publisher.
+    private func line(_ last: LastNode) throws -> HandWire {
+        let now = Instant(unixSeconds: 1_760_000_000)
+        let keys = try (1...3).map { try PrivateKey([UInt8](repeating: $0, count: 32)) }
+        let nodes = try keys.indices.map { index in
+            var configuration = NodeConfiguration(
+                key: keys[index], clientID: "test", advertisedIP: .loopback, udpPort: 30303, tcpPort: 30303)
+            configuration.discoveryEnabled = false
+            var node = try NodeCore(
+                configuration: configuration, store: MemoryStore(), random: NodeRandom(seed: UInt64(index)), now: now)
+            let publisher: Int = index == 2 && last == .trustsAnotherPublisher ? 1 : 0
+            node.register(Snapshots(publishers: [keys[publisher].publicKey.nodeID]))
+            return node
+        }
+        var wire = try HandWire(nodes, keys: keys, now: now)
+        try wire.connect(0, 1, sharing: [0, Self.topics, Self.pieces])
+        try wire.connect(1, 2, sharing: last == .old ? [0, Self.topics] : [0, Self.topics, Self.pieces])
+        try wire.run(for: .seconds(3))
+        return wire
+    }
+
+    /// Publishes a message. Returns how often each node got it, and the receivers of Publish in `topics/1`.
+    private func publish(
+        _ bytes: [UInt8], at node: Int = 0, _ wire: inout HandWire
+    ) throws -> (deliveries: [Int], whole: [Int]) {
+        var whole: [Int] = []
+        wire.arrives = { _, to, message in
+            if message.capability == Self.topics, message.id == TopicsMessageID.publish.rawValue { whole.append(to) }
+            return true
+        }
+        try wire.handle(.command(Snapshots.name, bytes), at: node)
+        try wire.run(for: .seconds(5))
+        return (wire.notes.map { $0.count { $0 == bytes } }, whole)
+    }
+
+    @Test(arguments: LastNode.allCases, [256 << 10, 1 << 20 + 1])
+    func everySubscriberGetsWhatItsProtocolsCanCarry(last: LastNode, size: Int) throws {
+        var wire = try line(last)
+        let (deliveries, whole) = try publish([UInt8](repeating: 1, count: size), &wire)
+        let usesFallback: Bool = last != .current && size <= 1 << 20
+        #expect(deliveries == [0, 1, last == .current || usesFallback ? 1 : 0])
+        #expect(whole == (usesFallback ? [2] : []) && wire.offences.isEmpty)
+    }
+
+    @Test(arguments: [(0, 256 << 10 - 1), (2, 256 << 10)])
+    func smallMessagesAndThoseOfOtherNodesTravelWhole(node: Int, size: Int) throws {
+        var wire = try line(.current)
+        #expect(try publish([UInt8](repeating: 1, count: size), at: node, &wire).whole == [1, 2 - node])
+    }
+
+    @Test func aRejectedMessagePenalizesNoForwarderAndReachesNoOldPeer() throws {
+        var wire = try line(.old)
+        #expect(try publish([UInt8](repeating: 0, count: 256 << 10), &wire).deliveries == [0, 1, 0])
+        #expect(wire.offences.isEmpty)
+    }
+}
