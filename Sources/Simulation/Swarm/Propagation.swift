@@ -9,7 +9,7 @@ public enum RelayPolicy: String, CaseIterable, Sendable {
     case eth
     /// gossipsub v1.1 with its defaults; messages are whole blocks.
     case gossipsub
-    /// `blocks/1`: `TopicMesh` with compact blocks.
+    /// `blocks/1`: `TopicMesh` with compact blocks. Large blocks also use `pieces/1`.
     case mesh
 
     /// The default form of blocks under this policy.
@@ -71,7 +71,10 @@ public struct Propagation: Sendable {
     /// Runs a workload under a policy.
     public static func run(_ policy: RelayPolicy, _ scenario: PropagationScenario) -> Propagation {
         let form = scenario.form ?? policy.usualForm
-        return run(policy.relay(form), policy, form, scenario)
+        guard policy == .mesh, scenario.usesPieces(form) else { return run(policy.relay(form), policy, form, scenario) }
+        return form == .compact
+            ? run(PieceRelay<CompactRelay<MeshRelay>>.self, policy, form, scenario)
+            : run(PieceRelay<MeshRelay>.self, policy, form, scenario)
     }
 
     private static func run<Node: Relay>(

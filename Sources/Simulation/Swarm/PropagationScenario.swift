@@ -63,6 +63,8 @@ public struct PropagationScenario: Sendable {
     var gossipSub = GossipSubParameters()
     /// The share of the nodes of `blocks/1` that pull. The others relay by the mesh alone, as earlier releases do.
     package var pullShare = 1.0
+    /// The fraction of the mesh nodes that have `pieces/1`.
+    package var piecesShare: Double = 1
     /// Whether the producer of `blocks/1` sends its block to all peers.
     var publishesToAll = true
     /// Whether compact blocks have repair symbols.
@@ -72,6 +74,17 @@ public struct PropagationScenario: Sendable {
 
     /// Whether a node of `blocks/1` pulls.
     func pulls(_ node: Int) -> Bool { Double(mix(seed ^ mix(~UInt64(node))) >> 32) < pullShare * 0x1p32 }
+
+    /// Whether a mesh node has `pieces/1`.
+    func hasPieces(_ node: Int) -> Bool { Double(mix(~seed ^ mix(UInt64(node))) >> 32) < piecesShare * 0x1p32 }
+
+    /// Whether mesh nodes send payloads of this size in pieces: compact blocks as a chain does, whole ones as a topic.
+    func usesPieces(_ form: BlockForm) -> Bool {
+        guard piecesShare > 0 else { return false }
+        return form == .compact
+            ? blockBytes - BlockLoad.headerBytes >= BlockPayload.minTransactionBytes
+            : (TopicsCapability.minPiecesBytes...PieceLayout.maxPayloadBytes).contains(blockBytes)
+    }
 
     /// When a block is produced.
     func moment(of block: Int) -> Instant {

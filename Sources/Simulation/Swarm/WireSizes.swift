@@ -61,6 +61,15 @@ enum WireSizes {
         return BlockLoad.headerBytes + 9 + listHead + ids + listHead + given + 4 + sums
     }
 
+    // MARK: pieces/1 (`PiecesMessage`)
+
+    /// A set of up to 64 pieces.
+    static let bitmap: Int = 9
+    /// `[channel, subject, timestamp, size, [hash, …], signature]`.
+    static func manifest(pieces: Int) -> Int { rlpx(2 * listHead + hash + topicMessageID + 5 + 4 + pieces * hash + 67) }
+    /// `[id, index, hops, bytes]`.
+    static func piece(_ bytes: Int) -> Int { rlpx(2 * listHead + topicMessageID + 2 + bytes) }
+
     // MARK: discv4 (devp2p/discv4.md), with 28 bytes of IPv4 and UDP
 
     static let udp = 28

@@ -11,11 +11,14 @@ struct PropagationCommand: ParsableCommand {
               flooding   blocks to all peers
               eth        eth/68: blocks to the square root of the peers, hashes to others
               gossipsub  gossipsub v1.1 with its default parameters and without peer scores
-              mesh       blocks/1, Starling's own protocol
+              mesh       blocks/1, Starling's own protocol, and pieces/1 for large blocks
 
             The block format is independent of the policy: flooding, eth and gossipsub send whole blocks, and mesh \
             sends compact blocks (short IDs, prefilled transactions, repair symbols). With --form, all policies use \
             the same format.
+
+            mesh uses pieces/1 for compact blocks with at least 512 KiB of transactions, and for whole blocks of 256 \
+            KiB to 4 MiB. '--policies mesh --form whole --pull-share 0' models a topic with trusted publishers.
 
             Modelled: latency between world regions, jitter, bandwidth and queues at both ends, message order on a \
             connection, validation time, transactions missing from the pools, and the framed size of every message. \
@@ -117,6 +120,11 @@ struct PropagationCommand: ParsableCommand {
             valueName: "share"))
     var pullShare = 1.0
 
+    @Option(
+        name: .customLong("pieces-share"),
+        help: ArgumentHelp("Fraction of mesh nodes that have pieces/1.", valueName: "share"))
+    var piecesShare: Double = 1
+
     @Flag(help: "Run an ablation study of blocks/1, with gossipsub as the baseline.")
     var ablate = false
 
@@ -145,7 +153,7 @@ struct PropagationCommand: ParsableCommand {
         guard blockBytes / transactionBytes <= 65_535 else {
             throw ValidationError("--block-bytes / --transaction-bytes must be at most 65535")
         }
-        for (name, share) in [("pool", poolShare), ("fresh", freshShare), ("pull", pullShare)]
+        for (name, share) in [("pool", poolShare), ("fresh", freshShare), ("pull", pullShare), ("pieces", piecesShare)]
         where !(0...1).contains(share) {
             throw ValidationError("--\(name)-share must be 0 to 1")
         }
@@ -189,6 +197,7 @@ struct PropagationCommand: ParsableCommand {
         scenario.lazyShare = lazyShare
         scenario.slowStart = slowStart
         scenario.pullShare = pullShare
+        scenario.piecesShare = piecesShare
         return scenario
     }
 

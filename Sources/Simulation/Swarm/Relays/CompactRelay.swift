@@ -2,6 +2,7 @@ import DevP2P
 import Gossip
 import Primitives
 import SansIO
+import Topics
 
 /// Any policy with compact blocks instead of whole ones. The policy decides which peers get a block; the form is the
 /// same for all policies.
@@ -208,5 +209,35 @@ struct CompactRelay<Spread: Relay>: Relay where Spread.Message: SpreadMessage {
         let named = seat.load.transactionCount - prefilled.count
         let repair = demand.size(transactions: named, parts: named * seat.load.partsPerTransaction)
         return .block(message, prefilled: prefilled, repair: seat.scenario.sendsRepair ? repair : nil)
+    }
+}
+
+extension CompactRelay: PieceFallback where Spread == MeshRelay {
+    mutating func updateMesh(_ context: inout RelayContext<Message>, _ change: (inout TopicMesh) -> Void) {
+        call(&context) { $0.updateMesh(&$1, change) }
+    }
+
+    /// As `BlockPayload`.
+    func payload() -> ModelPayload? {
+        let load: BlockLoad = seat.load
+        let prefilled: Int = min(load.freshCount, limits.maxPrefilledBytes / max(1, load.transactionBytes))
+        let (all, named): (Int, Int) = (load.transactionCount, load.transactionCount - prefilled)
+        guard let raised = demand.forPieces(transactions: all, parts: all * load.partsPerTransaction) else {
+            return nil
+        }
+        let repair: RepairSize? = raised.size(transactions: named, parts: named * load.partsPerTransaction)
+        return PieceLayout(payloadBytes: WireSizes.compactBlock(load, prefilled: prefilled, repair: repair))
+            .map { ModelPayload(layout: $0, prefilledCount: prefilled, repair: repair) }
+    }
+
+    mutating func reconstruct(_ block: Int, from payload: ModelPayload, random: inout NodeRandom) -> Bool {
+        var form: Form = Form(
+            .block(block), from: Self.peer(0), prefilled: (0..<payload.prefilledCount).map { UInt16($0) },
+            repair: payload.repair, load: seat.load, luck: random.next())
+        form.match(seat.load.missing(block, at: seat.index))
+        guard form.isComplete else { return false }
+        _ = assembly.take(Self.hash(block))
+        states[block] = State(brought: [], lackCount: form.lackCount)
+        return true
     }
 }

@@ -68,10 +68,10 @@ struct MeshRelay: Relay {
         }
     }
 
-    private static func connection(_ place: Int) -> ConnectionID { ConnectionID(rawValue: UInt64(place)) }
-    private static func place(_ connection: ConnectionID) -> Int { Int(connection.rawValue) }
-    private static func id(_ block: Int) -> TopicMessageID { TopicMessageID(0, UInt64(block)) }
-    private static func block(_ id: TopicMessageID) -> Int {
+    static func connection(_ place: Int) -> ConnectionID { ConnectionID(rawValue: UInt64(place)) }
+    static func place(_ connection: ConnectionID) -> Int { Int(connection.rawValue) }
+    static func id(_ block: Int) -> TopicMessageID { TopicMessageID(0, UInt64(block)) }
+    static func block(_ id: TopicMessageID) -> Int {
         Int(id.withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(fromByteOffset: 8, as: UInt64.self)) })
     }
 
@@ -168,4 +168,15 @@ struct MeshRelay: Relay {
             }
         }
     }
+}
+
+extension MeshRelay: PieceFallback {
+    mutating func updateMesh(_ context: inout RelayContext<Message>, _ change: (inout TopicMesh) -> Void) {
+        change(&mesh)
+        carryOut(&context)
+    }
+
+    func payload() -> ModelPayload? { PieceLayout(payloadBytes: seat.load.blockBytes).map { ModelPayload(layout: $0) } }
+
+    mutating func reconstruct(_ block: Int, from payload: ModelPayload, random: inout NodeRandom) -> Bool { true }
 }
