@@ -18,7 +18,7 @@ import Topics
 @Suite("Large blocks over pieces/1, between whole nodes")
 struct PieceRelayTests {
     private static let blocks: Int = EthVersion.offered(withCells: true).count
-    private static let pieces: Int = blocks + 4
+    private static let pieces: Int = blocks + 5
 
     /// A line of four nodes. The first is the signer, and the last lacks `pieces/1`.
     private struct Line {

@@ -149,6 +149,6 @@ extension EthNode {
 
     /// The names of the capabilities that every chain has.
     public static var builtIn: [CapabilityName] {
-        (EthSessions.descriptors + BlockGossip.descriptors).map(\.name)
+        (EthSessions.descriptors + BlockGossip.descriptors + TxIDsCapability.descriptors).map(\.name)
     }
 }
