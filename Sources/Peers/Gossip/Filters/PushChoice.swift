@@ -28,7 +28,9 @@ struct PushChoice: Sendable {
         guard count < ids.count else { return Array(0..<count) }
         var ranked: [(rank: UInt64, index: Int)] = []
         ranked.reserveCapacity(ids.count)
-        for (index, id) in ids.enumerated() { ranked.append((hash.hash(localID, id.bytes, topic), index)) }
+        // One key per topic leaves a single block-aligned hash per peer.
+        let ranking: SipHash = SipHash(key: (hash.hash([0], localID, topic), hash.hash([1], localID, topic)))
+        for (index, id) in ids.enumerated() { ranked.append((id.withUnsafeBytes(ranking.hash(digest:)), index)) }
         ranked.sort { ($0.rank, $0.index) < ($1.rank, $1.index) }
         return ranked.prefix(count).map(\.index)
     }

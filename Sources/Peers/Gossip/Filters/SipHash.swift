@@ -30,12 +30,13 @@ struct SipHash: Sendable {
     }
 
     /// The hash of a hash's bytes.
-    func hash(_ value: Hash32) -> UInt64 {
+    func hash(_ value: Hash32) -> UInt64 { value.withUnsafeBytes(hash(digest:)) }
+
+    /// The hash of exactly 32 bytes.
+    func hash(digest bytes: UnsafeRawBufferPointer) -> UInt64 {
         var state = State(key)
-        value.withUnsafeBytes { bytes in
-            for offset in stride(from: 0, to: Hash32.byteCount, by: 8) {
-                state.absorb(UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)))
-            }
+        for offset in stride(from: 0, to: Hash32.byteCount, by: 8) {
+            state.absorb(UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)))
         }
         state.absorb(UInt64(Hash32.byteCount) << 56)
         return state.finish()
