@@ -46,25 +46,26 @@ package struct PieceManifest: Hashable, Sendable {
         _ hashes: [Hash32]
     ) -> Hash32 {
         var writer: RLPWriter = RLPWriter(prefix: Array("pieces/1 manifest".utf8))
-        writer.list { list in
-            list.write(channel.hash)
-            list.write(subject)
-            list.write(timestamp)
-            list.write(UInt64(layout.payloadBytes))
-            list.write(list: hashes)
-        }
+        writer.list { writeSignedFields(channel, subject, timestamp, layout, hashes, to: &$0) }
         return Keccak256.hash(writer.bytes)
+    }
+
+    private static func writeSignedFields(
+        _ channel: PieceChannel, _ subject: TopicMessageID, _ timestamp: UInt64, _ layout: PieceLayout,
+        _ hashes: [Hash32], to list: inout RLPWriter
+    ) {
+        list.write(channel.hash)
+        list.write(subject)
+        list.write(timestamp)
+        list.write(UInt64(layout.payloadBytes))
+        list.write(list: hashes)
     }
 }
 
 extension PieceManifest: RLPEncodable, RLPDecodable {
     package func encode(to writer: inout RLPWriter) {
         writer.list { list in
-            list.write(channel.hash)
-            list.write(subject)
-            list.write(timestamp)
-            list.write(UInt64(layout.payloadBytes))
-            list.write(list: hashes)
+            Self.writeSignedFields(channel, subject, timestamp, layout, hashes, to: &list)
             list.write(signature.bytes)
         }
     }
