@@ -5,7 +5,7 @@ import Synchronization
 /// Collects the reports of all connections, so that the home loop handles them in one task and performs the resulting
 /// effects in one pass. Each connection's `IngressGauge` bounds its share.
 final class ConnectionInbox: Sendable {
-    /// What has happened on a connection.
+    /// A change in a connection's state, or a batch of its events.
     enum Report: Sendable {
         case accepted(from: Endpoint)
         case opened(local: Endpoint?)

@@ -9,7 +9,7 @@ import SansIO
 /// message. For the others, every announcer is asked for an ordinary `eth` announcement, and `TransactionFetcher` takes over.
 /// No peer is waited for, so this type needs no timeouts.
 struct ShortIDExchange: Sendable {
-    /// What a peer's message means for transaction gossip.
+    /// The result of handling a peer's message.
     enum Outcome: Sendable {
         /// The peer has these transactions, which this node has too.
         case held([Hash32])

@@ -44,7 +44,7 @@ struct GossipPeers: Sendable {
         knowledge.removeColumn(states.remove(at: index).column)
     }
 
-    /// What the peer at an index knows of a transaction.
+    /// Returns whether the peer at an index has a transaction, was only sent its announcement, or neither.
     func knowledge(of hash: Hash32, at index: Int) -> PeerKnowledge.State { knowledge[hash, states[index].column] }
 
     /// Records that the peer at an index knows a transaction. Returns false if that was recorded already.

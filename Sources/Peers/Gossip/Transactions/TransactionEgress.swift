@@ -348,7 +348,7 @@ struct TransactionEgress: Sendable {
     /// Takes hashes from a peer's queue up to the size of a packet.
     ///
     /// - Returns: the hashes, and whether all of them are new transactions. Rebroadcasts and passes over the pool never use
-    ///   short IDs, so they also repair a collision of IDs.
+    ///   short IDs, so a rebroadcast also repairs a collision of IDs.
     private func nextAnnouncements(
         _ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool
     ) -> (hashes: [Hash32], areNew: Bool) {

@@ -16,7 +16,7 @@ protocol PieceFallback: Relay {
     mutating func reconstruct(_ block: Int, from payload: ModelPayload, random: inout NodeRandom) -> Bool
 }
 
-/// What the model knows of a payload.
+/// The model's state for one payload.
 struct ModelPayload: Sendable {
     let layout: PieceLayout
     /// For a compact block: the number of prefilled transactions, and the repair symbols.
