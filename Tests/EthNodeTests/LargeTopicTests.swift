@@ -31,7 +31,7 @@ private struct Snapshots: Capability {
     }
 }
 
-@Suite("Large topic messages over pieces/1, between whole nodes")
+@Suite("Large topic messages over st.piece/1, between whole nodes")
 struct LargeTopicTests {
     enum LastNode: CaseIterable {
         case current, old, trustsAnotherPublisher

@@ -15,12 +15,12 @@ import Storage
 import Testing
 import Topics
 
-@Suite("Large blocks over pieces/1, between whole nodes")
+@Suite("Large blocks over st.piece/1, between whole nodes")
 struct PieceRelayTests {
     private static let blocks: Int = EthVersion.offered(withCells: true).count
     private static let pieces: Int = blocks + 5
 
-    /// A line of four nodes. The first is the signer, and the last lacks `pieces/1`.
+    /// A line of four nodes. The first is the signer, and the last lacks `st.piece/1`.
     private struct Line {
         var wire: HandWire
         let keys: [PrivateKey]

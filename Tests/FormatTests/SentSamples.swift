@@ -147,7 +147,7 @@ enum SentSamples {
             ("Salt", .salt(salt)), ("NewIDs", .newIDs(first: 300, ack: 7, Samples.hashes.map(salt.id))),
             ("Expand", .expand(ack: 9, positions: [0, 8])),
         ]
-        return samples("txids/1", messages)
+        return samples("st.txids/1", messages)
     }
 
     private static func pieces() -> [(String, [UInt8])] {
@@ -163,7 +163,7 @@ enum SentSamples {
             ("Manifest", .manifest(manifest)), ("Piece", .piece(manifest.id, index: 1, hops: 2, [1, 2, 3])),
             ("Have", .have(manifest.id, PieceSet(first: 2))), ("Want", .want(manifest.id, PieceSet(index: 1))),
         ]
-        return samples("pieces/1", messages)
+        return samples("st.piece/1", messages)
     }
 
     private static func blocks() -> [(String, [UInt8])] {

@@ -94,11 +94,11 @@ public func fuzzTopics(_ bytes: [UInt8]) throws(BrokenProperty) {
     }
 }
 
-/// The messages of txids/1.
+/// The messages of st.txids/1.
 public func fuzzTxIDs(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...TxIDsMessage.reservedIDs {
-            let name = "txids/1 message \(id)"
+            let name = "st.txids/1 message \(id)"
             // A position of one byte becomes eight, in an array that may have as much spare capacity again.
             let message = try HeldMemory.bounded(name, wireBytes: payload.count, factor: 16) {
                 try? TxIDsMessage(id: id, payload: payload[...])

@@ -5,11 +5,11 @@ import RLP
 import SansIO
 import Topics
 
-/// The messages of pieces/1, and a capability that three peers drive with the same bytes as a program.
+/// The messages of st.piece/1, and a capability that three peers drive with the same bytes as a program.
 public func fuzzPieces(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...PiecesMessage.reservedIDs {
-            let name: String = "pieces/1 message \(id)"
+            let name: String = "st.piece/1 message \(id)"
             let message: PiecesMessage? = try HeldMemory.bounded(name, wireBytes: payload.count, factor: 2) {
                 try? PiecesMessage(id: id, payload: payload[...])
             }

@@ -35,9 +35,9 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("eth", "messages of eth/68 and eth/69", maxBytes: 16_384, seeds: Seeds.eth, run: fuzzEth),
         FuzzTarget("topics", "messages of topics/1", maxBytes: 4096, seeds: Seeds.topics, run: fuzzTopics),
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),
-        FuzzTarget("txids", "messages of txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
+        FuzzTarget("txids", "messages of st.txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
         FuzzTarget(
-            "pieces", "messages and transfers of pieces/1", maxBytes: 4096, seeds: Seeds.pieces, run: fuzzPieces),
+            "pieces", "messages and transfers of st.piece/1", maxBytes: 4096, seeds: Seeds.pieces, run: fuzzPieces),
         FuzzTarget(
             "transaction", "transactions of all types", maxBytes: 4096, seeds: Seeds.transaction, run: fuzzTransaction),
         FuzzTarget("block", "headers, blocks, receipts", maxBytes: 8192, seeds: Seeds.block, run: fuzzBlock),

@@ -15,7 +15,7 @@ import Trie
 /// What a peer says on an open connection: messages of `eth`, `topics` and `blocks`, honest ones, damaged ones and nonsense.
 struct HostileEthPeer {
     /// The capabilities of the node by their index in its list: first the versions of `eth`, then these. Between them are the
-    /// consensus, which has no messages, `gossip/1` and `txids/1`.
+    /// consensus, which has no messages, `gossip/1` and `st.txids/1`.
     static let blocks = EthVersion.offered(withCells: true).count
     static let topics = blocks + 4
 

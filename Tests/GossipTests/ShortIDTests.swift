@@ -7,7 +7,7 @@ import Testing
 
 @testable import Gossip
 
-@Suite("txids/1") struct ShortIDTests {
+@Suite("st.txids/1") struct ShortIDTests {
     let wallet = Wallet(1)
     let peers = (1...9).map { number -> Peer in
         var peer = makePeer(UInt64(number))

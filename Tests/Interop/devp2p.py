@@ -1,4 +1,4 @@
-"""A light peer that dials a node and speaks eth/69 and snap/1 (devp2p: rlpx.md, eth.md, snap.md), and optionally txids/1.
+"""A light peer that dials a node and speaks eth/69 and snap/1 (devp2p: rlpx.md, eth.md, snap.md), and optionally st.txids/1.
 
 It doesn't check the MACs of what it receives: that would cost it as much time as the node has for an answer.
 """
@@ -64,7 +64,7 @@ class Peer:
         self.received_bytes = 0
         self.exchange_keys(key, bytes.fromhex(url.username))
         self.is_compressed = False
-        capabilities = [[b"eth", 69], [b"snap", 1]] + [[b"txids", 1]] * has_txids
+        capabilities = [[b"eth", 69], [b"snap", 1]] + [[b"st.txids", 1]] * has_txids
         self.send(HELLO, encode([5, b"measuring peer", capabilities, 0, public(key)]))
         self.expect(HELLO)
         self.is_compressed = True

@@ -67,7 +67,7 @@ def script(transactions: list[bytes], rate: int, seed: int) -> list[Message]:
 
 
 def with_short_ids(messages: list[Message], ids: dict[bytes, bytes]) -> list[Message]:
-    """Replaces the announcements by those of txids/1. A run is shorter than the window, so nothing is acknowledged."""
+    """Replaces the announcements by those of st.txids/1. A run is shorter than the window, so nothing is acknowledged."""
     positions: dict[int, int] = defaultdict(int)
 
     def shortened(message: Message) -> Message:

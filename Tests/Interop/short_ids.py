@@ -1,4 +1,4 @@
-"""The short IDs of txids/1 (docs/specs/txids-1.md), written from the specification."""
+"""The short IDs of st.txids/1 (docs/specs/txids-1.md), written from the specification."""
 
 import struct
 

@@ -189,7 +189,7 @@ class Comparison:
                     sent.add(title, result.sent_bytes)
             progress(f"gossip at {rate} TPS measured")
             yield from (cost, delay, sent)
-        # Only Starling has txids/1.
+        # Only Starling has st.txids/1.
         sent = Figure("gossip", "bytes sent per transaction at 200 TPS, with txids", most=1500, is_bytes=True)
         for number in self.rounds[1:]:
             sent.add(OURS, self.gossip_turn(OURS, 200, number, has_txids=True).sent_bytes)

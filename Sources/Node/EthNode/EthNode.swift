@@ -13,7 +13,7 @@ import Storage
 import Sync
 import Topics
 
-/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `txids`, and the consensus engine.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `st.txids`, and the consensus engine.
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
@@ -29,7 +29,7 @@ public struct EthNode: CapabilityHosting {
     var chain: ChainQueue
     var intake = BlockIntake()
     var relay: BlockRelay
-    /// Nil if the consensus doesn't use `pieces/1`.
+    /// Nil if the consensus doesn't use `st.piece/1`.
     var pieces: PieceRelay?
     var transactions: Transactions
     var downloads: Downloads
@@ -79,7 +79,7 @@ public struct EthNode: CapabilityHosting {
     // MARK: As a host
 
     /// All versions of `eth`, then `blocks`, then the versions of `snap` and of the consensus, if there are any; then
-    /// `gossip` and `txids`.
+    /// `gossip` and `st.txids`.
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }

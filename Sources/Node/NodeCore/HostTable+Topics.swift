@@ -4,7 +4,7 @@ import Primitives
 import SansIO
 import Topics
 
-// Routes requests and events between the registered hosts, `topics/1` and `pieces/1`.
+// Routes requests and events between the registered hosts, `topics/1` and `st.piece/1`.
 extension HostTable {
     /// Performs a host's request for a topic.
     ///
@@ -55,7 +55,7 @@ extension HostTable {
         roster.append(pending)
     }
 
-    /// Passes an event of `pieces/1` to the owner of its channel.
+    /// Passes an event of `st.piece/1` to the owner of its channel.
     mutating func deliver(_ event: PieceEvent, _ node: inout HostContext<any Sendable>) {
         switch event.owner {
         case .topic(let topic): withTopics(&node) { $0.handle(event, on: topic, &$1) }

@@ -4,9 +4,9 @@ import Topics
 
 /// The hosts of a node's capabilities.
 struct HostTable: HostGroup {
-    /// The hosts in the order of registration, which are all but `topics` and `pieces`.
+    /// The hosts in the order of registration, which are all but `topics` and `st.piece`.
     private(set) var registered: [any CapabilityHosting] = []
-    /// Every node has `topics` and `pieces`. They are the last capabilities.
+    /// Every node has `topics` and `st.piece`. They are the last capabilities.
     var topics = CapabilityHost(TopicsCapability())
     var pieces: CapabilityHost<PiecesCapability> = CapabilityHost(PiecesCapability())
     private(set) var members: [HostMember<HostTable>] = [

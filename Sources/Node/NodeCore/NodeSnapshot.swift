@@ -18,7 +18,7 @@ public struct NodeSnapshot: Sendable {
     public package(set) var status: NodeStatus
     /// The connected peers, sorted by connection ID.
     public package(set) var peers: [PeerStatus] = []
-    /// One entry for each version of each capability, in the order of registration, `topics` and `pieces` last.
+    /// One entry for each version of each capability, in the order of registration, `topics` and `st.piece` last.
     public package(set) var capabilities: [CapabilityStatus] = []
     /// The custom metrics that capabilities report.
     public package(set) var metrics: [NamedMetric] = []

@@ -68,7 +68,7 @@ public struct CapabilityStatus: Sendable, Hashable {
 
 // The state of a running node, for other rooms. `snapshot` has all of it.
 extension NodeCore {
-    /// The capabilities in the order of registration, `topics` and `pieces` last.
+    /// The capabilities in the order of registration, `topics` and `st.piece` last.
     public var capabilityStatuses: [CapabilityStatus] {
         hosts.all.flatMap { host in
             zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, counted in

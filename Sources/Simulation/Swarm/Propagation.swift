@@ -9,7 +9,7 @@ public enum RelayPolicy: String, CaseIterable, Sendable {
     case eth
     /// gossipsub v1.1 with its defaults; messages are whole blocks.
     case gossipsub
-    /// `blocks/1`: `TopicMesh` with compact blocks. Large blocks also use `pieces/1`.
+    /// `blocks/1`: `TopicMesh` with compact blocks. Large blocks also use `st.piece/1`.
     case mesh
 
     /// The default form of blocks under this policy.

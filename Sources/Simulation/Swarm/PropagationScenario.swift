@@ -63,7 +63,7 @@ public struct PropagationScenario: Sendable {
     var gossipSub = GossipSubParameters()
     /// The share of the nodes of `blocks/1` that pull. The others relay by the mesh alone, as earlier releases do.
     package var pullShare = 1.0
-    /// The fraction of the mesh nodes that have `pieces/1`.
+    /// The fraction of the mesh nodes that have `st.piece/1`.
     package var piecesShare: Double = 1
     /// Whether the producer of `blocks/1` sends its block to all peers.
     var publishesToAll = true
@@ -75,7 +75,7 @@ public struct PropagationScenario: Sendable {
     /// Whether a node of `blocks/1` pulls.
     func pulls(_ node: Int) -> Bool { Double(mix(seed ^ mix(~UInt64(node))) >> 32) < pullShare * 0x1p32 }
 
-    /// Whether a mesh node has `pieces/1`.
+    /// Whether a mesh node has `st.piece/1`.
     func hasPieces(_ node: Int) -> Bool { Double(mix(~seed ^ mix(UInt64(node))) >> 32) < piecesShare * 0x1p32 }
 
     /// Whether mesh nodes send payloads of this size in pieces: compact blocks as a chain does, whole ones as a topic.

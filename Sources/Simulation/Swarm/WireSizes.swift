@@ -61,7 +61,7 @@ enum WireSizes {
         return BlockLoad.headerBytes + 9 + listHead + ids + listHead + given + 4 + sums
     }
 
-    // MARK: pieces/1 (`PiecesMessage`)
+    // MARK: st.piece/1 (`PiecesMessage`)
 
     /// A set of up to 64 pieces.
     static let bitmap: Int = 9

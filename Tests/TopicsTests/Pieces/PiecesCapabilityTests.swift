@@ -6,7 +6,7 @@ import Testing
 
 @testable import Topics
 
-@Suite("pieces/1")
+@Suite("st.piece/1")
 struct PiecesCapabilityTests {
     @Test func aPieceIsForwardedBeforeThePayloadIsComplete() throws {
         var host = try PiecesHost()

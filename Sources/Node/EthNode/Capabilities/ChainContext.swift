@@ -144,7 +144,7 @@ struct ChainContext: Sendable {
         hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.send(message, to: receivers, &$1) }
     }
 
-    /// Sends `txids/1` messages.
+    /// Sends `st.txids/1` messages.
     mutating func send(_ messages: [(message: TxIDsMessage, peer: Peer)]) {
         guard !messages.isEmpty else { return }
         hosts.with(ChainHosts.Event.txids, { $1(&$0.txids) }, &kernel) { _, node in

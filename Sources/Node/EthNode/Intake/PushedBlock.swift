@@ -13,7 +13,7 @@ struct BlockSource: Sendable {
         case eth
         /// A block of `blocks/1`: `BlockGossip` knows which peer sent which part.
         case gossip
-        /// A payload of `pieces/1`, with the transactions that the pool lacked. The peer forwarded the last piece
+        /// A payload of `st.piece/1`, with the transactions that the pool lacked. The peer forwarded the last piece
         /// without seeing the block, so it is never at fault, and may not have the block.
         case pieces(lack: RepairSize?)
     }

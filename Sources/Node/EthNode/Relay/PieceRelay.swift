@@ -8,7 +8,7 @@ import SansIO
 import Storage
 import Topics
 
-/// Publishes and receives large blocks over `pieces/1`, for a consensus engine that is a `ManifestSigner`.
+/// Publishes and receives large blocks over `st.piece/1`, for a consensus engine that is a `ManifestSigner`.
 struct PieceRelay: Sendable {
     private let channel: PieceChannel
     private let key: PrivateKey?

@@ -4,7 +4,7 @@ package import Primitives
 import SansIO
 package import Topics
 
-// Blocks that travel over `pieces/1`. Such a block changes no state here until its header and body are validated.
+// Blocks that travel over `st.piece/1`. Such a block changes no state here until its header and body are validated.
 extension BlockGossip {
     /// Calls the mesh, to make it wait for a block's pieces or to end that wait.
     package mutating func updateMesh(_ node: inout CapabilityContext<Self>, _ change: (inout TopicMesh) -> Void) {

@@ -3,7 +3,7 @@ package import DevP2P
 import Primitives
 import RLP
 
-/// A block as a payload of `pieces/1`: the proposer's compact block, which all nodes forward unchanged.
+/// A block as a payload of `st.piece/1`: the proposer's compact block, which all nodes forward unchanged.
 ///
 /// No peer can supply missing transactions before it has validated the block, so the compact block carries enough
 /// repair symbols for receivers to reconstruct it from their pools alone.

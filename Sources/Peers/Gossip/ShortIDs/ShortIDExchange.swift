@@ -3,7 +3,7 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Announces transactions by short IDs to peers that share `txids/1`, and resolves their IDs (docs/specs/txids-1.md).
+/// Announces transactions by short IDs to peers that share `st.txids/1`, and resolves their IDs (docs/specs/txids-1.md).
 ///
 /// Most transactions arrive in full within `arrivalWait` of their first announcement, so their IDs need no further
 /// message. For the others, every announcer is asked for an ordinary `eth` announcement, and `TransactionFetcher` takes over.

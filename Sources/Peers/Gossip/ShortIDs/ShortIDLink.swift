@@ -3,7 +3,7 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// The state of `txids/1` on one connection: the positions and acknowledgements in both directions.
+/// The state of `st.txids/1` on one connection: the positions and acknowledgements in both directions.
 struct ShortIDLink: Sendable {
     /// An ID from the peer whose transaction hadn't arrived.
     struct Unresolved: Sendable {

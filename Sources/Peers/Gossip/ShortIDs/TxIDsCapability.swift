@@ -1,6 +1,6 @@
 package import DevP2P
 
-/// The capability `txids/1`, which announces transactions by short IDs (docs/specs/txids-1.md).
+/// The capability `st.txids/1`, which announces transactions by short IDs (docs/specs/txids-1.md).
 ///
 /// It only carries the messages. `TransactionGossip` handles them, together with those of `eth`.
 package struct TxIDsCapability: Capability {
@@ -12,7 +12,7 @@ package struct TxIDsCapability: Capability {
         package let peer: Peer
     }
 
-    package static let name: CapabilityName = CapabilityName("txids", version: 1)
+    package static let name: CapabilityName = CapabilityName("st.txids", version: 1)
     package static let limits: IngressLimits = IngressLimits(
         maxMessageBytes: 40 << 10, maxBufferedBytes: 256 << 10, maxBufferedMessages: 256)
 

@@ -16,7 +16,7 @@ package struct ShortIDSalt: Hashable, Sendable {
     package func id(of hash: Hash32) -> UInt64 { SipHash(key: (key0, key1)).hash(hash) & 0xffff_ffff_ffff }
 }
 
-/// The messages of `txids/1` (docs/specs/txids-1.md).
+/// The messages of `st.txids/1` (docs/specs/txids-1.md).
 ///
 /// The IDs that one side announces are numbered from zero. `ack` is the position of the first ID from the other side that
 /// the sender may still ask to expand.

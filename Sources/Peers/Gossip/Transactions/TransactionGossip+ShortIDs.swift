@@ -2,14 +2,14 @@ package import DevP2P
 import Primitives
 package import SansIO
 
-// Announcements by short IDs (txids/1).
+// Announcements by short IDs (st.txids/1).
 extension TransactionGossip {
-    /// Removes and returns the `txids/1` messages to send.
+    /// Removes and returns the `st.txids/1` messages to send.
     package mutating func takeShortIDMessages() -> [(message: TxIDsMessage, peer: Peer)] {
         peers.shortIDs.outbox.drain()
     }
 
-    /// Handles a `txids/1` message. It is ignored unless the peer has an `eth` session.
+    /// Handles a `st.txids/1` message. It is ignored unless the peer has an `eth` session.
     package mutating func received(_ message: TxIDsMessage, from peer: Peer, pool: TransactionPool, now: Instant) {
         guard let index = peers.index(of: peer) else { return }
         let outcome: ShortIDExchange.Outcome = peers.shortIDs.received(message, from: peer, now: now) {

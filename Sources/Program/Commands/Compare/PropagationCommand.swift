@@ -11,13 +11,13 @@ struct PropagationCommand: ParsableCommand {
               flooding   blocks to all peers
               eth        eth/68: blocks to the square root of the peers, hashes to others
               gossipsub  gossipsub v1.1 with its default parameters and without peer scores
-              mesh       blocks/1, Starling's own protocol, and pieces/1 for large blocks
+              mesh       blocks/1, Starling's own protocol, and st.piece/1 for large blocks
 
             The block format is independent of the policy: flooding, eth and gossipsub send whole blocks, and mesh \
             sends compact blocks (short IDs, prefilled transactions, repair symbols). With --form, all policies use \
             the same format.
 
-            mesh uses pieces/1 for compact blocks with at least 512 KiB of transactions, and for whole blocks of 256 \
+            mesh uses st.piece/1 for compact blocks with at least 512 KiB of transactions, and for whole blocks of 256 \
             KiB to 4 MiB. '--policies mesh --form whole --pull-share 0' models a topic with trusted publishers.
 
             Modelled: latency between world regions, jitter, bandwidth and queues at both ends, message order on a \
@@ -122,7 +122,7 @@ struct PropagationCommand: ParsableCommand {
 
     @Option(
         name: .customLong("pieces-share"),
-        help: ArgumentHelp("Fraction of mesh nodes that have pieces/1.", valueName: "share"))
+        help: ArgumentHelp("Fraction of mesh nodes that have st.piece/1.", valueName: "share"))
     var piecesShare: Double = 1
 
     @Flag(help: "Run an ablation study of blocks/1, with gossipsub as the baseline.")

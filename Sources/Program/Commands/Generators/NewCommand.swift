@@ -39,7 +39,7 @@ struct NewCommand: ParsableCommand {
             throw ValidationError("\(name): use 2 to 8 lower-case letters and digits, beginning with a letter")
         }
         guard !StarlingProgram.pluginNames.contains(name),
-            !["eth", "snap", "blocks", "topics", "pieces", "txids"].contains(name)
+            !["eth", "snap", "blocks", "topics"].contains(name)
         else {
             throw ValidationError("\(name) is already built in; choose another name")
         }

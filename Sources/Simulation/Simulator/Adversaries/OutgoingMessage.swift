@@ -29,12 +29,20 @@ public struct OutgoingMessage: Sendable {
         capability == TopicsCapability.name ? TopicsMessageID(rawValue: message.id) : nil
     }
 
+    private var piecesKind: PiecesMessage.Kind? {
+        capability == PiecesCapability.name ? PiecesMessage.Kind(rawValue: message.id) : nil
+    }
+
     /// Whether it delivers content that others wait for.
-    var isContent: Bool { ethID?.isContent ?? blocksID?.isContent ?? topicsID.map { $0 == .publish } ?? false }
+    var isContent: Bool {
+        if let piecesKind { return piecesKind == .piece }
+        return ethID?.isContent ?? blocksID?.isContent ?? topicsID.map { $0 == .publish } ?? false
+    }
 
     /// Whether it only announces something.
     var isAnnouncement: Bool {
         if capability == TxIDsCapability.name { return message.id == TxIDsMessage.newIDsID }
+        if let piecesKind { return piecesKind == .manifest || piecesKind == .have }
         return ethID?.isAnnouncement ?? blocksID.map { $0 == .newBlockHashes } ?? topicsID.map { $0 == .have } ?? false
     }
 

@@ -4,7 +4,7 @@ import Primitives
 import SansIO
 import Topics
 
-/// A relay policy that `pieces/1` accelerates, and that remains its fallback.
+/// A relay policy that `st.piece/1` accelerates, and that remains its fallback.
 protocol PieceFallback: Relay {
     /// The policy's mesh, for `expect` and `stopExpecting`.
     mutating func updateMesh(_ context: inout RelayContext<Message>, _ change: (inout TopicMesh) -> Void)
@@ -26,7 +26,7 @@ struct ModelPayload: Sendable {
 
 /// The real `PieceExchange` beside a mesh. With compact blocks it models a chain, and with whole blocks a topic.
 struct PieceRelay<Fallback: PieceFallback>: Relay {
-    /// The messages of `pieces/1` (`PiecesMessage`), with numbers in place of payloads.
+    /// The messages of `st.piece/1` (`PiecesMessage`), with numbers in place of payloads.
     enum Message: RelayMessage {
         case fallback(Fallback.Message)
         case subscribe(PieceSet)

@@ -23,10 +23,10 @@ public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible {
         precondition(!bytes.isEmpty && bytes.count <= Self.maxBytes, "a topic's name has 1 to 64 bytes")
     }
 
-    /// Creates a topic whose trusted publishers send large messages over `pieces/1` (docs/specs/pieces-1.md).
+    /// Creates a topic whose trusted publishers send large messages over `st.piece/1` (docs/specs/pieces-1.md).
     ///
     /// Their messages of 256 KiB or more are forwarded piece by piece, and may have up to 4 MiB. Subscribers that lack
-    /// `pieces/1`, or don't list the publisher, receive only messages of up to 1 MiB. The publishers of the value passed
+    /// `st.piece/1`, or don't list the publisher, receive only messages of up to 1 MiB. The publishers of the value passed
     /// to `subscribe` apply. Each of them can make this node relay 4 MiB per second without validation.
     public init(_ name: String, publishers: Set<NodeID>) {
         self.init(name)

@@ -1,7 +1,7 @@
 import DevP2P
 import SansIO
 
-/// The messages that are being exchanged over `pieces/1`, so that the mesh neither requests nor pushes them in full.
+/// The messages that are being exchanged over `st.piece/1`, so that the mesh neither requests nor pushes them in full.
 struct ExpectedMessages: Sendable {
     struct Entry: Sendable {
         let id: TopicMessageID

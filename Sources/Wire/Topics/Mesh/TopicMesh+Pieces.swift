@@ -1,7 +1,7 @@
 package import DevP2P
 package import SansIO
 
-// The mesh as the fallback for messages that travel over `pieces/1`.
+// The mesh as the fallback for messages that travel over `st.piece/1`.
 extension TopicMesh {
     /// Records that a message is being exchanged in pieces with these peers. It isn't requested for the duration of
     /// `patience`, and these peers get an announcement instead of the full message.

@@ -2,7 +2,7 @@ package import DevP2P
 import EthCrypto
 package import Primitives
 
-/// Identifies a stream of payloads in `pieces/1`: the blocks of one chain, or the messages of one topic.
+/// Identifies a stream of payloads in `st.piece/1`: the blocks of one chain, or the messages of one topic.
 package struct PieceChannel: Hashable, Sendable {
     /// The maximum number of channels that a peer may subscribe to.
     package static let maxCount: Int = 128

@@ -1,7 +1,7 @@
 package import DevP2P
 package import SansIO
 
-/// The routing logic of `pieces/1`: subscriptions, round-trip times, and one `PieceTransfer` per payload.
+/// The routing logic of `st.piece/1`: subscriptions, round-trip times, and one `PieceTransfer` per payload.
 ///
 /// It handles only IDs and indices, so the propagation model runs the same code as a node. Its owner authenticates
 /// manifests and pieces, stores their content, bounds the number of transfers, and performs the actions.

@@ -2,7 +2,7 @@ package import DevP2P
 package import Primitives
 import SansIO
 
-/// `pieces/1`: forwards large payloads piece by piece, before they have arrived in full (docs/specs/pieces-1.md).
+/// `st.piece/1`: forwards large payloads piece by piece, before they have arrived in full (docs/specs/pieces-1.md).
 ///
 /// A piece is forwarded as soon as it matches a manifest signed by one of its channel's trusted publishers. The
 /// capability doesn't interpret payloads: it emits each complete one for the owner of the channel.
@@ -22,7 +22,7 @@ package struct PiecesCapability: Capability {
         var pings: TokenBucket
     }
 
-    package static let name: CapabilityName = CapabilityName("pieces", version: 1)
+    package static let name: CapabilityName = CapabilityName("st.piece", version: 1)
     package static let limits: IngressLimits = IngressLimits(
         maxMessageBytes: PieceLayout.maxPieceBytes + 1_024, maxBufferedBytes: 4 << 20, maxBufferedMessages: 256)
 
@@ -45,7 +45,7 @@ package struct PiecesCapability: Capability {
     package var namedMetrics: [NamedMetric] {
         guard seen.count > 0 || refusedCount > 0 else { return [] }
         return [
-            .counter("pieces_completed_total", "Payloads received in full over pieces/1.", completedCount),
+            .counter("pieces_completed_total", "Payloads received in full over st.piece/1.", completedCount),
             .counter("pieces_failed_total", "Payloads dropped before all of their pieces had arrived.", failedCount),
             .counter(
                 "pieces_refused_total", "Manifests ignored because of their signer, timestamp or a rate limit.",

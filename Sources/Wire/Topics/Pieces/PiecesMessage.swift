@@ -2,7 +2,7 @@ package import DevP2P
 import Primitives
 package import RLP
 
-/// The messages of `pieces/1` (docs/specs/pieces-1.md).
+/// The messages of `st.piece/1` (docs/specs/pieces-1.md).
 package enum PiecesMessage: CapabilityMessage, Hashable {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case subscribe, unsubscribe, ping, pong, manifest, piece, have, want

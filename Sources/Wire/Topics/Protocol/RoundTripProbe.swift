@@ -1,6 +1,6 @@
 package import SansIO
 
-/// Schedules and times the round-trip probes to one peer: an empty GetBlocks in `blocks/1`, or a Ping in `pieces/1`.
+/// Schedules and times the round-trip probes to one peer: an empty GetBlocks in `blocks/1`, or a Ping in `st.piece/1`.
 package struct RoundTripProbe: Sendable {
     private var pending: (id: UInt64, sentAt: Instant)?
     private var next: Instant?

@@ -3,7 +3,7 @@ package import EthCrypto
 import Primitives
 import SansIO
 
-// Messages of topics with trusted publishers, which also travel over `pieces/1`.
+// Messages of topics with trusted publishers, which also travel over `st.piece/1`.
 extension TopicsCapability {
     /// Smaller messages gain too little from pieces.
     package static let minPiecesBytes: Int = 256 << 10
