@@ -1,6 +1,8 @@
+import Dispatch
 import EthCrypto
 import Primitives
 import SansIO
+import Synchronization
 import Testing
 import Trie
 
@@ -54,6 +56,30 @@ struct PathSourceTests {
             #expect(stack.finish(receive) == root)
             #expect(table.nodes == expected)
         }
+    }
+
+    @Test("large levels are hashed in parallel, at any depth", arguments: [0, 7, 8, 20])
+    func parallelHashing(sharedBytes: Int) throws {
+        var random = NodeRandom(seed: 1)
+        let keys = (0..<2_000).map { _ in [UInt8](repeating: 0xa5, count: sharedBytes) + random.bytes(32 - sharedBytes)
+        }
+        var (trie, stack) = (MerkleTrie(root: MerkleTrie().rootHashOfCopy, paths: Table()), StackTrie())
+        var expected: [[UInt8]: [UInt8]?] = [:]
+        let receive: StackTrie.NodeReceiver = { if !$0.isLeaf { expected[$0.path] = $0.encoding } }
+        for key in keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            try trie.set(key, to: key)
+            try stack.append(key, key, receive)
+        }
+        let loops = Atomic(0)
+        let threads = ParallelLoop { count, body in
+            loops.add(1, ordering: .relaxed)
+            DispatchQueue.concurrentPerform(iterations: count, execute: body)
+        }
+        let (root, changes) = ParallelLoop.current.withValue(threads) { (trie.rootHash(), trie.changes()) }
+        #expect(root == stack.finish(receive))
+        #expect(Dictionary(uniqueKeysWithValues: changes.map { ($0.path, $0.new) }) == expected)
+        let count = loops.load(ordering: .relaxed)
+        #expect(count > 0)
     }
 
     @Test func nodesAreFoundByTheirPaths() throws {

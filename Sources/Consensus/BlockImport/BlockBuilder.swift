@@ -90,7 +90,6 @@ public struct BlockBuilder: Sendable {
         }
         if header.blobGasUsed != nil { header.blobGasUsed = content.outcome.blobGasUsed }
         header.logsBloom = content.outcome.bloom
-        header.receiptsRoot = content.outcome.receiptsRoot
         header.transactionsRoot = OrderedTrie.root(of: content.transactions.map(\.encoded))
         let execution: BlockExecution
         do throws(ExecutionError) {
@@ -104,6 +103,7 @@ public struct BlockBuilder: Sendable {
         header.gasUsed = content.outcome.gasUsed
         header.requestsHash = content.outcome.requests.map(ExecutionRequests.hash)
         header.blockAccessListHash = content.outcome.accessList.map { Keccak256.hash($0) }
+        header.receiptsRoot = execution.receiptsRoot
         header.stateRoot = execution.state.root
         let body = BlockBody(transactions: content.transactions, withdrawals: withdrawals)
         return BuiltBlock(

@@ -191,16 +191,18 @@ public struct ChainImporter: Sendable {
     ) throws(ImportError.Reason) -> BlockExecution {
         let execution: BlockExecution
         do throws(ExecutionError) {
-            let transactions: [RecoveredTransaction] = try known.recovered(
-                block.transactions, at: config.fork(number: block.number, time: block.header.timestamp))
+            let fork: Fork = config.fork(number: block.number, time: block.header.timestamp)
+            let transactions: SenderRecovery = SenderRecovery(block.transactions, at: fork, known: known.senders)
+            defer { transactions.cancel() }
             let withdrawals: [Withdrawal] = block.body.withdrawals ?? []
             let prefetch: Prefetch? = StatePrefetch(state, executor, context, config)
                 .start(transactions, withdrawals, in: chain.store)
             defer { prefetch?.cancel() }
             let outcome = try executor.execute(
-                transactions, withdrawals: withdrawals, on: &state, in: context, config: config)
+                count: transactions.count, withdrawals: withdrawals, on: &state, in: context, config: config,
+                transactionAt: transactions.transaction(at:))
             execution = try BlockExecution(
-                block.header, context: context, outcome: outcome, senders: transactions.map(\.sender), state: &state)
+                block.header, context: context, outcome: outcome, senders: try transactions.allSenders(), state: &state)
         } catch {
             throw .execution(error)
         }

@@ -1,6 +1,4 @@
-import Chain
 public import ConsensusPort
-import Execution
 public import Primitives
 
 /// Results of earlier work on blocks, so that the import doesn't repeat it. The importer trusts them.
@@ -29,32 +27,4 @@ public struct ImportKnowledge: Sendable {
         known.hasCheckedBodies = true
         return known
     }()
-
-    /// Returns the transactions with their senders. Unknown senders are recovered in parallel.
-    ///
-    /// - Throws: `inTransaction` for the first invalid signature.
-    func recovered(_ transactions: [Transaction], at fork: Fork) throws(ExecutionError) -> [RecoveredTransaction] {
-        var all: [RecoveredTransaction] = []
-        all.reserveCapacity(transactions.count)
-        var unknown: [Int] = []
-        for transaction in transactions {
-            let sender: Address? = senders[transaction.hash]
-            if sender == nil { unknown.append(all.count) }
-            all.append(RecoveredTransaction(transaction, sender: sender ?? Address()))
-        }
-        let results: [Result<Address, ExecutionError>] = ParallelLoop.current.get()
-            .map(count: unknown.count, chunkSize: 16) { [unknown] position in
-                Result { () throws(ExecutionError) in
-                    try RecoveredTransaction(recovering: transactions[unknown[position]], at: fork).sender
-                }
-            }
-        for (index, result) in zip(unknown, results) {
-            do throws(ExecutionError) {
-                all[index].sender = try result.get()
-            } catch {
-                throw .inTransaction(index: index, error)
-            }
-        }
-        return all
-    }
 }

@@ -103,16 +103,18 @@ struct ImportRun {
         }
         let current = try currentHead(for: head.header)
         guard current.hash != hash else { return }
-        let body: BlockBody? = try reading { () throws(StorageError) in try chain.body(hash) }
-        try commit(head, body, over: current, WriteBatch(), try pendingDiff(of: head), durable: false)
+        let pending: PendingDiff? = try pendingDiff(of: head)
+        var body: BlockBody? = pending?.body
+        if body == nil { body = try reading { () throws(StorageError) in try chain.body(hash) } }
+        try commit(head, body, over: current, WriteBatch(), pending?.diff, durable: false)
         guard outcome.newHead != nil else { throw .finalized }
     }
 
     /// The block's state changes, if they are still in memory and apply to the tables as they are.
-    private func pendingDiff(of block: ChainHead) throws(ImportError.Reason) -> StateDiff? {
+    private func pendingDiff(of block: ChainHead) throws(ImportError.Reason) -> PendingDiff? {
         guard let pending: PendingDiff = known.pendingDiff, pending.block == block.hash else { return nil }
         let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
-        return tables?.hash == block.header.parentHash ? pending.diff : nil
+        return tables?.hash == block.header.parentHash ? pending : nil
     }
 
     private func storedBlock(_ hash: Hash32) throws(ImportError.Reason) -> (Block, ChainHead)? {
@@ -259,7 +261,7 @@ struct ImportRun {
             head = candidate
             outcome.newHead = candidate
         } else if let diff, !isPinned {
-            outcome.pendingDiff = PendingDiff(block: candidate.hash, diff: diff)
+            outcome.pendingDiff = PendingDiff(block: candidate.hash, body: body, diff: diff)
         }
         // A block that the store already had wasn't executed, so the state after it isn't cached. After a reorganization, the
         // cached one would read from tables of another state.

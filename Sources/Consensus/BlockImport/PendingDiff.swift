@@ -1,3 +1,4 @@
+import Chain
 import Primitives
 import Storage
 
@@ -7,5 +8,7 @@ import Storage
 /// it, the call scans the state history of up to 64 blocks for the changes, and updates the tries again.
 struct PendingDiff: Sendable {
     let block: Hash32
+    /// Saves decoding the stored body, whose transactions are indexed when the block becomes the head.
+    let body: BlockBody?
     let diff: StateDiff
 }

@@ -7,13 +7,20 @@ package struct ParallelLoop: Sendable {
     @usableFromInline
     package typealias Scheduler = @Sendable (_ count: Int, _ body: @Sendable (Int) -> Void) -> Void
 
+    /// Starts copies of `work` on at most `maxThreads` other threads, possibly on none, and returns at once.
+    package typealias Launcher = @Sendable (_ maxThreads: Int, _ work: @escaping @Sendable () -> Void) -> Void
+
     /// Serial unless a runtime has bound it.
     package static let current: TaskLocal<ParallelLoop> = TaskLocal(
         wrappedValue: ParallelLoop { count, body in (0..<count).forEach(body) })
 
     @usableFromInline let scheduler: Scheduler
+    /// Used by `BackgroundMap`.
+    let background: Launcher
 
-    package init(_ scheduler: @escaping Scheduler) { self.scheduler = scheduler }
+    package init(_ scheduler: @escaping Scheduler, background: @escaping Launcher = { _, _ in }) {
+        (self.scheduler, self.background) = (scheduler, background)
+    }
 
     /// Returns the result for each index below `count`, in order.
     ///

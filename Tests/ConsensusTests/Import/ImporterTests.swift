@@ -159,7 +159,7 @@ struct ImporterTests {
         #expect(node.importer.importBlocks([block], known: known, now: node.now).newHead?.hash == block.hash)
     }
 
-    @Test("senders are recovered in parallel, and the first invalid signature is reported")
+    @Test("senders and the receipts root are computed in the background, and the first invalid signature is reported")
     func parallelRecovery() throws {
         let node = try CliqueFixture(signers: "A")
         let transfers = (0..<50).flatMap {
@@ -168,12 +168,14 @@ struct ImporterTests {
         let block = try node.built(on: try node.head(), by: "A", transfers).block
         var known = ImportKnowledge.checkedBodies
         known.senders = [transfers[2].hash: CliqueFixture.address("X")]
-        let loops = Atomic(0)
+        let launches = Mutex(0)
         func outcome(_ transactions: [Transaction]) -> ImportOutcome {
-            let backwards = ParallelLoop { count, body in
-                loops.add(1, ordering: .relaxed)
-                (0..<count).reversed().forEach(body)
-            }
+            let backwards = ParallelLoop(
+                { count, body in (0..<count).reversed().forEach(body) },
+                background: { _, work in
+                    launches.withLock { $0 += 1 }
+                    work()
+                })
             let block = Block(header: block.header, body: BlockBody(transactions: transactions))
             return ParallelLoop.current.withValue(backwards) {
                 node.importer.importBlocks([block], known: known, now: node.now)
@@ -192,8 +194,7 @@ struct ImporterTests {
             return
         }
         #expect(outcome(block.transactions).newHead?.hash == block.hash)
-        let count = loops.load(ordering: .relaxed)
-        #expect(count == 2)
+        #expect(launches.withLock { $0 } == 3, "two recoveries and one receipts root")
     }
 
     @Test("an unknown parent, and a block from the future that is imported when its time has come")

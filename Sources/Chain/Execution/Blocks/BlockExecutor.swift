@@ -187,17 +187,28 @@ extension BlockExecutor {
         _ transactions: [RecoveredTransaction], withdrawals: [Withdrawal] = [], on state: inout WorldState,
         in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> ExecutionOutcome {
+        try execute(count: transactions.count, withdrawals: withdrawals, on: &state, in: context, config: config) {
+            transactions[$0]
+        }
+    }
+
+    /// Executes a block whose transactions are obtained one at a time.
+    package func execute(
+        count: Int, withdrawals: [Withdrawal], on state: inout WorldState, in context: BlockContext,
+        config: ChainConfig, transactionAt: (Int) throws(ExecutionError) -> RecoveredTransaction
+    ) throws(ExecutionError) -> ExecutionOutcome {
         var outcome = ExecutionOutcome()
-        outcome.receipts.reserveCapacity(transactions.count)
+        outcome.receipts.reserveCapacity(count)
         try begin(on: &state, in: context, config: config)
-        for (index, transaction) in transactions.enumerated() {
-            let receipt: Receipt
+        for index in 0..<count {
             do throws(ExecutionError) {
-                receipt = try apply(transaction, on: &state, in: context, gasUsed: outcome.gasUsed, config: config)
+                let next: RecoveredTransaction = try transactionAt(index)
+                let receipt: Receipt = try apply(
+                    next, on: &state, in: context, gasUsed: outcome.gasUsed, config: config)
+                outcome.add(next.transaction, receipt)
             } catch {
                 throw .inTransaction(index: index, error)
             }
-            outcome.add(transaction.transaction, receipt)
         }
         try end(&outcome, withdrawals: withdrawals, on: &state, in: context, config: config)
         return outcome
@@ -210,17 +221,11 @@ extension BlockExecutor {
         _ body: BlockBody, on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> ExecutionOutcome {
         let fork = config.fork(number: context.number, time: context.timestamp)
-        var transactions: [RecoveredTransaction] = []
-        transactions.reserveCapacity(body.transactions.count)
-        for (index, transaction) in body.transactions.enumerated() {
-            do throws(ExecutionError) {
-                transactions.append(try RecoveredTransaction(recovering: transaction, at: fork))
-            } catch {
-                throw .inTransaction(index: index, error)
-            }
-        }
+        let recovery: SenderRecovery = SenderRecovery(body.transactions, at: fork)
+        defer { recovery.cancel() }
         return try execute(
-            transactions, withdrawals: body.withdrawals ?? [], on: &state, in: context, config: config)
+            count: recovery.count, withdrawals: body.withdrawals ?? [], on: &state, in: context, config: config,
+            transactionAt: recovery.transaction(at:))
     }
 }
 

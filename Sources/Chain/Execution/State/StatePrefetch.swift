@@ -24,14 +24,14 @@ package struct StatePrefetch: Sendable {
 
     /// Returns nil if the block is small, or the store has no use for a prefetch.
     package func start(
-        _ transactions: [RecoveredTransaction], _ withdrawals: [Withdrawal], in store: any KeyValueStore
+        _ transactions: SenderRecovery, _ withdrawals: [Withdrawal], in store: any KeyValueStore
     ) -> Prefetch? {
         let count: Int = transactions.count + withdrawals.count
         guard count >= Self.minItems, let store = store as? any PrefetchingStore else { return nil }
         return store.prefetch([.accounts, .slots, .trieNodes], count: count) { index in
             // The import reports any error that matters.
             if index < transactions.count {
-                try? read(transactions[index])
+                try? read(transactions.transaction(at: index))
             } else {
                 try? read(withdrawals[index - transactions.count].address, slots: [])
             }

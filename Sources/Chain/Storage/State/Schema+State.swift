@@ -63,7 +63,9 @@ extension Schema {
         }
     }
 
-    static func slotKey(_ account: Hash32, _ slot: Hash32) -> [UInt8] { account.bytes + slot.bytes }
+    static func slotKey(_ account: Hash32, _ slot: Hash32) -> [UInt8] {
+        withUnsafeBytes(of: (account, slot)) { Array($0) }
+    }
 
     static func historyPrefix(_ table: StateTable, window: UInt64) -> [UInt8] {
         [table.rawValue] + numberKey(window)

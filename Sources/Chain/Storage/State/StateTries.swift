@@ -17,7 +17,7 @@ public struct StateTries: Sendable {
     /// The storage tries that were changed since the last `commit`.
     private var changed: Set<Hash32> = []
     /// The accounts and slots that were changed since the last `commit`, as they were before and are now.
-    private var rows: [StateKey: (old: [UInt8]?, new: [UInt8]?)] = [:]
+    private var rows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = [:]
     /// Whether the nodes are read from the state that the tables hold, so that their changes are those of the tables.
     private let isOfHead: Bool
 
@@ -111,9 +111,10 @@ public struct StateTries: Sendable {
             guard let changes = storages[account]?.changes() else { continue }
             add(changes, of: account)
         }
-        let rows = self.rows.lazy.filter { $0.value.old != $0.value.new }
-            .map { StateDiff.Row(key: $0.key, old: $0.value.old, new: $0.value.new) }
-            .sorted { $0.key < $1.key }
+        let rows: [StateDiff.Row] = self.rows.keys.sorted().compactMap { key in
+            guard let (old, new) = self.rows[key], old != new else { return nil }
+            return StateDiff.Row(key: key.stateKey, old: old, new: new)
+        }
         self.rows = [:]
         changed = []
         return StateDiff(root: root, rows: rows, nodes: isOfHead ? nodes : nil)
@@ -158,7 +159,7 @@ public struct StateTries: Sendable {
     }
 
     private mutating func set(_ account: Account?, at hash: Hash32, old: Account?) throws(TrieError) {
-        let key = StateKey(table: .accounts, key: hash.bytes)
+        let key: RowKey = RowKey(account: hash, slot: nil)
         let before = if let row = rows[key] { row.old } else { old?.slim }
         rows[key] = (before, account?.slim)
         try accounts.set(hash.bytes, to: account?.rlp ?? [], replacing: old?.rlp)
@@ -170,7 +171,7 @@ public struct StateTries: Sendable {
     ) throws(TrieError) -> Hash32 {
         var trie = takeStorage(of: account, root: root)
         for slot in slots {
-            let key = StateKey(table: .slots, key: Schema.slotKey(account, slot.hash))
+            let key: RowKey = RowKey(account: account, slot: slot.hash)
             let before = if let row = rows[key] { row.old } else { slot.old.isEmpty ? nil : slot.old }
             rows[key] = (before, slot.new.isEmpty ? nil : slot.new)
             try trie.set(slot.hash.bytes, to: slot.new, replacing: slot.old.isEmpty ? nil : slot.old)
@@ -201,6 +202,27 @@ public struct StateTries: Sendable {
     private static func account(_ leaf: [UInt8]?) throws(TrieError) -> Account? {
         guard let leaf else { return nil }
         do throws(RLPError) { return try Account(rlp: leaf) } catch { throw .malformedNode(error) }
+    }
+}
+
+/// The `StateKey` of an account or slot in fixed-size form, which hashes and sorts without reading the heap.
+private struct RowKey: Hashable, Comparable {
+    let account: Hash32
+    /// Nil for the account itself.
+    let slot: Hash32?
+
+    var stateKey: StateKey {
+        slot.map { StateKey(table: .slots, key: Schema.slotKey(account, $0)) }
+            ?? StateKey(table: .accounts, key: account.bytes)
+    }
+
+    /// The order of `StateKey`: accounts before slots.
+    static func < (left: RowKey, right: RowKey) -> Bool {
+        switch (left.slot, right.slot) {
+        case (nil, nil): left.account < right.account
+        case (let first?, let second?): left.account == right.account ? first < second : left.account < right.account
+        default: left.slot == nil
+        }
     }
 }
 

@@ -1,5 +1,4 @@
 import Chain
-import EthCrypto
 public import Primitives
 
 extension MerkleTrie {
@@ -8,7 +7,7 @@ extension MerkleTrie {
     /// - Complexity: O(nodes changed since the last call).
     public mutating func rootHash() -> Hash32 {
         guard root != 0 else { return .emptyTrieRoot }
-        _ = hashNodes(collect: false) { $0.referenceCount == 0 }
+        _ = hash(changedNodes(withPaths: false) { $0.referenceCount == 0 }, output: .none)
         return arena.reference(to: root).hash
     }
 
@@ -20,8 +19,15 @@ extension MerkleTrie {
     /// - Complexity: O(nodes changed since the last `commit`).
     public mutating func commit() -> (root: Hash32, nodes: [(hash: Hash32, encoding: [UInt8])]) {
         guard root != 0 else { return (.emptyTrieRoot, []) }
-        let nodes = hashNodes(collect: true) { !$0.isStored }
-        return (arena.reference(to: root).hash, nodes.map { ($0.hash, $0.encoding) })
+        let changed: ChangedNodes = changedNodes(withPaths: false) { !$0.isStored }
+        var nodes: [(hash: Hash32, encoding: [UInt8])] = []
+        nodes.reserveCapacity(changed.order.count)
+        for (position, encoding) in zip(changed.upwards, hash(changed, output: .all)) {
+            let index: UInt32 = changed.order[position]
+            arena[index].isStored = true
+            if isOnItsOwn(index) { nodes.append((arena.reference(to: index).hash, encoding)) }
+        }
+        return (arena.reference(to: root).hash, nodes)
     }
 
     /// A change of a source that keeps nodes by their paths. Nil stands for no node.
@@ -43,18 +49,20 @@ extension MerkleTrie {
     /// - Complexity: O(nodes changed since the last call).
     public mutating func changes() -> [NodeChange] {
         var changes: [NodeChange] = []
-        func add(_ path: [UInt8], _ new: [UInt8]?, _ stored: inout [[UInt8]: [UInt8]]?) {
+        func add(_ path: PackedPath, _ new: [UInt8]?, _ stored: inout [PackedPath: [UInt8]]?) {
             let old = if let new { stored?.updateValue(new, forKey: path) } else { stored?.removeValue(forKey: path) }
             guard old != new else { return }
-            changes.append(NodeChange(path: path, old: old, new: new))
+            changes.append(NodeChange(path: path.nibbles, old: old, new: new))
         }
-        let nodes = root == 0 ? [] : hashNodes(collect: true, withPaths: true) { !$0.isStored }
-        for node in nodes { add(node.path, node.isOnItsOwn ? node.encoding : nil, &stored) }
+        let changed: ChangedNodes = changedNodes(withPaths: true) { !$0.isStored }
+        for (position, encoding) in zip(changed.upwards, hash(changed, output: .exceptLeaves)) {
+            let index: UInt32 = changed.order[position]
+            arena[index].isStored = true
+            add(changed.paths[position], isOnItsOwn(index) && !encoding.isEmpty ? encoding : nil, &stored)
+        }
         if !vacated.isEmpty {
-            let taken = Set(nodes.lazy.map(\.path))
-            for path in vacated.subtracting(taken).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
-                add(path, nil, &stored)
-            }
+            let paths: [[UInt8]] = vacated.subtracting(changed.paths).map(\.nibbles)
+            for path in paths.sorted(by: { $0.lexicographicallyPrecedes($1) }) { add(PackedPath(path), nil, &stored) }
             vacated = []
         }
         return changes
@@ -74,7 +82,7 @@ extension MerkleTrie {
         while case let index = self[link], index != 0 {
             try resolve(index, under: link, TriePath(key, count: at))
             let node = arena[index]
-            if index == root || arena.reference(to: index).isHash {
+            if isOnItsOwn(index) {
                 encoder.clear()
                 arena.withView { $0.encode(index, with: &encoder) }
                 proof.append(encoder.bytes)
@@ -94,84 +102,37 @@ extension MerkleTrie {
         return proof
     }
 
-    /// The number of nodes that are encoded before their hashes are computed together.
-    private static let batch = 64
+    /// The changed nodes of a trie. All ancestors of a changed node are changed.
+    private struct ChangedNodes {
+        /// Their indices, level by level from the root down.
+        let order: [UInt32]
+        /// The range of each level in `order`.
+        let levels: [Range<Int>]
+        /// The path of each node in `order`, if requested.
+        let paths: [PackedPath]
 
-    private struct HashedNode {
-        let path: [UInt8]
-        let hash: Hash32
-        let encoding: [UInt8]
-        /// Whether a source that keeps nodes by their paths has it.
-        let isOnItsOwn: Bool
+        /// The positions in `order`, level by level from the bottom up.
+        var upwards: some Sequence<Int> { levels.reversed().joined() }
     }
 
-    // Computes the references of changed nodes without one, from the lowest level upwards. All ancestors of a changed
-    // node are changed. Collected nodes count as stored.
-    private mutating func hashNodes(
-        collect: Bool, withPaths: Bool = false, _ isChanged: (TrieNode) -> Bool
-    ) -> [HashedNode] {
-        let (order, levels, paths) = changedNodes(withPaths: withPaths, isChanged)
-        var collected: [HashedNode] = []
-        if collect { collected.reserveCapacity(order.count) }
-        var encoder = NodeEncoder()
-        var ranges: [Range<Int>] = []
-        ranges.reserveCapacity(Self.batch)
-        for level in levels.reversed() {
-            for start in stride(from: level.lowerBound, to: level.upperBound, by: Self.batch) {
-                let nodes = order[start..<min(start + Self.batch, level.upperBound)]
-                encoder.clear()
-                ranges.removeAll(keepingCapacity: true)
-                arena.withView { view in
-                    for index in nodes {
-                        let start = encoder.count
-                        view.encode(index, with: &encoder)
-                        ranges.append(start..<encoder.count)
-                    }
-                }
-                encoder.withBytes { bytes in
-                    setReferences(nodes, ranges, bytes)
-                    guard collect else { return }
-                    for (offset, range) in ranges.enumerated() {
-                        let index = nodes[start + offset]
-                        arena[index].isStored = true
-                        let reference = arena.reference(to: index)
-                        let isOnItsOwn = reference.isHash || index == root
-                        guard isOnItsOwn || withPaths else { continue }
-                        let isKept: Bool = isOnItsOwn && !(withPaths && arena[index].kind == .leaf)
-                        collected.append(
-                            HashedNode(
-                                path: withPaths ? paths[start + offset] : [], hash: reference.hash,
-                                encoding: isKept ? Array(bytes[range]) : [], isOnItsOwn: isKept))
-                    }
-                }
-            }
+    /// Whether a node is stored separately rather than embedded in its parent.
+    private func isOnItsOwn(_ index: UInt32) -> Bool { index == root || arena.reference(to: index).isHash }
+
+    /// Computes the missing references, and returns the requested encodings in the order of `ChangedNodes.upwards`.
+    private mutating func hash(_ changed: ChangedNodes, output: LevelHasher.Output) -> [[UInt8]] {
+        var encodings: [[UInt8]] = []
+        guard !changed.order.isEmpty else { return [] }
+        if output != .none { encodings.reserveCapacity(changed.order.count) }
+        arena.withHasher(output: output) { hasher in
+            for level in changed.levels.reversed() { hasher.hash(changed.order[level], encodings: &encodings) }
         }
-        return collected
+        return encodings
     }
 
-    private mutating func setReferences(
-        _ nodes: ArraySlice<UInt32>, _ ranges: [Range<Int>], _ bytes: UnsafeRawBufferPointer
-    ) {
-        // `rootHash` has usually hashed the nodes before they are collected.
-        guard nodes.contains(where: { arena[$0].referenceCount == 0 }) else { return }
-        let hashes = Keccak256.hashes(of: ranges, in: bytes)
-        for (offset, index) in nodes.enumerated() where arena[index].referenceCount == 0 {
-            let range = ranges[offset]
-            let reference =
-                range.count < 32
-                ? NodeReference(encoding: UnsafeRawBufferPointer(rebasing: bytes[range]))
-                : NodeReference(hash: hashes[offset])
-            arena.setReference(to: index, reference)
-        }
-    }
-
-    // The changed nodes by level, from the root down, the range of each level, and the path of each node if wanted.
-    private func changedNodes(
-        withPaths: Bool, _ isChanged: (TrieNode) -> Bool
-    ) -> (order: [UInt32], levels: [Range<Int>], paths: [[UInt8]]) {
-        guard isChanged(arena[root]) else { return ([], [], []) }
+    private func changedNodes(withPaths: Bool, _ isChanged: (TrieNode) -> Bool) -> ChangedNodes {
+        guard root != 0, isChanged(arena[root]) else { return ChangedNodes(order: [], levels: [], paths: []) }
         var order = [root]
-        var paths: [[UInt8]] = [[]]
+        var paths: [PackedPath] = withPaths ? [PackedPath()] : []
         var levels: [Range<Int>] = []
         while case let level = (levels.last?.upperBound ?? 0)..<order.count, !level.isEmpty {
             levels.append(level)
@@ -183,16 +144,16 @@ extension MerkleTrie {
                         let child = arena.children[Int(node.link) + nibble]
                         guard child != 0, isChanged(arena[child]) else { continue }
                         order.append(child)
-                        if withPaths { paths.append(paths[next] + [UInt8(truncatingIfNeeded: nibble)]) }
+                        if withPaths { paths.append(paths[next].appending(CollectionOfOne(UInt8(nibble)))) }
                     }
                 case .extension where node.link != 0 && isChanged(arena[node.link]):
                     order.append(node.link)
-                    if withPaths { paths.append(paths[next] + arena.nibbles(node.path)) }
+                    if withPaths { paths.append(paths[next].appending(arena.nibbles(node.path))) }
                 case .extension, .leaf, .unresolved:
                     break
                 }
             }
         }
-        return (order, levels, paths)
+        return ChangedNodes(order: order, levels: levels, paths: paths)
     }
 }

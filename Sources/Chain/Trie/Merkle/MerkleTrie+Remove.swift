@@ -108,6 +108,6 @@ extension MerkleTrie {
     }
 
     private mutating func vacate(_ path: TriePath) {
-        if stored != nil { vacated.insert(path.nibbles) }
+        if stored != nil { vacated.insert(PackedPath(path.nibbles)) }
     }
 }

@@ -21,9 +21,9 @@ public struct MerkleTrie: Sendable {
     var source: any TrieNodeSource
     /// The nodes of the source by path, as far as they were read or written, leaves excepted; nil if `changes` won't be
     /// called.
-    var stored: [[UInt8]: [UInt8]]?
+    var stored: [PackedPath: [UInt8]]?
     /// The paths at which `stored` may have a node and the trie has none any more.
-    var vacated: Set<[UInt8]> = []
+    var vacated: Set<PackedPath> = []
 
     /// An empty trie.
     public init() { source = NodeSet() }
@@ -203,7 +203,7 @@ extension MerkleTrie {
         if encoding.map({ Keccak256.hash($0) }) != hash { encoding = try source.node(hash, at: path) }
         guard let encoding else { throw .missingNode(hash) }
         do throws(RLPError) { try arena.resolve(index, from: encoding[...]) } catch { throw .malformedNode(error) }
-        if stored != nil, arena[index].kind != .leaf { stored?[path.nibbles] = encoding }
+        if stored != nil, arena[index].kind != .leaf { stored?[PackedPath(path.nibbles)] = encoding }
     }
 
     @inline(__always)

@@ -53,6 +53,26 @@ extension NodeArena {
 }
 
 extension NodeArena {
+    /// Calls `body` with a hasher that sets the references of this arena's nodes.
+    mutating func withHasher(output: LevelHasher.Output, _ body: (inout LevelHasher) -> Void) {
+        nodes.withUnsafeMutableBufferPointer { nodes in
+            references.withUnsafeMutableBufferPointer { references in
+                children.withUnsafeBufferPointer { children in
+                    keys.withUnsafeBytes { keys in
+                        values.withUnsafeBytes { values in
+                            let view: View = View(
+                                nodes: UnsafeBufferPointer(nodes), references: UnsafeBufferPointer(references),
+                                children: children, keys: keys, values: values)
+                            var hasher: LevelHasher = LevelHasher(
+                                LevelHasher.Target(view: view, nodes: nodes, references: references), output: output)
+                            body(&hasher)
+                        }
+                    }
+                }
+            }
+        }
+    }
+
     /// Descends along the key in `keys` that ends at nibble `end`, and marks the nodes it passes as changed. Stops
     /// where there is no node, at a node that is not in memory, at a leaf, or at an extension whose path the key
     /// doesn't follow.

@@ -35,7 +35,7 @@ struct TrieNode: Sendable {
 struct NodeArena: Sendable {
     var nodes = [TrieNode(kind: .unresolved)]
     /// The reference of each node, by the node's index.
-    private(set) var references = [Hash32()]
+    var references = [Hash32()]
     var children: [UInt32] = []
     /// Keys and parts of them, two nibbles per byte.
     var keys: [UInt8] = []

@@ -15,6 +15,7 @@ public struct BlockExecution: Sendable {
     private let withdrawalsRoot: Hash32?
     private let context: BlockContext
     package let outcome: ExecutionOutcome
+    package let receiptsRoot: Hash32
     /// The sender of each transaction.
     package let senders: [Address]
     /// What the block changes in the state.
@@ -35,8 +36,13 @@ public struct BlockExecution: Sendable {
         self.context = context
         self.outcome = outcome
         self.senders = senders
+        // Another core hashes the receipts while this one updates the state tries.
+        let root: BackgroundMap<Hash32> = BackgroundMap(count: 1, chunkSize: 1, isLarge: outcome.receipts.count >= 64) {
+            _ in outcome.receiptsRoot
+        }
         accounts = state.uncommittedAccounts
         self.state = try state.commit()
+        receiptsRoot = root[0]
     }
 
     /// Whether executing the block of this header gives this result: parent, body and context are the same.
@@ -55,7 +61,7 @@ public struct BlockExecution: Sendable {
         if outcome.gasUsed != header.gasUsed { return .gasUsed }
         if outcome.blobGasUsed != header.blobGasUsed ?? 0 { return .blobGasUsed }
         if outcome.bloom != header.logsBloom { return .logsBloom }
-        if outcome.receiptsRoot != header.receiptsRoot { return .receiptsRoot }
+        if receiptsRoot != header.receiptsRoot { return .receiptsRoot }
         if outcome.requests.map(ExecutionRequests.hash) != header.requestsHash { return .requestsHash }
         return state.root == header.stateRoot ? nil : .stateRoot
     }
