@@ -201,13 +201,15 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         guard left != 0 else { throw .diskFull(reason: "fault injected by the cluster") }
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
+        // Most changes go to the same table as the previous one, and looking a table up hashes its name.
+        var last: (column: Column, handle: OpaquePointer)?
         for change in batch.changes {
             switch change {
             case .put(let column, let key, let value):
+                if last?.column != column { last = (column, handle(column)) }
                 key.withChars { keyBytes in
                     value.withChars { valueBytes in
-                        rocksdb_writebatch_put_cf(
-                            changes, handle(column), keyBytes, key.count, valueBytes, value.count)
+                        rocksdb_writebatch_put_cf(changes, last?.handle, keyBytes, key.count, valueBytes, value.count)
                     }
                 }
             case .delete(let column, let key):
