@@ -89,7 +89,7 @@ public struct LocalCluster {
     /// The maximum number of nodes that are starting at the same time. It grows with those that run, which compete with them for
     /// the processors.
     private var maxStarting: Int { max(Self.firstWave, members.count { $0.state == .running }) }
-    private static let firstWave = max(4, 2 * ProcessInfo.processInfo.activeProcessorCount)
+    private static let firstWave = 8 * ProcessInfo.processInfo.activeProcessorCount
 
     private mutating func watch(
         _ stop: @Sendable () -> Bool, _ control: ControlServer?, _ page: ClusterPage
