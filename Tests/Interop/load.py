@@ -4,8 +4,8 @@
 
 `starling load` signs and sends the transfers meanwhile, on the same machine. Blocks come each second, and have room for four
 times the rate; pools have room for ten seconds. The run holds if every transfer is in the chain of every node at most ten
-seconds after the last was due, and if memory has levelled off: no node's peak in the last quarter is a tenth above its peak
-before. A run of less than five minutes is too short to judge that.
+seconds after the last was due, if no node has recorded an offence, and if memory has levelled off: no node's peak in the last
+quarter is a tenth above its peak before. A run of less than five minutes is too short to judge that.
 """
 
 import argparse
@@ -24,6 +24,7 @@ from typing import Any
 from start import memory, usage
 
 Report = dict[str, Any]
+OFFENCES = 'starling_peer_decisions_total{event="offence".*}'
 
 
 @dataclass
@@ -58,8 +59,8 @@ def watch(load: subprocess.Popen[bytes], nodes: list[int], seconds: float) -> tu
         time.sleep(1)
 
 
-def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Report, list[Sample], float, int]:
-    """Returns the report of the load, the samples, the CPU time of the load, and the bytes that all nodes have sent."""
+def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Report, list[Sample], float, int, int]:
+    """Returns the load's report, the samples, the load's CPU time, and the bytes sent and offences recorded by all nodes."""
     datadir, manifest, report = (folder / "cluster", folder / "manifest.json", folder / "report.json")
     command = [given.starling, "cluster", "--nodes", str(given.nodes), "--datadir", str(datadir), "--http.port", "0"]
     command += ["--metrics", "--block-time", "1", "--gas-limit", str(max(30_000_000, 4 * 21_000 * given.rate))]
@@ -82,13 +83,14 @@ def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Re
                     with subprocess.Popen(command, stdout=file, stderr=subprocess.DEVNULL) as load:
                         samples, cpu = watch(load, [entry["pid"] for entry in entries], 60 * given.minutes)
                     sent = sum(metric(entry, "starling_tcp_sent_bytes_total") for entry in entries)
+                    offences = sum(metric(entry, OFFENCES) for entry in entries)
                 finally:
                     cluster.terminate()
         finally:
             cluster.terminate()
     if not report.read_text():
         sys.exit("the load couldn't begin")
-    return json.loads(report.read_text()), samples, cpu, sent
+    return json.loads(report.read_text()), samples, cpu, sent, offences
 
 
 def growth(samples: list[Sample]) -> float:
@@ -113,7 +115,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         if given.keep:
             given.keep.mkdir(parents=True)
-        report, samples, sender, sent = run(given, options, given.keep or Path(folder))
+        report, samples, sender, sent, offences = run(given, options, given.keep or Path(folder))
     sealed, grown = report["included"], growth(samples)
     each = [1e6 * (last - first) / max(1, sealed) for first, last in zip(samples[0].cpu, samples[-1].cpu, strict=True)]
     times = report.get("inclusion", {})
@@ -124,9 +126,10 @@ def main() -> None:
     print("inclusion     " + ", ".join(f"{name} {times[name]:.2f} s" for name in ("p50", "p95", "max") if times))
     print(f"CPU a transaction: nodes {' '.join(f'{cpu:.0f}' for cpu in each)} us, sender {1e6 * sender / max(1, sealed):.0f} us")
     print(f"upload        {sent / max(1, sealed) / given.nodes:.0f} bytes per transaction and node")
+    print(f"offences      {offences}")
     print(f"memory        {100 * grown:+.0f} % in the last quarter" + ("" if seconds >= 300 else "; too short to judge"))
     holds = is_known and sealed == report["planned"] and report["seconds"] <= seconds + 10
-    holds = holds and (seconds < 300 or grown <= 0.1)
+    holds = holds and offences == 0 and (seconds < 300 or grown <= 0.1)
     print("holds" if holds else "doesn't hold")
     sys.exit(0 if holds else 1)
 

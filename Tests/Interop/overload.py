@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from beacon import Engine
-from load import growth, metric, watch
+from load import OFFENCES, growth, metric, watch
 from nodes import Network, Node, wait_for
 
 BLOCK_SECONDS, BLOCK_TRANSFERS = (2, 30_000_000 // 21_000)
@@ -78,7 +78,7 @@ def run(given: argparse.Namespace, folder: str) -> bool:
             samples, _ = watch(load, [entry["pid"] for entry in entries], seconds)
         done.set()
         result = json.loads(report.read_text())
-        offences = sum(metric(entry, 'starling_peer_decisions_total{[^}]*"offence"') for entry in entries)
+        offences = sum(metric(entry, OFFENCES) for entry in entries)
         repeated = sum(metric(entry, "starling_pool_rebroadcast_transactions_total") for entry in entries)
         # A new connection would have another local port.
         is_linked = not geth or links == sorted(peer["network"]["localAddress"] for peer in geth.call("admin_peers"))
