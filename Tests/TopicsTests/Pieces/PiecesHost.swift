@@ -7,7 +7,7 @@ import Testing
 
 @testable import Topics
 
-/// A `st.piece/1` capability with three subscribed peers, whose round-trip times are 2, 4 and 200 ms.
+/// An `st.piece/1` capability with three subscribed peers, whose round-trip times are 2, 4 and 200 ms.
 struct PiecesHost {
     struct Sent: Hashable {
         let peer: Int

@@ -9,7 +9,7 @@ extension TransactionGossip {
         peers.shortIDs.outbox.drain()
     }
 
-    /// Handles a `st.txids/1` message. It is ignored unless the peer has an `eth` session.
+    /// Handles an `st.txids/1` message. It is ignored unless the peer has an `eth` session.
     package mutating func received(_ message: TxIDsMessage, from peer: Peer, pool: TransactionPool, now: Instant) {
         guard let index = peers.index(of: peer) else { return }
         let outcome: ShortIDExchange.Outcome = peers.shortIDs.received(message, from: peer, now: now) {

@@ -5,7 +5,7 @@ import Primitives
 /// By the specification a name has at most eight ASCII characters. Like go-ethereum, we don't enforce this on names
 /// that peers announce.
 ///
-/// New built-in capabilities have names that begin with `st.`, so that they can't collide with an application's own.
+/// The prefix `st.` is reserved for new built-in capabilities. Don't use it for your own.
 public struct CapabilityName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The name, such as `eth`.
     public let name: String
