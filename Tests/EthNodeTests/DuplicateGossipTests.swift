@@ -2,6 +2,7 @@ import Chain
 import DevP2P
 import EthCrypto
 import EthWire
+import NodeCore
 import Primitives
 import SansIO
 import Testing
@@ -29,7 +30,8 @@ import Testing
     /// A node sends `sent`, and its peer then sends `answer`. Returns whether the node's connection passes that on.
     private func isDelivered(_ answer: EthMessage, after sent: EthMessage, delay: Duration = .zero) throws -> Bool {
         let (first, second, now) = (try Stage.key(1), try Stage.key(2), Stage.start)
-        let descriptor = EthSessions.descriptor(of: .eth69)
+        let offered = try Stage(Forge.genesis()).node.localHello.capabilities
+        let descriptor = try #require(offered.first { $0.name == EthVersion.eth69.name })
         let hello = LocalHello(clientID: "test", capabilities: [descriptor])
         var node = PeerConnection(
             initiatorTo: second.publicKey, identity: first, hello: hello, random: NodeRandom(seed: 1), now: now)

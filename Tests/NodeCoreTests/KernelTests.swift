@@ -1,4 +1,5 @@
 import DevP2P
+import Discovery
 import EthCrypto
 import KeyValue
 import NodeRecord
@@ -82,11 +83,11 @@ struct KernelTests {
     }
 
     /// A peer that shares the capability.
-    private func join(_ core: inout NodeCore) {
-        let id = ConnectionID(accepted: 1)
+    private func join(_ core: inout NodeCore, peer: UInt64 = 1) {
+        let id = ConnectionID(accepted: peer)
         let hello = PeerHello(clientID: "other", p2pVersion: 5, listenPort: 0, capabilities: [], shared: [0])
         core.handle(.accepted(id, from: Endpoint(ip: .loopback, port: 5)), now: now)
-        core.handle(.connection(id, [.identified(key(1).publicKey), .ready(hello)]), now: now)
+        core.handle(.connection(id, [.identified(key(peer).publicKey), .ready(hello)]), now: now)
     }
 
     private func events(_ effects: [NodeEffect]) -> [Greeter.Event] {
@@ -143,6 +144,26 @@ struct KernelTests {
         let message = ConnectionEvent.message(capability: 0, id: 0, payload: [0xc1, 7])
         core.handle(.connection(ConnectionID(accepted: 1), [message]), now: now)
         #expect(events(core.takeEffects()) == [.greeted(7)])
+    }
+
+    @Test("the messages of a tick arrive in order, and before their connection ends")
+    func tick() throws {
+        var core = try node()
+        for peer: UInt64 in 1...2 { join(&core, peer: peer) }
+        _ = core.takeEffects()
+        func batch(_ peer: UInt64, _ numbers: [UInt8], then last: [ConnectionEvent] = []) -> ConnectionBatch {
+            let messages = numbers.map { ConnectionEvent.message(capability: 0, id: 0, payload: [0xc1, $0]) }
+            return ConnectionBatch(ConnectionID(accepted: peer), messages + last)
+        }
+        core.handle([batch(1, [1, 2]), batch(2, [3], then: [.closed(.network)]), batch(1, [4])], now: now)
+        #expect(events(core.takeEffects()) == (1...4).map { .greeted($0) })
+    }
+
+    @Test("it verifies nodes on demand, and raises its number of dials gradually")
+    func gradualStart() throws {
+        let core = try node()
+        #expect(core.discovery.sample != nil)
+        #expect(core.peers.limits.initialDialed < core.peers.limits.maxDialed)
     }
 
     @Test("an offence is an event only if the peer book charges it")

@@ -21,15 +21,20 @@ struct Connection: Sendable {
     var requestBudget: TokenBucket?
     /// Whether a Disconnect was sent. All further messages of the peer are dropped.
     var isClosing = false
+
+    var isEstablished: Bool { peer != nil && !isClosing }
 }
 
-// These are asked for each message, so they don't copy the connection.
+// These are asked for each message.
 extension [ConnectionID: Connection] {
     /// Whether the connection is there, and no Disconnect was sent.
     func isOpen(_ id: ConnectionID) -> Bool { index(forKey: id).map { !values[$0].isClosing } ?? false }
 
     /// Whether the session of the connection is being opened.
     func isOpening(_ id: ConnectionID) -> Bool { index(forKey: id).map { values[$0].session != nil } ?? false }
+
+    /// Whether the session is open, and no Disconnect was sent.
+    func isEstablished(_ id: ConnectionID) -> Bool { index(forKey: id).map { values[$0].isEstablished } ?? false }
 
     /// The node at the connection, once its session is open.
     func member(_ id: ConnectionID) -> NodeID? { index(forKey: id).flatMap { values[$0].peer?.id } }

@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import SansIO
 import Topics
@@ -16,7 +17,29 @@ struct HostTable: HostGroup {
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()
 
+    /// Consecutive messages for one host, which `deliverMessages` passes to it together.
+    private var inbox: Deque<HostCall> = []
+    private var inboxHost: Int = 0
+
     init() { place(from: 0) }
+
+    var hasQueuedMessages: Bool { !inbox.isEmpty }
+
+    /// Whether the queued messages are for the host of this capability.
+    func isQueuing(for capability: Int) -> Bool { owner(of: capability) == inboxHost }
+
+    /// Queues a message. Those for another host must have been delivered.
+    mutating func enqueue(_ id: UInt8, _ payload: [UInt8], of capability: Int, from connection: ConnectionID) {
+        inboxHost = owner(of: capability)
+        inbox.append(.received(connection, index: capability, id: id, payload: payload))
+    }
+
+    /// Passes the queued messages to their host, which may handle several in one call.
+    mutating func deliverMessages(_ node: inout HostContext<any Sendable>) {
+        swap(&inbox, &node.pendingMessages)
+        while let message = node.pendingMessages.popFirst() { call(inboxHost, message, &node) }
+        swap(&inbox, &node.pendingMessages)
+    }
 
     mutating func register(_ host: some CapabilityHosting) {
         let place = registered.count

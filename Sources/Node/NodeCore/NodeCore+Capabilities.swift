@@ -18,6 +18,11 @@ extension NodeCore {
     /// Calls the host that has a capability.
     mutating func call(at capability: Int, _ call: HostCall) { self.call(hosts.owner(of: capability), call) }
 
+    /// Passes the queued messages to their host.
+    mutating func deliverMessages() {
+        if hosts.hasQueuedMessages { withHosts { $0.deliverMessages(&$1) } }
+    }
+
     /// Calls all hosts.
     mutating func callAll(_ call: HostCall) {
         for host in hosts.members.indices { self.call(host, call) }

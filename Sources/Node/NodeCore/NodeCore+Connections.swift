@@ -31,7 +31,21 @@ extension NodeCore {
     }
 
     mutating func connectionEvents(_ id: ConnectionID, _ events: [ConnectionEvent]) {
+        enqueue(events, of: id)
+        deliverMessages()
+    }
+
+    /// Queues the messages of an open session for their host. Any other event is handled at once, after the queued ones.
+    mutating func enqueue(_ events: [ConnectionEvent], of id: ConnectionID) {
         for event in events {
+            if case .message(let index, let message, let payload) = event, connections.isEstablished(id),
+                !hosts.isManifest(event)
+            {
+                if !hosts.isQueuing(for: index) { deliverMessages() }
+                if admitMessage(message, of: index, from: id) { hosts.enqueue(message, payload, of: index, from: id) }
+                continue
+            }
+            deliverMessages()
             connectionEvent(id, event)
             // A batch may contain the message that opens the session and the messages after it. The session must be
             // open before these are handled.

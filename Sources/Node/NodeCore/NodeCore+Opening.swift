@@ -7,27 +7,6 @@ import Reach
 import SansIO
 
 extension NodeCore {
-    static func makeDiscovery(
-        _ configuration: NodeConfiguration, seal: any PacketSealV4, random: NodeRandom, now: Instant
-    ) throws(NodeError) -> NodeDiscovery {
-        do throws(NodeRecordError) {
-            var discovery = try NodeDiscovery(
-                key: configuration.key, versions: configuration.discovery, ip: configuration.advertisedIP,
-                ip6: configuration.addresses.ipv6, learning: configuration.addresses.learned,
-                udpPort: configuration.udpPort, tcpPort: configuration.tcpPort,
-                bootnodes: configuration.bootnodes.compactMap {
-                    $0.contact?.preferring(configuration.addresses.reachable)
-                },
-                sealV4: seal, random: random, now: now)
-            discovery.reachable = configuration.addresses.reachable
-            discovery.verifiesAll = configuration.maxPeers > 0
-            if discovery.verifiesAll { discovery.sample = CandidateSample() }
-            return discovery
-        } catch {
-            throw .record("the node record can't be created: \(error)")
-        }
-    }
-
     mutating func datagram(_ bytes: [UInt8], from: Endpoint) {
         guard configuration.discoveryEnabled else { return }
         discovery.receive(bytes[...], from: from, now: now)

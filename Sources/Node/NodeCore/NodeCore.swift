@@ -65,9 +65,9 @@ public struct NodeCore: Sendable {
         now: Instant
     ) throws(NodeError) {
         var random = seed
-        peers = Self.makePeerBook(configuration, random: random.fork(), now: now)
+        peers = configuration.makePeerBook(random: random.fork(), now: now)
         archive = PeerArchive(store, now: now)
-        discovery = try Self.makeDiscovery(configuration, seal: seal, random: random.fork(), now: now)
+        discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
         peers.setUnfiltered(configuration.bootnodes.map(\.publicKey.nodeID))
         dns = DomainNames(configuration.peerSources, now: now)
         self.configuration = configuration
@@ -129,6 +129,14 @@ public struct NodeCore: Sendable {
         case .deadlineReached: deadlineReached()
         case .stop: stop()
         }
+        settle()
+    }
+
+    /// Handles what several connections have received in one event loop tick, with one pass over the resulting effects.
+    package mutating func handle(_ tick: [ConnectionBatch], now: Instant) {
+        time.now = now
+        for batch in tick { enqueue(batch.events, of: batch.connection) }
+        deliverMessages()
         settle()
     }
 

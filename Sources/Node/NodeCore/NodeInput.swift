@@ -49,6 +49,16 @@ public enum NodeInput: Sendable {
     case stop
 }
 
+/// The content of a `NodeInput.connection`, for drivers that pass several at once.
+package struct ConnectionBatch: Sendable {
+    package let connection: ConnectionID
+    package let events: [ConnectionEvent]
+
+    package init(_ connection: ConnectionID, _ events: [ConnectionEvent]) {
+        (self.connection, self.events) = (connection, events)
+    }
+}
+
 /// Identifies a running job.
 public struct JobID: Hashable, Comparable, Sendable {
     public let rawValue: UInt64

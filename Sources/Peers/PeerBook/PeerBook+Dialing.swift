@@ -96,10 +96,9 @@ extension PeerBook {
     /// any other.
     private mutating func drawCandidate(now: Instant) -> NodeID? {
         guard hasDialedSlot else { return nil }
-        while let id = contacts.popAnchor() {
-            if candidates.isReady(id) { return id }
-        }
-        let useful = connections.dialed.count { contribution(of: $0, now: now) == .blocks }
+        while let id = contacts.popAnchor() { if candidates.isReady(id) { return id } }
+        let dialed: [ConnectionTable.Link] = candidates.readyUsefulCount > 0 ? connections.dialed : []
+        let useful: Int = dialed.count { contribution(of: $0, now: now) == .blocks }
         if useful < limits.maxPreferredDialed, let id = candidates.drawUseful(random: &random) { return id }
         return candidates.draw(random: &random) ?? candidates.drawUseful(random: &random)
     }

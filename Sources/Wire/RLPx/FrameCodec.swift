@@ -98,13 +98,21 @@ public struct FrameCodec: ~Copyable, Sendable {
     /// - Returns: what `body` returns; nil while more bytes are needed.
     /// - Throws: the peer's violation, after which the connection must be closed: `badHeaderMAC`, `badFrameMAC`,
     ///   `frameTooLarge` or `invalidMessageCode`.
+    @inlinable
     public mutating func open<R>(
         _ body: (_ code: UInt64, _ payload: Span<UInt8>) -> R
     ) throws(RLPxError) -> R? {
+        var result: R?
+        try openNext { result = body($0, $1) }
+        return result
+    }
+
+    /// As `open`, but not generic, so that callers in other modules don't pay for type metadata on every frame.
+    @usableFromInline
+    mutating func openNext(_ body: (_ code: UInt64, _ payload: Span<UInt8>) -> Void) throws(RLPxError) {
         if let failure { throw failure }
         do {
-            guard let content = try openHeader() else { return nil }
-            return try openBody(content: content, body)
+            if let content = try openHeader() { try openBody(content: content, body) }
         } catch {
             failure = error
             input = []
@@ -140,32 +148,25 @@ public struct FrameCodec: ~Copyable, Sendable {
         return content
     }
 
-    private mutating func openBody<R>(
-        content: Int, _ body: (_ code: UInt64, _ payload: Span<UInt8>) -> R
-    ) throws(RLPxError) -> R? {
+    private mutating func openBody(
+        content: Int, _ body: (_ code: UInt64, _ payload: Span<UInt8>) -> Void
+    ) throws(RLPxError) {
         let padded = FrameLayout.paddedCount(content)
-        guard bufferedBytes >= padded + FrameLayout.block else {
-            compact()
-            return nil
-        }
+        guard bufferedBytes >= padded + FrameLayout.block else { return compact() }
         let start = consumed
         consumed += padded + FrameLayout.block
         openContent = nil
-        var failure = RLPxError.badFrameMAC
-        let result: R? = input.withUnsafeMutableBytes { input in
+        let failure: RLPxError? = input.withUnsafeMutableBytes { input in
             let ciphertext = input.slice(start, padded)
             let found = input.loadUnaligned(fromByteOffset: start + padded, as: FrameMAC.Block.self)
-            guard cipher?.openBody(ciphertext, found) ?? (found == .zero) else { return nil }
+            guard cipher?.openBody(ciphertext, found) ?? (found == .zero) else { return .badFrameMAC }
             let plaintext = UnsafeRawBufferPointer(ciphertext.slice(0, content))
-            guard let (code, count) = FrameLayout.readCode(plaintext) else {
-                failure = .invalidMessageCode
-                return nil
-            }
+            guard let (code, count) = FrameLayout.readCode(plaintext) else { return .invalidMessageCode }
             let payload = UnsafeRawBufferPointer(rebasing: plaintext[count...])
-            return payload.withMemoryRebound(to: UInt8.self) { body(code, $0.span) }
+            payload.withMemoryRebound(to: UInt8.self) { body(code, $0.span) }
+            return nil
         }
-        guard let result else { throw failure }
-        return result
+        if let failure { throw failure }
     }
 
     /// Removes the processed bytes. A buffer that one large frame needed is freed once small ones follow; while large

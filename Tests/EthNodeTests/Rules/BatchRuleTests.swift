@@ -80,6 +80,15 @@ struct BatchRuleTests {
         #expect(other.jobs == ["check transactions"])
     }
 
+    @Test("the transaction messages of one tick share a job")
+    func oneTick() throws {
+        var stage = try Self.stageWithAPeer()
+        stage.clear()
+        stage.say(try (0..<3).map { .transactions(EncodedList([try Forge.transfer($0)])) }, by: 1)
+        #expect(stage.jobs == ["check transactions"])
+        #expect(stage.node.ethNode.candidates.count == 3)
+    }
+
     @Test("batches leave room for single transactions, and get no results from a node that stops")
     func room() throws {
         var (stage, replies) = (try Stage(Forge.genesis()), Replies())

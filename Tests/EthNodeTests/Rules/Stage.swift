@@ -149,9 +149,13 @@ struct Stage {
         return places[peer]?.last(where: versions.indices.contains).map { versions[$0] } ?? .eth68
     }
 
-    mutating func say(_ message: EthMessage, by peer: Int) {
+    mutating func say(_ message: EthMessage, by peer: Int) { say([message], by: peer) }
+
+    /// The messages arrive in one read.
+    mutating func say(_ messages: [EthMessage], by peer: Int) {
         let version = version(of: peer)
-        say(message, version: version.number, of: versions.firstIndex(of: version) ?? Self.eth68, by: peer)
+        let capability = versions.firstIndex(of: version) ?? Self.eth68
+        handle(.connection(Self.connection(peer), messages.map { event($0, version: version.number, of: capability) }))
     }
 
     /// The index of `gossip/1` in the node's list.
@@ -174,10 +178,13 @@ struct Stage {
     mutating func say(_ message: SnapMessage, by peer: Int) { say(message, version: 1, of: Self.snap, by: peer) }
 
     private mutating func say(_ message: some VersionedMessage, version: UInt64, of capability: Int, by peer: Int) {
+        handle(.connection(Self.connection(peer), [event(message, version: version, of: capability)]))
+    }
+
+    private func event(_ message: some VersionedMessage, version: UInt64, of capability: Int) -> ConnectionEvent {
         var writer = RLPWriter()
         message.encode(version: version, into: &writer)
-        let event = ConnectionEvent.message(capability: capability, id: message.id, payload: writer.bytes)
-        handle(.connection(Self.connection(peer), [event]))
+        return .message(capability: capability, id: message.id, payload: writer.bytes)
     }
 
     // MARK: What the node did

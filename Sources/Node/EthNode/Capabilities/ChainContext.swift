@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import DequeModule
 import DevP2P
 import EthWire
 import Execution
@@ -88,12 +89,13 @@ struct ChainContext: Sendable {
         for host in hosts.members.indices { self.call(host, call) }
     }
 
-    /// Forwards the capabilities' effects to the kernel, up to the next event.
+    /// Forwards the capabilities' effects to the kernel, up to the next event. When no effect is left, it continues with the next
+    /// pending message, so that a tick's transaction gossip takes one call.
     ///
     /// - Parameter budget: the number of effects that may still be handled in this call.
     /// - Returns: that event; nil if no effect or no budget is left.
     mutating func nextEvent(budget: inout Int) -> ChainHosts.Event? {
-        while budget > 0, let (host, effect) = hosts.roster.popEffect() {
+        while budget > 0, let (host, effect) = nextEffect() {
             budget -= 1
             if case .event(let event) = effect {
                 polling.record(event)
@@ -102,6 +104,14 @@ struct ChainContext: Sendable {
             emit(hosts.passing(effect.erased, of: host))
         }
         return nil
+    }
+
+    private mutating func nextEffect() -> (host: Int, effect: HostEffect<ChainHosts.Event>)? {
+        // A message about blocks ends the call, because its consequences must precede the next message.
+        while hosts.roster.isSettled, !polling.isNeeded, let message = kernel.pendingMessages.popFirst() {
+            if case .received(_, let index, _, _) = message { call(hosts.owner(of: index), message) }
+        }
+        return hosts.roster.popEffect()
     }
 
     // MARK: eth and snap

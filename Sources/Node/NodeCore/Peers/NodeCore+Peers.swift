@@ -8,16 +8,6 @@ import Topics
 
 // The records of peers that survive a restart, the contacts that peers name, and the treatment of ignored peers.
 extension NodeCore {
-    static func makePeerBook(_ configuration: NodeConfiguration, random: NodeRandom, now: Instant) -> PeerBook {
-        var limits = PeerLimits(maxPeers: configuration.maxPeers)
-        (limits.minDialed, limits.initialDialed) = (8, 8)
-        limits.followsMovedPeers = configuration.reach != nil
-        limits.minNodeIDWork = configuration.minNodeIDWork
-        return PeerBook(
-            limits: limits, table: configuration.reputation, localID: configuration.key.publicKey.nodeID,
-            random: random, now: now)
-    }
-
     package func isStaticPeer(_ id: NodeID) -> Bool { peers.isStatic(id) }
 
     /// Restores the records of an earlier run, then adds the operator's peers, which ends their bans.

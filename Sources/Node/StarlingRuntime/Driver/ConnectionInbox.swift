@@ -1,8 +1,9 @@
 import DevP2P
+import NodeCore
 import Primitives
 import Synchronization
 
-/// Collects the reports of all connections, so that the home loop handles them in one task and performs the resulting
+/// Collects the reports of all connections, so that the home loop passes their events to the node together and performs the resulting
 /// effects in one pass. Each connection's `IngressGauge` bounds its share.
 final class ConnectionInbox: Sendable {
     /// A change in a connection's state, or a batch of its events.
@@ -26,11 +27,27 @@ final class ConnectionInbox: Sendable {
         }
     }
 
-    /// Removes and returns all reports, in order.
-    func drain() -> [Entry] {
-        entries.withLock { entries in
+    /// Removes all reports, and handles them in order.
+    ///
+    /// - Parameters:
+    ///   - pass: gets the events of consecutive `events` reports together.
+    ///   - handle: gets every report.
+    func drain(batches pass: ([ConnectionBatch]) -> Void, each handle: (Report, ConnectionHandler) -> Void) {
+        let drained: [Entry] = entries.withLock { entries in
             defer { entries = [] }
             return entries
         }
+        var tick: [ConnectionBatch] = []
+        for (connection, report) in drained {
+            if case .events(let events, _) = report {
+                tick.append(ConnectionBatch(connection.id, events))
+            } else if !tick.isEmpty {
+                pass(tick)
+                tick = []
+            }
+            handle(report, connection)
+        }
+        if !tick.isEmpty { pass(tick) }
+        for case (let connection, .events(_, let weight)) in drained { connection.taken(weight) }
     }
 }

@@ -27,11 +27,12 @@ extension NodeDriver: ConnectionOwner {
     func connectionClosed(_ connection: ConnectionHandler) { post(.closed, of: connection) }
 
     private func post(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
-        guard inbox.append(report, of: connection) else { return }
-        home.execute {
-            for (connection, report) in self.inbox.drain() { self.handle(report, of: connection) }
-            self.flush()
-        }
+        if inbox.append(report, of: connection) { home.execute { self.drainInbox() } }
+    }
+
+    private func drainInbox() {
+        inbox.drain(batches: pass, each: handle)
+        flush()
     }
 
     private func handle(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
@@ -46,13 +47,11 @@ extension NodeDriver: ConnectionOwner {
                 pass(.accepted(id, from: endpoint))
             }
         case .opened(let local): links[id]?.localEndpoint = local
-        case .events(let events, let weight):
+        case .events(let events, _):
             if case .closed(let cause) = events.last {
                 links[id]?.hasEnded = true
                 setup.logger.trace("connection ended", metadata: ["connection": "\(id)", "cause": "\(cause)"])
             }
-            pass(.connection(id, events))
-            connection.taken(weight)
         case .congested(let isCongested): pass(.congested(id, isCongested))
         case .closed:
             if let link = links.removeValue(forKey: id), !link.hasEnded {

@@ -93,9 +93,15 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         scheduleFlush()
     }
 
-    /// The node's only entrance: an input that took another way would be missing in its record.
+    /// An input that reached the node without `pass` would be missing in its recording.
     func pass(_ input: NodeInput) {
         if let recorder { recorder.handle(input, now: now, by: &core) } else { core.handle(input, now: now) }
+    }
+
+    /// Passes the events of one tick as one input. A recording has one input per connection.
+    func pass(_ tick: [ConnectionBatch]) {
+        guard recorder != nil else { return core.handle(tick, now: now) }
+        for batch in tick { pass(.connection(batch.connection, batch.events)) }
     }
 
     func start(socket: DatagramSocket?, multicast: MulticastSocket? = nil) {

@@ -1,3 +1,4 @@
+public import DequeModule
 public import KeyValue
 public import SansIO
 
@@ -13,6 +14,8 @@ public struct HostContext<Event: Sendable>: Sendable {
     public var availableUploadBytes: Int
     /// The connections whose peers read more slowly than this node sends.
     @usableFromInline package var congested: Set<ConnectionID> = []
+    /// The `received` calls that follow the current one, for the same host. The host may remove and handle some of them now.
+    @usableFromInline package var pendingMessages: Deque<HostCall> = []
     /// The node's store, to be used in jobs.
     public let store: any KeyValueStore
     /// The effects, in order. A host appends to those that are there already.

@@ -239,11 +239,13 @@ extension HostGroup {
 }
 
 extension CapabilityHosting {
-    /// Makes one call to a host of any type.
+    /// Makes one call to a host of any type. The context must have no effects.
     @inlinable
     package mutating func answer(
         to call: HostCall, _ node: inout HostContext<any Sendable>
     ) -> HostAnswer<any Sendable> {
-        HostAnswer(node.lend { take(call, &$0) }, deadline: deadline)
+        take(call, &node)
+        defer { node.effects = [] }
+        return HostAnswer(node.effects, deadline: deadline)
     }
 }

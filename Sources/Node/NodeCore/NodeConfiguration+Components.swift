@@ -1,0 +1,34 @@
+import DevP2P
+import Discovery
+import EthCrypto
+import NodeRecord
+import PeerBook
+import Primitives
+import SansIO
+
+// Creates the kernel's components from the settings.
+extension NodeConfiguration {
+    func makePeerBook(random: NodeRandom, now: Instant) -> PeerBook {
+        var limits: PeerLimits = PeerLimits(maxPeers: maxPeers)
+        (limits.minDialed, limits.initialDialed) = (8, 8)
+        limits.followsMovedPeers = reach != nil
+        limits.minNodeIDWork = minNodeIDWork
+        return PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)
+    }
+
+    func makeDiscovery(seal: any PacketSealV4, random: NodeRandom, now: Instant) throws(NodeError) -> NodeDiscovery {
+        do throws(NodeRecordError) {
+            var made: NodeDiscovery = try NodeDiscovery(
+                key: key, versions: discovery, ip: advertisedIP, ip6: addresses.ipv6, learning: addresses.learned,
+                udpPort: udpPort, tcpPort: tcpPort,
+                bootnodes: bootnodes.compactMap { $0.contact?.preferring(addresses.reachable) }, sealV4: seal,
+                random: random, now: now)
+            made.reachable = addresses.reachable
+            made.verifiesAll = maxPeers > 0
+            if made.verifiesAll { made.sample = CandidateSample() }
+            return made
+        } catch {
+            throw .record("the node record can't be created: \(error)")
+        }
+    }
+}
