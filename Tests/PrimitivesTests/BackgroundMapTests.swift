@@ -38,7 +38,8 @@ struct BackgroundMapTests {
     }
 
     @Test func cancellingStopsOnlyTheBackgroundWork() {
-        let (calls, launched) = (Calls(), Mutex<(@Sendable () -> Void)?>(nil))
+        let calls = Calls()
+        let launched = Mutex<(@Sendable () -> Void)?>(nil)
         let map = calls.squares(count: 10) { _, work in launched.withLock { $0 = work } }
         map.cancel()
         launched.withLock { $0 }?()
