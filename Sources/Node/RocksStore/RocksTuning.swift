@@ -47,10 +47,6 @@ struct RocksTuning: ~Copyable {
     /// to open a database that has lost one. Otherwise some tables would lack what others have.
     private static let others = "track_and_verify_wals_in_manifest=true"
 
-    /// Makes a memtable start each insertion where the last key with the same first byte went, instead of at the top of its skip
-    /// list. That saves comparisons, because a block's state changes are sorted.
-    private static let insertionHints: String = "memtable_insert_with_hint_prefix_extractor=fixed:1"
-
     /// - Returns: new options in place of the old ones, which are freed; the old ones if this RocksDB doesn't know the text.
     private static func adding(_ text: String, to options: OpaquePointer!) -> OpaquePointer {
         let changed: OpaquePointer = rocksdb_options_create()
@@ -98,6 +94,6 @@ struct RocksTuning: ~Copyable {
         rocksdb_block_based_options_set_block_size(blocks, isText || isOnlyScanned ? 16 << 10 : 4 << 10)
         rocksdb_options_set_block_based_table_factory(table, blocks)
         rocksdb_block_based_options_destroy(blocks)
-        return adding(insertionHints, to: table)
+        return table
     }
 }
