@@ -111,13 +111,16 @@ struct Transactions: Sendable {
         let shortIDs: [(message: TxIDsMessage, peer: Peer)] = gossip.takeShortIDMessages()
         node.send(shortIDs)
         let actions = gossip.takeActions()
+        var hasNewTransactions: Bool = false
         for action in actions {
             if case .validate(let fresh, let peer) = action {
                 validate(fresh, from: peer, &node)
+                hasNewTransactions = true
             } else {
                 node.perform(action)
             }
         }
+        if hasNewTransactions { beginAdmission(&node) }
         let changes: [(peer: Peer, isPaused: Bool)] = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
         if let report = local.takeReport() { node.emit(.event(report)) }
@@ -129,7 +132,6 @@ struct Transactions: Sendable {
             let sender: Address? = gossip.sender(ofDeferred: transaction.hash)
             enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .peer(peer)), &node)
         }
-        beginAdmission(&node)
     }
 }
 
