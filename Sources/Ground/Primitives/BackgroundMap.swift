@@ -1,9 +1,9 @@
 import Synchronization
 
-/// The results of independent computations, which idle cores work on while the owner does something else.
+/// A lazy parallel map: background threads compute the results while the caller continues.
 ///
-/// Reading a result computes it if no other thread has begun to. So every result is computed at most once, and the results don't
-/// depend on whether any background thread runs.
+/// If no thread has started on a result, the thread that reads it computes it. So every result is computed at most once, and the
+/// results don't depend on whether any background thread runs.
 package final class BackgroundMap<Value: Sendable>: Sendable {
     private final class Chunk: Sendable {
         /// Locked while the values are being computed.

@@ -1,7 +1,8 @@
 import EthCrypto
 import Primitives
 
-/// Computes the references of the nodes of one trie level. They don't depend on each other, so large levels use all cores.
+/// Computes the `NodeReference` of each node in one trie level. The nodes of a level are independent, so large levels are hashed in
+/// parallel.
 struct LevelHasher {
     /// The nodes whose encodings the caller needs.
     enum Output: Sendable {
@@ -32,9 +33,10 @@ struct LevelHasher {
         ranges.reserveCapacity(Self.batchSize)
     }
 
-    /// Sets the missing references of nodes whose children all have theirs.
+    /// Computes the missing references in `level`. Every child must already have a reference.
     ///
-    /// - Parameter encodings: unless the output is `none`, gets an element for each node, which is empty if the output excludes it.
+    /// - Parameter encodings: gets one encoding per node, or an empty array if `output` excludes that node. It is unchanged if
+    ///   `output` is `none`.
     mutating func hash(_ level: ArraySlice<UInt32>, encodings: inout [[UInt8]]) {
         guard level.count >= 2 * Self.partSize else { return hashSerially(level, &encodings) }
         let parts: [[[UInt8]]] = ParallelLoop.current.get()
