@@ -15,6 +15,36 @@ struct RocksStoreTests {
         }
     }
 
+    @Test func aTableWithInsertionHintsBehavesLikeOneInMemory() throws {
+        let folder = try TemporaryFolder()
+        let model = MemoryStore()
+        var seed: UInt64 = 1
+        func number(below limit: UInt64) -> UInt8 {
+            seed = seed &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return UInt8((seed >> 33) % limit)
+        }
+        func key() -> [UInt8] { (0..<number(below: 5)).map { _ in number(below: 3) } }
+        for _ in 0..<3 {
+            // Reopening replays the log. The batches name the table without its hint.
+            let store = try RocksStore.open(path: folder.path, columns: [Column.texts.sorted(withinPrefixOf: 2)])
+            for _ in 0..<100 {
+                var batch = WriteBatch()
+                for _ in 0..<12 {
+                    let (one, other) = (key(), key())
+                    switch number(below: 16) {
+                    case 0: batch.delete(.texts, from: one, to: nil)
+                    case 1 where one.lexicographicallyPrecedes(other): batch.delete(.texts, from: one, to: other)
+                    default: batch.put(.texts, one, other)
+                    }
+                }
+                try store.write(batch, durable: false)
+                model.write(batch, durable: false)
+                try #require(try store.keys() == model.keys())
+            }
+            store.close()
+        }
+    }
+
     /// As on a read-only file system: everything that was written can be read, also what is only in the log, and no file changes.
     @Test func isReadWhereNothingCanBeWritten() throws {
         let folder = try TemporaryFolder()

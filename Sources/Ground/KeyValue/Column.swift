@@ -8,12 +8,22 @@ public struct Column: Sendable {
     public let isCompressible: Bool
     /// Whether the table is read only by scans, so that a filter for point lookups would be useless.
     public let isOnlyScanned: Bool
+    /// Zero, or the length of a key prefix within which batches write mostly ascending keys.
+    package private(set) var sortedPrefixLength: UInt8 = 0
 
     /// Creates a column. Columns with the same name refer to the same table.
     public init(_ name: String, isCompressible: Bool = false, isOnlyScanned: Bool = false) {
         self.name = name
         self.isCompressible = isCompressible
         self.isOnlyScanned = isOnlyScanned
+    }
+
+    /// Returns the column with a `sortedPrefixLength`. Its range deletions should start with shorter keys, because others cost
+    /// as much as deleting each key.
+    package func sorted(withinPrefixOf length: UInt8) -> Column {
+        var column: Column = self
+        column.sortedPrefixLength = length
+        return column
     }
 }
 

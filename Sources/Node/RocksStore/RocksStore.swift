@@ -24,7 +24,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     /// The folder of the database.
     let path: String
     let isReadOnly: Bool
-    private let columns: [Column: OpaquePointer]
+    let columns: [Column: OpaquePointer]
     /// The handle of `default`, a column family that RocksDB requires.
     private let defaultColumn: OpaquePointer?
     private let reading: ReadOptions
@@ -201,36 +201,11 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         guard left != 0 else { throw .diskFull(reason: "fault injected by the cluster") }
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
-        // Most changes go to the same table as the previous one, and looking a table up hashes its name.
-        var last: (column: Column, handle: OpaquePointer)?
-        for change in batch.changes {
-            switch change {
-            case .put(let column, let key, let value):
-                if last?.column != column { last = (column, handle(column)) }
-                key.withChars { keyBytes in
-                    value.withChars { valueBytes in
-                        rocksdb_writebatch_put_cf(changes, last?.handle, keyBytes, key.count, valueBytes, value.count)
-                    }
-                }
-            case .delete(let column, let key):
-                key.withChars { rocksdb_writebatch_delete_cf(changes, handle(column), $0, key.count) }
-            case .deleteRange(let column, let start, let end):
-                let end = end ?? Self.afterAllKeys
-                start.withChars { first in
-                    end.withChars { last in
-                        rocksdb_writebatch_delete_range_cf(
-                            changes, handle(column), first, start.count, last, end.count)
-                    }
-                }
-            }
-        }
+        try encode(batch, into: changes)
         try Self.checked(path) { error in
             rows.invalidating { rocksdb_write(database, durable ? writingDurably : writing, changes, error) }
         }
     }
-
-    /// RocksDB has no range without an end. No key of a table is as long as this.
-    private static let afterAllKeys = [UInt8](repeating: 0xff, count: 256)
 
     public func scan(
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int,

@@ -94,6 +94,8 @@ struct RocksTuning: ~Copyable {
         rocksdb_block_based_options_set_block_size(blocks, isText || isOnlyScanned ? 16 << 10 : 4 << 10)
         rocksdb_options_set_block_based_table_factory(table, blocks)
         rocksdb_block_based_options_destroy(blocks)
-        return table
+        guard let length = column?.sortedPrefixLength, length > 0 else { return table }
+        // An insertion starts where the last key with the same prefix went, instead of at the top of the skip list.
+        return adding("memtable_insert_with_hint_prefix_extractor=fixed:\(length)", to: table)
     }
 }

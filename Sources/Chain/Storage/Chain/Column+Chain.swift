@@ -29,11 +29,12 @@ extension Column {
     /// Storage slots by the hashes of account and slot.
     public static let slots = Column("slots")
     /// Nodes of the account trie and of the storage tries by their paths.
-    public static let trieNodes = Column("trie_nodes")
+    public static let trieNodes = Column("trie_nodes").sorted(withinPrefixOf: 1)
     /// The blocks whose states are kept.
     public static let states = Column("states")
-    /// What blocks have changed in the state.
+    /// What blocks have changed in the state. Its range deletions start with nine bytes: a table and a window.
     public static let stateHistory = Column("state_history", isCompressible: true, isOnlyScanned: true)
+        .sorted(withinPrefixOf: 10)
     /// The parts of a state that is being fetched which aren't there yet.
     public static let missingState = Column("missing_state", isOnlyScanned: true)
     /// Accounts, slots and trie nodes of such a state that have come and aren't in their tables yet.
