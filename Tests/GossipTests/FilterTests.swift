@@ -19,8 +19,9 @@ import Testing
         #expect(hash.hash(Array(input.prefix(7)), Array(input.dropFirst(7))) == expected)
     }
 
-    @Test func theSquareRootIsRoundedUp() {
-        #expect([0, 1, 2, 3, 4, 5, 9, 10, 50, 100].map(PushChoice.count) == [0, 1, 2, 2, 2, 3, 3, 4, 8, 10])
+    @Test func theSquareRootIsRoundedUpOnlyForFewPeers() {
+        #expect([0, 1, 2, 3, 4, 5, 9, 10, 37, 49].map(PushChoice.count) == [0, 1, 2, 2, 2, 3, 3, 4, 7, 7])
+        #expect([50, 63, 64, 65, 100].map(PushChoice.count) == [7, 7, 8, 8, 10])
     }
 
     @Test func theChoiceIsStableForATopicAndFairOverTopics() {

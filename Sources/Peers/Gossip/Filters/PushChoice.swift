@@ -1,7 +1,7 @@
 import DevP2P
 import Primitives
 
-/// Chooses the peers that get something in full, while the others get only its hash: the ceil(sqrt(n)) peers with the
+/// Chooses the peers that get something in full, while the others get only its hash: about sqrt(n) peers with the
 /// lowest keyed hash of (this node, the peer, a topic).
 ///
 /// The choice is stable for a topic, so that all transactions of one sender take the same path and arrive in order.
@@ -35,10 +35,13 @@ struct PushChoice: Sendable {
         return ranked.prefix(count).map(\.index)
     }
 
-    /// The square root, rounded up.
+    /// With this many pushes per node, flooding misses fewer than one in 1,000 nodes, which then fetch what was announced.
+    private static let ampleCount: Int = 7
+
+    /// The square root, rounded up; rounded down if that is still `ampleCount` or more.
     static func count(of peers: Int) -> Int {
         var root = 0
         while root * root < peers { root += 1 }
-        return root
+        return root * root > peers && root > ampleCount ? root - 1 : root
     }
 }
