@@ -33,6 +33,9 @@ public struct ChainImporter: Sendable {
     public var forkChoice = ForkChoice()
     /// Whether the chain may move to a branch that the state can't reach. Set it where a trusted source decides on the chain.
     package var mayLeaveState: Bool = false
+    /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. Once the tries
+    /// alone exceed it, the next block reads the upper trie again. On a side branch, it replays all changes since the fork.
+    var maxCachedState: Int = 500_000
 
     /// Creates an importer.
     ///
@@ -88,7 +91,7 @@ public struct ChainImporter: Sendable {
     /// - Returns: as `importBlocks`.
     public func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
         var importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
-        importer.mayLeaveState = mayLeaveState
+        (importer.mayLeaveState, importer.maxCachedState) = (mayLeaveState, maxCachedState)
         var run = ImportRun(importer: importer, known: known, movesHead: false, now: now)
         do throws(ImportError.Reason) {
             try run.add(block, durable: false)

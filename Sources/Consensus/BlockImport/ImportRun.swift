@@ -23,10 +23,8 @@ struct ImportRun {
     private var kept: KeptState?
     /// As `KeptState.isPinned`, for `state`.
     private var isPinned: Bool = false
-
-    /// The maximum number of cached trie nodes, accounts and slots: about 100 MB. A larger state is discarded after the
-    /// block. The next block then reads the upper trie again, and on a side branch it replays all changes since the fork.
-    static let maxCachedState: Int = 500_000
+    /// The node history that the next batch depends on.
+    private var nodeHistory: NodeHistoryWrite?
 
     init(importer: ChainImporter, known: ImportKnowledge, movesHead: Bool = true, now: Instant) {
         self.importer = importer
@@ -106,6 +104,7 @@ struct ImportRun {
         let pending: PendingDiff? = try pendingDiff(of: head)
         var body: BlockBody? = pending?.body
         if body == nil { body = try reading { () throws(StorageError) in try chain.body(hash) } }
+        nodeHistory = pending?.nodeHistory
         try commit(head, body, over: current, WriteBatch(), pending?.diff, durable: false)
         guard outcome.newHead != nil else { throw .finalized }
     }
@@ -192,10 +191,12 @@ struct ImportRun {
             try importer.check(done, of: block.header)
             return done
         }
-        if cached == nil { cached = try self.state(after: parent) }
+        let tables: Hash32? = try reading { () throws(StorageError) in try chain.stateHead()?.block.hash }
+        cached = cached.take()?.trimmed(to: importer.maxCachedState, isInTables: tables == parent.hash)
+        if cached == nil { cached = try self.state(after: parent, isInTables: tables == parent.hash) }
         guard var next = cached.take() else { return nil }
         let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
-        if next.cachedCount <= Self.maxCachedState { state = next }
+        state = next
         return execution
     }
 
@@ -204,11 +205,14 @@ struct ImportRun {
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
     /// - Throws: `stateNotKept` if the block is too old.
-    private mutating func state(after block: ChainHead) throws(ImportError.Reason) -> WorldState? {
+    private mutating func state(after block: ChainHead, isInTables: Bool) throws(ImportError.Reason) -> WorldState? {
         // A consensus client may extend a side branch for a long time, block by block.
-        let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
-        isPinned = importer.mayLeaveState && !movesHead && tables?.hash != block.hash
-        if isPinned, let side = known.sideState, side.block.hash == block.hash, let state = side.take() { return state }
+        isPinned = importer.mayLeaveState && !movesHead && !isInTables
+        if isPinned, let side = known.sideState, side.block.hash == block.hash,
+            let state = side.take()?.trimmed(to: importer.maxCachedState, isInTables: false)
+        {
+            return state
+        }
         let reader = try reading { () throws(StorageError) in
             try StateReader(after: block.hash, in: isPinned ? try chain.store.snapshot() : chain.store)
         }
@@ -254,6 +258,7 @@ struct ImportRun {
             outcome.addedTransactions += move.added.flatMap(\.transactions)
         }
         if importer.executor != nil { try moveState(to: candidate, diff, by: move, &batch) }
+        if move != nil { nodeHistory.take()?.complete(&batch) }
         if !batch.isEmpty {
             try reading { () throws(StorageError) in try chain.store.write(batch, durable: durable) }
         }
@@ -261,7 +266,9 @@ struct ImportRun {
             head = candidate
             outcome.newHead = candidate
         } else if let diff, !isPinned {
-            outcome.pendingDiff = PendingDiff(block: candidate.hash, body: body, diff: diff)
+            var pending: PendingDiff = PendingDiff(block: candidate.hash, body: body, diff: diff)
+            if !movesHead { pending.writeNodeHistory(number: candidate.number, to: chain.store) }
+            outcome.pendingDiff = pending
         }
         // A block that the store already had wasn't executed, so the state after it isn't cached. After a reorganization, the
         // cached one would read from tables of another state.

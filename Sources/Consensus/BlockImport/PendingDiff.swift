@@ -1,4 +1,5 @@
 import Chain
+import KeyValue
 import Primitives
 import Storage
 
@@ -10,5 +11,39 @@ struct PendingDiff: Sendable {
     let block: Hash32
     /// Saves decoding the stored body, whose transactions are indexed when the block becomes the head.
     let body: BlockBody?
-    let diff: StateDiff
+    private(set) var diff: StateDiff
+    /// Set if `diff` omits its node history.
+    private(set) var nodeHistory: NodeHistoryWrite?
+
+    /// Fewer changes aren't worth a thread and a second write.
+    private static let minChangesForEarlyWrite: Int = 512
+
+    init(block: Hash32, body: BlockBody?, diff: StateDiff) { (self.block, self.body, self.diff) = (block, body, diff) }
+
+    /// Starts writing the node history of a large diff, which shortens the write that makes the block the head.
+    mutating func writeNodeHistory(number: UInt64, to store: any KeyValueStore) {
+        guard diff.count >= Self.minChangesForEarlyWrite else { return }
+        nodeHistory = NodeHistoryWrite(diff, after: BlockID(number: number, hash: block), to: store)
+        diff.omitsNodeHistory = true
+    }
+}
+
+/// Writes the trie nodes that a block replaces to the state history, on another thread.
+///
+/// These records needn't be atomic with the head change, as long as they precede it: readers ignore them until the block is
+/// canonical, and they are pruned with their window if it never is.
+struct NodeHistoryWrite: Sendable {
+    /// The records if their write has failed, otherwise an empty batch.
+    private let unwritten: BackgroundMap<WriteBatch>
+
+    init(_ diff: StateDiff, after block: BlockID, to store: any KeyValueStore) {
+        unwritten = BackgroundMap(count: 1, chunkSize: 1, isLarge: true) { _ in
+            var batch: WriteBatch = WriteBatch()
+            batch.put(nodeHistoryOf: diff, after: block)
+            return (try? store.write(batch, durable: false)) == nil ? batch : WriteBatch()
+        }
+    }
+
+    /// Waits for the write. If it has failed, adds the records to the batch of the head change.
+    func complete(_ batch: inout WriteBatch) { batch.append(unwritten[0]) }
 }

@@ -109,7 +109,7 @@ struct StateRun {
         }
         try reading { () throws(StorageError) in try chain.store.write(batch, durable: false) }
         work += diff.count
-        if state.cachedCount <= ImportRun.maxCachedState { cached = state }
+        cached = state.trimmed(to: importer.maxCachedState, isInTables: true)
     }
 
     /// The state that the tables have, read from the store itself, as in `ImportRun`.

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Execution
 import KeyValue
 import Primitives
 import SansIO
@@ -22,13 +23,17 @@ struct KeptStateTests {
         }
     }
 
-    @Test("blocks of two branches in any order, with the head set between them, are executed on the right state")
-    func anyOrder() throws {
+    @Test(
+        "blocks of two branches in any order, with the head set between them, are executed on the right state",
+        arguments: [500_000, 8])
+    func anyOrder(maxCachedState: Int) throws {
         let branches = [try branch(of: "X", vanity: []), try branch(of: "Y", vanity: [1])]
         var random = NodeRandom(seed: 7)
         var usedCount = 0
         for _ in 0..<8 {
             let node = try CliqueFixture(signers: "AB")
+            var importer = node.importer
+            importer.maxCachedState = maxCachedState
             var stored = [0, 0]
             var known = ImportKnowledge()
             while stored != [8, 8] {
@@ -44,7 +49,7 @@ struct KeptStateTests {
                 {
                     usedCount += 1
                 }
-                let outcome = node.importer.insert(block, known: known, now: node.now)
+                let outcome = importer.insert(block, known: known, now: node.now)
                 #expect(outcome.failure == nil)
                 known.state = outcome.state
                 stored[which] += 1
@@ -53,6 +58,21 @@ struct KeptStateTests {
             #expect(try node.chain.verifyState() != nil)
         }
         #expect(usedCount > 20)
+    }
+
+    @Test("an oversized state keeps its tries, and only if the tables have its changes")
+    func trimming() throws {
+        let node = try CliqueFixture(signers: "AB")
+        let block = try branch(of: "X", vanity: [])[0]
+        let state = try #require(try node.add(block).state?.take())
+        let count = state.cachedCount
+        #expect(state.trimmed(to: count, isInTables: false)?.cachedCount == count)
+        #expect(state.trimmed(to: count - 1, isInTables: false) == nil)
+        #expect(state.trimmed(to: 1, isInTables: true) == nil)
+        var trimmed = try #require(state.trimmed(to: count - 1, isInTables: true))
+        #expect((2..<count).contains(trimmed.cachedCount))
+        #expect(try trimmed.account(CliqueFixture.address("X"))?.nonce == 1)
+        #expect(try trimmed.root() == block.header.stateRoot)
     }
 
     @Test("an import moves the kept state instead of copying it")

@@ -55,10 +55,12 @@ extension WorldState {
         if account?.storageRoot ?? .emptyTrieRoot == .emptyTrieRoot { emptied.insert(address) }
         var slots: [SlotChange] = []
         if let changed = changedSlots.removeValue(forKey: address), account != nil {
-            slots = changed.sorted { $0.key < $1.key }.map { slot, old in
+            slots = changed.map { slot, old in
                 let new = self.slots[address]?[slot] ?? old
                 return SlotChange(Keccak256.hash(slot), from: Self.encoded(old), to: Self.encoded(new))
             }
+            // In the trie's order, neighboring insertions share their paths.
+            slots.sort { $0.hash < $1.hash }
         }
         let root = try tries.update(account, replacing: old, at: Keccak256.hash(address), slots: slots)
         accounts[address]??.storageRoot = root

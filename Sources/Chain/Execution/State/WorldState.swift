@@ -64,6 +64,18 @@ public struct WorldState: Sendable {
         (tries?.nodeCount ?? 0) + accounts.count + slots.values.reduce(0) { $0 + $1.count }
     }
 
+    /// Brings a committed state's `cachedCount` down to `limit`. Accounts and slots are evicted and the tries are kept, because
+    /// an account or slot takes one read to get back, and its trie path several.
+    ///
+    /// - Parameter isInTables: whether the store's tables hold this state. Otherwise its changes exist only in the cache.
+    /// - Returns: nil if the state can't be made small enough.
+    package consuming func trimmed(to limit: Int, isInTables: Bool) -> WorldState? {
+        guard cachedCount > limit else { return self }
+        guard isInTables, isReadFromTables, tries?.nodeCount ?? 0 <= limit else { return nil }
+        (accounts, slots, emptied) = ([:], [:], [])
+        return self
+    }
+
     /// The account at an address; nil if there is none.
     ///
     /// - Throws: `storage`.

@@ -28,10 +28,9 @@ extension ChainStore {
             return try move(head, to: BlockID(number: block.number - 1, hash: parent), then: (block, diff), &batch)
         }
         // One table at a time, so that its index stays in the CPU cache while the store inserts the keys.
-        for rows in [diff.rows, nodes] {
-            for row in rows { batch.put(.stateHistory, Schema.historyKey(row.key, block), row.old ?? []) }
-            for row in rows { batch.set(row.key, to: row.new) }
-        }
+        batch.put(historyOf: diff.rows, after: block)
+        if !diff.omitsNodeHistory { batch.put(nodeHistoryOf: diff, after: block) }
+        for row in [diff.rows, nodes].joined() { batch.set(row.key, to: row.new) }
         head.move(to: block, over: head.block.number, keeping: statesKept, &batch)
     }
 
@@ -93,11 +92,9 @@ private struct StateMove {
     ) throws(StateError) {
         try tries.apply(changes)
         let diff = tries.commit()
-        for row in diff.rows {
-            history.put(.stateHistory, Schema.historyKey(row.key, block), row.old ?? [])
-            values[row.key] = .some(row.new)
-        }
-        // Nodes are only kept for the branch of the head.
+        history.put(historyOf: diff.rows, after: block)
+        for row in diff.rows { values[row.key] = .some(row.new) }
+        // Nodes are only read for the branch of the head.
         for row in diff.nodes ?? [] {
             let key = Schema.historyKey(row.key, block)
             if isUndone { history.delete(.stateHistory, key) } else { history.put(.stateHistory, key, row.old ?? []) }
@@ -112,6 +109,15 @@ private struct StateMove {
 }
 
 extension WriteBatch {
+    /// Adds the trie nodes that a block replaces to the history.
+    package mutating func put(nodeHistoryOf diff: StateDiff, after block: BlockID) {
+        put(historyOf: diff.nodes ?? [], after: block)
+    }
+
+    fileprivate mutating func put(historyOf rows: [StateDiff.Row], after block: BlockID) {
+        for row in rows { put(.stateHistory, Schema.historyKey(row.key, block), row.old ?? []) }
+    }
+
     mutating func set(_ key: StateKey, to value: [UInt8]?) {
         if let value { put(key.table.column, key.key, value) } else { delete(key.table.column, key.key) }
     }

@@ -63,6 +63,12 @@ extension Schema {
         }
     }
 
+    /// Whether the node at one path has a lower key than the node at another path of the same trie.
+    static func isBefore(_ path: [UInt8], _ other: [UInt8]) -> Bool {
+        for (own, others) in zip(path, other) where own != others { return own < others }
+        return path.count > other.count
+    }
+
     static func slotKey(_ account: Hash32, _ slot: Hash32) -> [UInt8] {
         withUnsafeBytes(of: (account, slot)) { Array($0) }
     }

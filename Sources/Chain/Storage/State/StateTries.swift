@@ -99,11 +99,22 @@ public struct StateTries: Sendable {
     /// order give the same result.
     public mutating func commit() -> StateDiff {
         let root = accounts.rootHash()
+        let changedRows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = self.rows
+        // Another core sorts the rows while this one encodes the nodes.
+        let rows: BackgroundMap<[StateDiff.Row]> = BackgroundMap(
+            count: 1, chunkSize: 1, isLarge: changedRows.count >= 256
+        ) { _ in
+            changedRows.keys.sorted().compactMap { key in
+                guard let (old, new) = changedRows[key], old != new else { return nil }
+                return StateDiff.Row(key: key.stateKey, old: old, new: new)
+            }
+        }
         var nodes: [StateDiff.Row] = []
         func add(_ changes: [MerkleTrie.NodeChange], of owner: Hash32) {
-            for change in changes {
-                let key = StateKey(table: .nodes, key: Schema.nodeKey(owner, change.path))
-                nodes.append(StateDiff.Row(key: key, old: change.old, new: change.new))
+            // The store inserts keys faster in ascending order.
+            for index in changes.indices.sorted(by: { Schema.isBefore(changes[$0].path, changes[$1].path) }) {
+                let key = StateKey(table: .nodes, key: Schema.nodeKey(owner, changes[index].path))
+                nodes.append(StateDiff.Row(key: key, old: changes[index].old, new: changes[index].new))
             }
         }
         add(accounts.changes(), of: .zero)
@@ -111,13 +122,9 @@ public struct StateTries: Sendable {
             guard let changes = storages[account]?.changes() else { continue }
             add(changes, of: account)
         }
-        let rows: [StateDiff.Row] = self.rows.keys.sorted().compactMap { key in
-            guard let (old, new) = self.rows[key], old != new else { return nil }
-            return StateDiff.Row(key: key.stateKey, old: old, new: new)
-        }
         self.rows = [:]
         changed = []
-        return StateDiff(root: root, rows: rows, nodes: isOfHead ? nodes : nil)
+        return StateDiff(root: root, rows: rows[0], nodes: isOfHead ? nodes : nil)
     }
 
     /// Applies changes of accounts and slots that a block has made, or undoes them.
