@@ -1,4 +1,4 @@
-"""The cost of block import through the Engine API, for blocks of ERC-20 transfers to new holders (51 million gas each)."""
+"""The cost of block import through the Engine API, for blocks of ERC-20 transfers (51 million gas if the holders are new)."""
 
 import json
 import time
@@ -21,8 +21,11 @@ GENESIS = json.loads(genesis()) | {"gasLimit": hex(200_000_000)}
 TOKEN = keccak(encode([sender(0)[1], 0]))[12:]
 
 
-def token_blocks(count: int) -> Iterator[list[bytes]]:
-    """Yields the transactions of a block that deploys the token and funds all senders, then those of `count` full blocks."""
+def token_blocks(count: int, period: int) -> Iterator[list[bytes]]:
+    """Yields the transactions of a block that deploys the token and funds all senders, then those of `count` full blocks.
+
+    The recipients repeat every `period` blocks, so the state grows only until then.
+    """
     nonces = Counter({0: 1})
 
     def transfer(index: int, holder: bytes, amount: int) -> bytes:
@@ -34,7 +37,7 @@ def token_blocks(count: int) -> Iterator[list[bytes]]:
     code = bytes.fromhex(vyper.compile_code(source)["bytecode"][2:]) + (10**30).to_bytes(32, "big")
     yield [signed(0, 0, b"", 0, 10**6, code)] + [transfer(0, sender(index)[1], 10**24) for index in range(1, SENDERS)]
     for number in range(count):
-        yield [transfer(index % SENDERS, keccak(encode([number, index]))[12:], 10**9) for index in range(TRANSFERS)]
+        yield [transfer(index % SENDERS, keccak(encode([number % period, index]))[12:], 10**9) for index in range(TRANSFERS)]
 
 
 def beacon_of(node: Node) -> Beacon:
@@ -46,20 +49,21 @@ def fill_pool(node: Node, transactions: list[bytes]) -> None:
     wait_for(lambda: pending(node) == len(transactions), f"{node.name} has the block's transactions in its pool", 30, 0.01)
 
 
-def payloads(builder: Contender, count: int) -> Path:
+def payloads(builder: Contender, count: int, period: int) -> Path:
     """Returns a file with the execution payloads of `token_blocks`, one per line."""
 
     def make(path: Path) -> None:
         with builder.node(genesis=GENESIS) as node, open(path, "w") as file:
             beacon = beacon_of(node)
-            for transactions in token_blocks(count):
+            for number, transactions in enumerate(token_blocks(count, period)):
                 fill_pool(node, transactions)
                 payload = beacon.add_block(wait=0.1)
                 assert len(payload["transactions"]) == len(transactions), f"{node.name} has left out transactions"
-                assert int(payload["gasUsed"], 16) > 50_000 * len(transactions), "transfers have reverted"
+                gas = 50_000 if number <= period else 33_000
+                assert int(payload["gasUsed"], 16) > gas * len(transactions), "transfers have reverted"
                 print(json.dumps(payload), file=file)
 
-    return cached(builder.cache / f"token-payloads-{count}.jsonl", make)
+    return cached(builder.cache / f"token-payloads-{count}-{period}.jsonl", make)
 
 
 def import_blocks(node: Node, blocks: list[dict], is_pooled: bool) -> tuple[float, float]:

@@ -198,8 +198,12 @@ class Comparison:
     def imports(self) -> Iterator[Figure]:
         """Each of eight turns imports the next eighth of the chain."""
         count = self.sizes.imported_blocks
-        path = importing.payloads(self.contenders[OURS], count)
-        for name, is_pooled in (("a block of pooled transactions", True), ("a block of unknown transactions", False)):
+        for name, is_pooled, period in (
+            ("a block of pooled transactions", True, count),
+            ("a block of unknown transactions", False, count),
+            ("a block that doesn't grow the state", True, 4),
+        ):
+            path = importing.payloads(self.contenders[OURS], count, period)
             cost = Figure("import", f"{name}, CPU time", least_ratio=2)
             elapsed = Figure("import", f"{name}, elapsed time", least_ratio=1.5)
             with ExitStack() as stack, open(path) as file:
