@@ -201,7 +201,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         guard left != 0 else { throw .diskFull(reason: "fault injected by the cluster") }
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
-        try encode(batch, into: changes)
+        try BatchEncoder(store: self).encode(batch, into: changes)
         try Self.checked(path) { error in
             rows.invalidating { rocksdb_write(database, durable ? writingDurably : writing, changes, error) }
         }

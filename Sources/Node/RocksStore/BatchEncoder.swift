@@ -1,8 +1,10 @@
 import CRocksDB
 import KeyValue
 
-// Translates a `WriteBatch` into RocksDB's.
-extension RocksStore {
+/// Translates a `WriteBatch` into RocksDB's.
+struct BatchEncoder {
+    let store: RocksStore
+
     /// RocksDB has no range without an end. No key of a table is as long as this.
     private static let afterAllKeys: [UInt8] = [UInt8](repeating: 0xff, count: 256)
 
@@ -13,24 +15,24 @@ extension RocksStore {
         for (index, change) in batch.changes.enumerated() {
             switch change {
             case .put(let column, let key, let value):
-                if last?.column != column { last = (column, handle(column)) }
+                if last?.column != column { last = (column, store.handle(column)) }
                 key.withChars { keyBytes in
                     value.withChars { valueBytes in
                         rocksdb_writebatch_put_cf(changes, last?.handle, keyBytes, key.count, valueBytes, value.count)
                     }
                 }
             case .delete(let column, let key):
-                key.withChars { rocksdb_writebatch_delete_cf(changes, handle(column), $0, key.count) }
+                key.withChars { rocksdb_writebatch_delete_cf(changes, store.handle(column), $0, key.count) }
             case .deleteRange(let column, let start, let end) where sharesInsertionHint(start, in: column):
                 for key in try keys(in: column, from: start, to: end, after: batch.changes[..<index]) {
-                    key.withChars { rocksdb_writebatch_delete_cf(changes, handle(column), $0, key.count) }
+                    key.withChars { rocksdb_writebatch_delete_cf(changes, store.handle(column), $0, key.count) }
                 }
             case .deleteRange(let column, let start, let end):
                 let end: [UInt8] = end ?? Self.afterAllKeys
                 start.withChars { first in
                     end.withChars { last in
                         rocksdb_writebatch_delete_range_cf(
-                            changes, handle(column), first, start.count, last, end.count)
+                            changes, store.handle(column), first, start.count, last, end.count)
                     }
                 }
             }
@@ -41,7 +43,7 @@ extension RocksStore {
     /// skip lists of keys and of range deletions, and then aborts with a failed assertion.
     private func sharesInsertionHint(_ start: [UInt8], in column: Column) -> Bool {
         // Columns are compared by name, so only the one that the store was opened with has the table's options.
-        let length: UInt8 = columns.index(forKey: column).map { columns.keys[$0].sortedPrefixLength } ?? 0
+        let length: UInt8 = store.columns.index(forKey: column).map { store.columns.keys[$0].sortedPrefixLength } ?? 0
         return length > 0 && start.count >= length
     }
 
@@ -54,7 +56,7 @@ extension RocksStore {
         }
         var keys: [[UInt8]] = []
         for case .put(column, let key, _) in earlier where isInRange(key) { keys.append(key) }
-        try scan(column, from: start, reverse: false, limit: .max) { key, _ in
+        try store.scan(column, from: start, reverse: false, limit: .max) { key, _ in
             guard isInRange(key) else { return false }
             keys.append(key)
             return true
