@@ -1,7 +1,10 @@
 """Nodes as processes, for the scripts beside this one. Needs nothing but Python."""
 
+import contextlib
+import itertools
 import json
 import os
+import random
 import re
 import signal
 import socket
@@ -25,16 +28,25 @@ def wait_for(condition, what, seconds=120, pause=0.2):
     raise AssertionError(f"not within {seconds} s: {what}")
 
 
+def port_candidates():
+    """Cycles through the ports below the kernel's ephemeral range, which no outgoing connection can take before a node binds."""
+    ephemeral = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+    # 30000 and above are left to the nodes' default ports.
+    ports = range(10_000, min(ephemeral, 30_000)) or range(10_000, 30_000)
+    # A random start keeps concurrent scripts apart.
+    return itertools.islice(itertools.cycle(ports), random.SystemRandom().randrange(len(ports)), None)
+
+
+PORT_CANDIDATES = port_candidates()
+
+
 def free_port():
-    """A port that is free for TCP and UDP."""
-    while True:
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
-            tcp.bind(("127.0.0.1", 0))
-            try:
-                udp.bind(("127.0.0.1", tcp.getsockname()[1]))
-            except OSError:
-                continue
-            return tcp.getsockname()[1]
+    """A port that is free for TCP and UDP, and differs from those of earlier calls."""
+    for port in PORT_CANDIDATES:
+        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp, contextlib.suppress(OSError):
+            tcp.bind(("", port))
+            udp.bind(("", port))
+            return port
 
 
 def cpu_seconds(pid):
