@@ -19,6 +19,8 @@ public final class SignalTrap: @unchecked Sendable {
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var sources: [any DispatchSourceSignal] = []
 
+    private static let trapped: Mutex<Set<Int32>> = Mutex([])
+
     /// Catches the signals from now on.
     public convenience init() { self.init(alsoWhenStandardInputCloses: false) }
 
@@ -26,7 +28,8 @@ public final class SignalTrap: @unchecked Sendable {
     ///   (nohup).
     package init(alsoWhenStandardInputCloses: Bool = false, alsoAtHangUp: Bool = false) {
         for number in [SIGINT, SIGTERM] + (alsoAtHangUp && !Self.isIgnored(SIGHUP) ? [SIGHUP] : []) {
-            signal(number, SIG_IGN)
+            // Dispatch installs its own handler only once, so ignoring the signal again would disable every trap.
+            Self.trapped.withLock { if $0.insert(number).inserted { signal(number, SIG_IGN) } }
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             // The handler keeps the trap alive. Otherwise the signal would stay ignored after the trap is released.
             source.setEventHandler { self.caught() }
