@@ -4,7 +4,7 @@ import Testing
 
 @testable import Swarm
 
-@Suite("Searches in five geometries")
+@Suite("Lookup algorithms")
 struct SearchTests {
     private static func scenario(nodes: Int = 500, dead: Double = 0) -> SearchScenario {
         var scenario = SearchScenario()
@@ -30,6 +30,20 @@ struct SearchTests {
         #expect(result.success > 0.95)
         // Who asks nodes one by one waits for some of the dead.
         if method.isStructured { #expect((result.seconds.quantile(0.95) ?? 0) >= 0.5) }
+    }
+
+    @Test func superpeersNeedATenthOfFloodingsMessagesAndSurviveFailures() throws {
+        var scenario = SearchScenario()
+        (scenario.nodes, scenario.searches) = (10_000, 20)
+        let flooding = try #require(SearchResult.run(.flooding, scenario).messages.quantile(0.5))
+        scenario.searches = 1_000
+        let intact = SearchResult.runWithSuperpeers(scenario)
+        #expect(try intact.success == 1 && 10 * #require(intact.messages.quantile(0.99)) <= flooding)
+        scenario.deadShare = 0.2
+        #expect(SearchResult.runWithSuperpeers(scenario).success >= 0.99)
+        // With 90% dead, two leaves in three have no superpeer left.
+        scenario.deadShare = 0.9
+        #expect(SearchResult.runWithSuperpeers(scenario).success < 0.4)
     }
 
     @Test func hopsGrowWithTheLogarithm() throws {

@@ -5,7 +5,7 @@ import Swarm
 struct LookupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lookup",
-        abstract: "Compare five algorithms for looking up nodes and rare items.",
+        abstract: "Compare six algorithms for looking up nodes and rare items.",
         usage: "\(StarlingProgram.name) compare lookup [<options>]",
         discussion: """
             To find the node nearest to a key:
@@ -15,20 +15,22 @@ struct LookupCommand: ParsableCommand {
             To find any node with a rare item:
             flooding      a random graph of degree about 25, with queries of 3 hops
             random-walks  the same graph, with 16 walkers of at most 1024 steps
+            superpeers    one node in 50 indexes the others' items; each leaf has 4
+                          superpeers, which flood a query for 2 hops among themselves
 
             Kademlia searches for the 16 nearest nodes and queries them all; chord and pastry stop at the nearest. \
             Their responses have up to 4 nodes, in case some are dead. All routing tables are full when those nodes \
             die, and aren't repaired. Messages have the sizes of discv4's FindNode and Neighbors, with IPv4 and UDP.
 
             Not modelled: endpoint proofs, loss, distances between nodes (a query takes 100 ms, or 500 ms to a dead \
-            node), nodes that join and leave, tables that fill slowly.
+            node), nodes that join and leave, tables that fill slowly, the upload of indexes to superpeers.
             """)
 
     @Option(help: ArgumentHelp("Comma-separated numbers of nodes.", valueName: "count,…"))
     var nodes = "1000,10000"
 
     @Option(help: ArgumentHelp("Comma-separated methods.", valueName: "name,…"))
-    var methods = SearchMethod.allCases.map(\.rawValue).joined(separator: ",")
+    var methods = LookupMethod.allCases.map(\.rawValue).joined(separator: ",")
 
     @Option(help: ArgumentHelp("Random seed.", valueName: "number"))
     var seed: UInt64 = 1
@@ -56,7 +58,7 @@ struct LookupCommand: ParsableCommand {
         }
     }
 
-    private var chosen: [SearchMethod] { get throws { try CompareOutput.cases(methods, "methods") } }
+    private var chosen: [LookupMethod] { get throws { try CompareOutput.cases(methods, "methods") } }
 
     func validate() throws {
         _ = try chosen
@@ -77,7 +79,7 @@ struct LookupCommand: ParsableCommand {
                     scenario.searches = searches
                     scenario.deadShare = Double(percentage) / 100
                     scenario.itemShare = itemShare
-                    rows.append(LookupRow(SearchResult.run(method, scenario)))
+                    rows.append(LookupRow(method.run(scenario), of: method))
                 }
             }
         }
@@ -85,6 +87,23 @@ struct LookupCommand: ParsableCommand {
         for row in rows { table.append(row.cells) }
         print(table.text)
         try CompareOutput.write(rows, to: json)
+    }
+}
+
+/// A value of `--methods`: a `SearchMethod`, or the superpeer overlay.
+struct LookupMethod: RawRepresentable, CaseIterable {
+    private static let names: [String] = SearchMethod.allCases.map(\.rawValue) + ["superpeers"]
+    static var allCases: [LookupMethod] { names.compactMap(LookupMethod.init) }
+
+    let rawValue: String
+
+    init?(rawValue: String) {
+        guard Self.names.contains(rawValue) else { return nil }
+        self.rawValue = rawValue
+    }
+
+    func run(_ scenario: SearchScenario) -> SearchResult {
+        SearchMethod(rawValue: rawValue).map { SearchResult.run($0, scenario) } ?? .runWithSuperpeers(scenario)
     }
 }
 
@@ -115,8 +134,8 @@ struct LookupRow: Codable {
     let bytes: Quantiles
     let seconds: Quantiles
 
-    init(_ result: SearchResult) {
-        method = result.method.rawValue
+    init(_ result: SearchResult, of method: LookupMethod) {
+        self.method = method.rawValue
         nodes = result.nodes
         dead = result.deadShare
         success = result.success

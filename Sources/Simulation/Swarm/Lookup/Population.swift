@@ -31,6 +31,9 @@ struct Population: Sendable {
 
     var count: Int { ids.count }
 
+    /// The number of nodes that have the rare item.
+    var holderCount: Int { max(1, Int((Double(count) * scenario.itemShare).rounded())) }
+
     func isAlive(_ node: Int) -> Bool { !isDead[node] }
 
     func anyAlive(_ random: inout NodeRandom) -> Int {

@@ -64,7 +64,7 @@ public struct SearchResult: Sendable {
 
     /// Runs the searches of a scenario.
     public static func run(_ method: SearchMethod, _ scenario: SearchScenario) -> SearchResult {
-        var random = NodeRandom(seed: scenario.seed, stream: 0x6c6f_6f6b)
+        var random = NodeRandom(seed: scenario.seed, stream: randomStream)
         let population = Population(scenario, random: &random)
         let outcomes =
             switch method {
@@ -76,6 +76,16 @@ public struct SearchResult: Sendable {
             }
         return SearchResult(method, scenario, outcomes)
     }
+
+    /// Runs the searches with flooding among superpeers. A new case of `SearchMethod` would break users' `switch` statements.
+    package static func runWithSuperpeers(_ scenario: SearchScenario) -> SearchResult {
+        var random: NodeRandom = NodeRandom(seed: scenario.seed, stream: randomStream)
+        let population: Population = Population(scenario, random: &random)
+        return SearchResult(
+            .flooding, scenario, run(SuperpeerOverlay(population, random: &random), population, &random))
+    }
+
+    private static let randomStream: UInt64 = 0x6c6f_6f6b
 
     private static func run(
         _ overlay: some Overlay, _ population: Population, _ random: inout NodeRandom

@@ -11,34 +11,38 @@ struct UnstructuredOverlay: Overlay {
     static let maxSteps = 1_024
     static let checkInterval = 4
 
-    private let isFlooded: Bool
+    /// The maximum number of hops of this overlay's queries; nil for random walks.
+    private let floodHops: Int?
     private let population: Population
     private let graph: PeerGraph
     private let holders: Set<Int>
 
     init(_ method: SearchMethod, _ population: Population, random: inout NodeRandom) {
-        isFlooded = method == .flooding
+        floodHops = method == .flooding ? Self.timeToLive : nil
         self.population = population
         let defaults = PropagationScenario()
         graph = .random(
             nodes: population.count, dials: defaults.dials, maxPeers: defaults.maxPeers, random: &random)
-        let count = max(1, Int((Double(population.count) * population.scenario.itemShare).rounded()))
         // Dead nodes don't have the item.
         let alive = population.ids.indices.filter { population.isAlive($0) }
-        holders = Set(alive.shuffled(using: &random).prefix(count))
+        holders = Set(alive.shuffled(using: &random).prefix(population.holderCount))
+    }
+
+    init(flooding graph: PeerGraph, of population: Population, holders: Set<Int>, timeToLive: Int) {
+        (floodHops, self.population, self.graph, self.holders) = (timeToLive, population, graph, holders)
     }
 
     func search(_ key: UInt64, from start: Int, _ random: inout NodeRandom) -> SearchOutcome {
         if holders.contains(start) { return SearchOutcome(isFound: true) }
-        return isFlooded ? flood(from: start) : walk(from: start, &random)
+        return floodHops.map { flood(from: start, hops: $0) } ?? walk(from: start, &random)
     }
 
     /// All nodes within reach query all their peers. The first holder's response returns along the path of the query.
-    private func flood(from start: Int) -> SearchOutcome {
+    private func flood(from start: Int, hops: Int) -> SearchOutcome {
         var outcome = SearchOutcome()
         var reached: Set<Int> = [start]
         var front: [(node: Int, source: Int)] = [(start, -1)]
-        for hop in 1...Self.timeToLive {
+        for hop in 1...hops {
             var next: [(node: Int, source: Int)] = []
             for (node, source) in front {
                 for edge in graph.peers[node] where edge.target != source {
