@@ -59,7 +59,7 @@ struct MistakeTests {
         (["node", "--datadir", "@/d", "--nat", "pmp:127.0.0.1"], "--addr ::"),
         (["node", "--datadir", "@/d", "--relay"], "--addr ::"),
         (["node", "--datadir", "@/d", "--proxy", "http://127.0.0.1:1"], "socks5://HOST:PORT"),
-        (["node", "--datadir", "@/d", "--proxy", "socks5://me:secret@127.0.0.1:1"], "passwords"),
+        (["node", "--datadir", "@/d", "--proxy", "socks5://me@127.0.0.1:1"], "1 to 255 bytes"),
         (["node", "--datadir", "@/d", "--proxy", "socks5://127.0.0.1:1"], "add --nodiscover"),
         (
             ["node", "--datadir", "@/d", "--proxy", "socks5://127.0.0.1:1", "--nodiscover", "--addr", "::"],

@@ -142,6 +142,23 @@ struct SettingsTests {
         #expect(file.settings.count == table.options.count - 1, "all but --config")
     }
 
+    @Test func aProxyURLIsPrintedUnlessItHasAPassword() throws {
+        #expect(SettingsText.current(try Self.settings(["--proxy", "socks5://host:1"])).contains("socks5://host:1"))
+        let text = SettingsText.current(try Self.settings(["--proxy", "socks5://me:hunter2@host:1"]))
+        #expect(!text.contains("hunter2") && text.contains("proxy is set"))
+    }
+
+    @Test func aProxyLoginIsPercentDecoded() throws {
+        let proxy = try ReachFlags.parseProxy("socks5://al%69ce:p%40ss:word@[::1]:9")
+        #expect(proxy.description == "[::1]:9" && proxy.credentials == .init(user: "alice", password: "p@ss:word"))
+        for url in [
+            "socks5://a:hunter2@b@h:1", "socks5://:hunter2@h:1", "socks5://a:hunter2%@h:1", "http://a:hunter2@h",
+        ] {
+            let error = try #require(#expect(throws: SetupError.self) { try ReachFlags.parseProxy(url) })
+            #expect(!"\(error)".contains("hunter2"))
+        }
+    }
+
     @Test func whatIsPrintedIsAFile() throws {
         let key = String(repeating: "ab", count: 32)
         let typed = [

@@ -20,6 +20,29 @@ struct SOCKSHandshakeTests {
         #expect(try handshake.receive(reply.suffix(1) + [42]) == .established(rest: [42]))
     }
 
+    @Test func aPasswordIsSentOnlyIfTheProxyAsksForIt() throws {
+        let credentials = try #require(SOCKSProxy.Credentials(user: "a", password: "bc"))
+        let start = SOCKSHandshake(.domain("x", port: 1), credentials: credentials)
+        let request = SOCKSHandshake.Action.send([5, 1, 0, 3, 1, 0x78, 0, 1])
+        #expect(start.greeting == [5, 2, 0, 2] && SOCKSHandshake(.domain("x", port: 1)).greeting == [5, 1, 0])
+        var (open, closed, other) = (start, start, start)
+        #expect(try open.receive([5, 0]) == request)
+        #expect(throws: SOCKSProxy.Failure.passwordUnsupported) { try other.receive([5, 0xff]) }
+        #expect(try closed.receive([5, 2]) == .send([1, 1, 0x61, 2, 0x62, 0x63]))
+        var refused = closed
+        #expect(throws: SOCKSProxy.Failure.wrongPassword) { try refused.receive([1, 2]) }
+        #expect(try closed.receive([1]) == nil && closed.receive([0]) == request)
+        #expect(try closed.receive([5, 0, 0, 1, 0, 0, 0, 0, 0, 0]) == .established(rest: []))
+    }
+
+    @Test func credentialsAreLimitedAndHidden() {
+        #expect(SOCKSProxy.Credentials(user: "", password: "a") == nil)
+        #expect(SOCKSProxy.Credentials(user: "a", password: String(repeating: "é", count: 128)) == nil)
+        var text = ""
+        dump(SOCKSProxy.Credentials(user: "a", password: "z"), to: &text)
+        #expect(text.contains("hidden") && !text.contains("122"))
+    }
+
     @Test func invalidRepliesAreErrors() throws {
         var handshake = SOCKSHandshake(.domain("a", port: 1))
         _ = try handshake.receive([5, 0])

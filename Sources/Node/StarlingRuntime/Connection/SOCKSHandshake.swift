@@ -1,6 +1,6 @@
 import Primitives
 
-/// The client side of a SOCKS5 CONNECT without authentication (RFC 1928).
+/// The client side of a SOCKS5 CONNECT (RFC 1928), with optional password authentication (RFC 1929).
 ///
 /// Send `greeting`, then pass everything that the proxy sends to `receive`.
 struct SOCKSHandshake {
@@ -17,25 +17,34 @@ struct SOCKSHandshake {
         case established(rest: [UInt8])
     }
 
-    /// Version 5, and one authentication method: none.
-    static let greeting: [UInt8] = [5, 1, 0]
+    /// The response that the client waits for.
+    private enum Stage {
+        case method, authentication, connection
+    }
 
     private let target: Target
+    private let credentials: SOCKSProxy.Credentials?
     private var input: [UInt8] = []
-    private var hasRequested: Bool = false
+    private var stage: Stage = .method
 
-    init(_ target: Target) { self.target = target }
+    init(_ target: Target, credentials: SOCKSProxy.Credentials? = nil) {
+        (self.target, self.credentials) = (target, credentials)
+    }
+
+    /// Version 5, and the authentication methods on offer: none (0), and a password (2) if there is one.
+    var greeting: [UInt8] { credentials == nil ? [5, 1, 0] : [5, 2, 0, 2] }
 
     /// Returns the next action; nil if more bytes are needed. At most 262 bytes are kept between calls.
     mutating func receive(_ bytes: some Sequence<UInt8>) throws(SOCKSProxy.Failure) -> Action? {
         input += bytes
-        guard input.first ?? 5 == 5 else { throw .otherProtocol }
+        // The response to a password has version 1, but some proxies send 5 there too.
+        guard input.first ?? 5 == 5 || stage == .authentication && input[0] == 1 else { throw .otherProtocol }
         guard input.count >= 2 else { return nil }
-        guard hasRequested else {
-            guard input[1] == 0 else { throw .authenticationRequired }
+        guard stage == .connection else {
+            defer { input = [] }
+            let response: [UInt8] = try negotiate(status: input[1])
             guard input.count == 2 else { throw .otherProtocol }
-            (input, hasRequested) = ([], true)
-            return .send(try request())
+            return .send(response)
         }
         guard input[1] == 0 else { throw .rejected(reply: input[1]) }
         guard input.count >= 5 else { return nil }
@@ -48,6 +57,18 @@ struct SOCKSHandshake {
             }
         let length: Int = 4 + addressLength + 2
         return input.count < length ? nil : .established(rest: Array(input[length...]))
+    }
+
+    private mutating func negotiate(status: UInt8) throws(SOCKSProxy.Failure) -> [UInt8] {
+        if status == 0 {
+            stage = .connection
+            return try request()
+        }
+        guard let credentials else { throw .authenticationRequired }
+        guard stage == .method else { throw .wrongPassword }
+        guard status == 2 else { throw .passwordUnsupported }
+        stage = .authentication
+        return credentials.request
     }
 
     private func request() throws(SOCKSProxy.Failure) -> [UInt8] {

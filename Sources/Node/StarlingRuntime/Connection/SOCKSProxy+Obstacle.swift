@@ -11,6 +11,9 @@ extension SOCKSProxy {
         /// Its response isn't SOCKS5.
         case otherProtocol
         case authenticationRequired
+        case wrongPassword
+        /// It requires an authentication method other than a password.
+        case passwordUnsupported
         /// It answered the request to connect with an error (RFC 1928, section 6).
         case rejected(reply: UInt8)
         /// It answered the greeting, but not the request to connect.
@@ -35,7 +38,15 @@ extension SOCKSProxy {
         case .authenticationRequired:
             Obstacle(
                 .proxy, "\(name) requires a password or other authentication, so nothing is dialed",
-                remedy: "configure it to admit this machine by its address, because --proxy takes no password")
+                remedy: "use --proxy socks5://USER:PASSWORD@\(self)")
+        case .wrongPassword:
+            Obstacle(
+                .proxy, "\(name) rejects the user name or password, so nothing is dialed",
+                remedy: "correct them in --proxy, and percent-encode characters such as @, : and %")
+        case .passwordUnsupported:
+            Obstacle(
+                .proxy, "\(name) doesn't accept password authentication, so nothing is dialed",
+                remedy: "enable it in the proxy, or allow this machine's IP address there")
         case .noReply:
             Obstacle(
                 .transient, "\(name) didn't complete the connection",

@@ -2,12 +2,30 @@ import NIOCore
 import NIOPosix
 import Primitives
 
-/// A SOCKS5 proxy (RFC 1928) without authentication. It carries all outbound connections, and resolves peers' host names.
+/// A SOCKS5 proxy (RFC 1928). It carries all outbound connections, and resolves peers' host names.
 public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
+    /// A user name and a password (RFC 1929). They travel to the proxy unencrypted, and are left out of descriptions.
+    public struct Credentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
+        let request: [UInt8]
+
+        /// Returns nil unless both have 1 to 255 bytes of UTF-8.
+        public init?(user: String, password: String) {
+            let fields: [[UInt8]] = [Array(user.utf8), Array(password.utf8)]
+            guard fields.allSatisfy({ (1...255).contains($0.count) }) else { return nil }
+            request = [1] + fields.flatMap { [UInt8($0.count)] + $0 }
+        }
+
+        public var description: String { "Credentials(hidden)" }
+
+        public var customMirror: Mirror { Mirror(self, children: []) }
+    }
+
     /// The proxy's IP address or host name.
     public let host: String
     /// The proxy's TCP port.
     public let port: UInt16
+    /// The login for a proxy that requires one.
+    public var credentials: Credentials?
 
     /// Creates the proxy's settings without resolving `host` or connecting to it.
     public init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
@@ -26,7 +44,8 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
                 established.futureResult.whenFailure { _ in channel.close(promise: nil) }
                 do {
                     try handler.dials(on: channel)
-                    try channel.pipeline.syncOperations.addHandler(HandshakeHandler(target, established))
+                    let handshake: SOCKSHandshake = SOCKSHandshake(target, credentials: credentials)
+                    try channel.pipeline.syncOperations.addHandler(HandshakeHandler(handshake, established))
                 } catch {
                     established.fail(error)
                 }
@@ -51,14 +70,14 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
         private var alarm: Scheduled<Void>?
         private var hasResponse: Bool = false
 
-        init(_ target: SOCKSHandshake.Target, _ established: EventLoopPromise<Void>) {
-            (handshake, self.established) = (SOCKSHandshake(target), established)
+        init(_ handshake: SOCKSHandshake, _ established: EventLoopPromise<Void>) {
+            (self.handshake, self.established) = (handshake, established)
         }
 
         func handlerAdded(context: ChannelHandlerContext) {
             fail(.silent, in: Self.greetingTimeout, context)
-            guard context.channel.isActive else { return established.fail(Failure.closed) }
-            context.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: SOCKSHandshake.greeting)), promise: nil)
+            guard context.channel.isActive, let handshake else { return established.fail(Failure.closed) }
+            context.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: handshake.greeting)), promise: nil)
         }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -31,7 +31,9 @@ struct OptionDefinition: Hashable {
     /// Whether the value is a path, in which a leading `~` is expanded.
     var isPath: Bool { ["file", "directory", "path"].contains(valueName) }
     /// Whether the value must never be printed.
-    var isSecret: Bool { name == "nodekeyhex" || name == "mnemonic" }
+    func isSecret(_ value: String) -> Bool {
+        name == "nodekeyhex" || name == "mnemonic" || name == "proxy" && value.contains("@")
+    }
 
     /// The preferred config file key. An option that shares its name with a table is a key in that table: `discovery.version`.
     var key: String { hasTable ? "\(name).\(isFlag ? "enabled" : valueName)" : name }

@@ -41,7 +41,9 @@ enum SettingsText {
         // What was typed several times is one list here, or else the last one counts.
         let value =
             option.isRepeated && given.count > 1 ? .list(given.map(\.value)) : given.last?.value ?? setting.value
-        let assignment = option.isSecret ? "#\(option.key) is set, and hidden here" : "\(option.key) = \(value.literal)"
+        let assignment =
+            option.isSecret(value.literal)
+            ? "#\(option.key) is set, and hidden here" : "\(option.key) = \(value.literal)"
         return assignment.padding(to: 40) + " # \(setting.source)"
     }
 

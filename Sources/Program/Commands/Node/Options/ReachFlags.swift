@@ -1,6 +1,7 @@
 import ArgumentParser
 import DevP2P
 import Discovery
+import Foundation
 import NodeCore
 import NodeNIO
 import Primitives
@@ -30,7 +31,7 @@ struct ReachFlags: ParsableArguments {
         help: ArgumentHelp(
             """
             SOCKS5 proxy for all outbound connections and peer name resolution, such as Tor at socks5://127.0.0.1:9050. Needs \
-            --nodiscover and --addr 127.0.0.1.
+            --nodiscover and --addr 127.0.0.1. To log in, use socks5://USER:PASSWORD@HOST:PORT.
             """, valueName: "url"))
     var proxy: String?
 
@@ -111,18 +112,28 @@ struct ReachFlags: ParsableArguments {
         }
     }
 
-    private func setProxy(_ url: String, isLocal: Bool, in configuration: inout NodeServiceConfiguration) throws {
-        let scheme = ["socks5://", "socks5h://"].first(where: url.hasPrefix)
-        // The URL may have a password, so it isn't repeated.
-        guard !url.contains("@") else {
+    /// The URL may have a password, so errors don't repeat it.
+    static func parseProxy(_ url: String) throws(SetupError) -> SOCKSProxy {
+        let rest: Substring? = ["socks5://", "socks5h://"].first(where: url.hasPrefix).map { url.dropFirst($0.count) }
+        let parts: [Substring] = rest?.split(separator: "@", omittingEmptySubsequences: false) ?? []
+        guard let (host, port) = parts.last.flatMap({ server($0, port: 1080) }) else {
             throw SetupError(
-                "--proxy: user names and passwords aren't supported; allow this machine's IP address in the proxy instead"
+                "--proxy: use socks5://HOST:PORT or socks5://USER:PASSWORD@HOST:PORT, such as socks5://127.0.0.1:9050")
+        }
+        var proxy: SOCKSProxy = SOCKSProxy(host: host, port: port)
+        guard parts.count > 1 else { return proxy }
+        let login: [String] = parts[0].split(separator: ":", maxSplits: 1).compactMap(\.removingPercentEncoding)
+        proxy.credentials = login.count == 2 ? SOCKSProxy.Credentials(user: login[0], password: login[1]) : nil
+        guard parts.count == 2, proxy.credentials != nil else {
+            throw SetupError(
+                "--proxy: the user name and the password must each have 1 to 255 bytes, with @, : and % percent-encoded"
             )
         }
-        guard let (host, port) = scheme.flatMap({ Self.server(url.dropFirst($0.count), port: 1080) }) else {
-            throw SetupError("--proxy \(url): use socks5://HOST:PORT, such as socks5://127.0.0.1:9050")
-        }
-        configuration.proxy = SOCKSProxy(host: host, port: port)
+        return proxy
+    }
+
+    private func setProxy(_ url: String, isLocal: Bool, in configuration: inout NodeServiceConfiguration) throws {
+        configuration.proxy = try Self.parseProxy(url)
         configuration.connectionLimits.allowForProxy()
         let node = configuration.node
         let leaks: [(isOpen: Bool, what: String, remedy: String)] = [
