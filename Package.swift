@@ -382,20 +382,25 @@ let program = layer(
         module(
             "StarlingServices",
             "Primitives SansIO Storage EthNode NodeNIO NodeRPC CoreMetrics ServiceLifecycle Tracing"),
+        module("StarlingCrypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
     ])
 
 let examples = [
     example("Calculator", "StarlingP2P"),
     example("Chat", "StarlingP2P ArgumentParser"),
+    example("Cheques", "StarlingChain ArgumentParser"),
     example("Crawler", "Starling ArgumentParser"),
     example("GroupChat", "StarlingP2P"),
     example("HotStuff", "Starling"),
     example("KeyValue", "Starling ArgumentParser"),
     example("Lottery", "Starling"),
+    example("Membership", "StarlingP2P StarlingCrypto ArgumentParser"),
     example("Names", "Starling"),
+    example("Onion", "StarlingP2P StarlingCrypto ArgumentParser"),
     example("OwnChain", "Starling"),
     example("Rotation", "Starling"),
     example("Stake", "Starling"),
+    example("StoreAndForward", "StarlingP2P ArgumentParser"),
 ]
 
 /// Packages that depend on this one by URL don't get these, because SwiftPM would prefer them to their own executables of the same name.
@@ -410,7 +415,11 @@ let exampleProducts: [Product] = [
     .executable(name: "rotation", targets: ["StarlingExampleRotation"]),
     .executable(name: "stake", targets: ["StarlingExampleStake"]),
     .executable(name: "starling-calculator", targets: ["StarlingExampleCalculator"]),
+    .executable(name: "starling-cheques", targets: ["StarlingExampleCheques"]),
+    .executable(name: "starling-courier", targets: ["StarlingExampleStoreAndForward"]),
     .executable(name: "starling-group-chat", targets: ["StarlingExampleGroupChat"]),
+    .executable(name: "starling-membership", targets: ["StarlingExampleMembership"]),
+    .executable(name: "starling-onion", targets: ["StarlingExampleOnion"]),
 ]
 
 let allTests = [
@@ -465,9 +474,18 @@ let allTests = [
     tests("ReleaseTests", "Starling", publicOnly: true, exclude: ["Names"]),
     tests("ScenarioTests", "Scenarios TestChains"),
     tests("SidecarTests", "Sidecar"),
+    tests("StarlingCryptoTests", "StarlingCrypto"),
     tests("StorageTests", "SansIO Storage"),
     tests("SwarmTests", "Swarm"),
     tests("SyncTests", "Sync TestChains"),
+    tests(
+        "TechniquesTests",
+        """
+        StarlingExampleCheques StarlingExampleMembership StarlingExampleOnion StarlingExampleStoreAndForward \
+        StarlingTesting TestVectors
+        """,
+        publicOnly: true
+    ),
     tests("TidyTests"),
     tests("TopicsTests", "Topics"),
     tests("TrialsTests", "Trials"),
@@ -498,13 +516,14 @@ let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
-        // docs/reference/library.md describes these six.
+        // docs/reference/library.md describes these seven.
         library("StarlingP2P"),
         library("StarlingChain"),
         library("StarlingRPC"),
         library("StarlingTesting"),
         library("Starling"),
         library("StarlingServices"),
+        library("StarlingCrypto"),
         // The products of earlier releases.
         .library(name: "DevP2P", targets: ["DevP2P"]),
         .library(name: "NodeCore", targets: ["NodeCore"]),
