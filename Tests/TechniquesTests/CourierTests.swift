@@ -31,7 +31,7 @@ struct CourierTests {
     @Test func fiftyNodesDeliverWhatTheirContactsAllowAcrossPowerCuts() throws {
         let nodes = try add(50)
         var random = NodeRandom(seed: 1)
-        // What a perfect protocol would have stored at each node.
+        // The transactions that lossless flooding would deliver to each node.
         var allowed = [Set<[UInt8]>](repeating: [], count: nodes.count)
         for round in 0..<50 {
             let order = nodes.indices.shuffled(using: &random)

@@ -48,7 +48,7 @@ private final class MixNetwork {
         simulation.handle(.command(Mix.name, transaction), at: simulation.nodes[index])
     }
 
-    /// The spies' guess for a transaction's sender. They are told its exit and exit time, and otherwise use only their own logs.
+    /// The spies' guess for a transaction's sender. They know its exit and exit time, and otherwise use only their own logs.
     ///
     /// They trace the path backwards. A spy knows its predecessor. An honest mix most likely released the last packet that a spy gave
     /// it. Without such a packet, they guess the honest node whose packet reached a spy nearest to the expected time.
