@@ -145,7 +145,7 @@ struct SettingsTests {
     @Test func aProxyURLIsPrintedUnlessItHasAPassword() throws {
         #expect(SettingsText.current(try Self.settings(["--proxy", "socks5://host:1"])).contains("socks5://host:1"))
         let text = SettingsText.current(try Self.settings(["--proxy", "socks5://me:hunter2@host:1"]))
-        #expect(!text.contains("hunter2") && text.contains("proxy is set"))
+        #expect(!text.contains("hunter2") && text.contains("proxy.url is set"))
     }
 
     @Test func aProxyLoginIsPercentDecoded() throws {
