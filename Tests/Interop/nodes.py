@@ -1,6 +1,6 @@
 """Nodes as processes, for the scripts beside this one. Needs nothing but Python."""
 
-import contextlib
+import collections
 import itertools
 import json
 import os
@@ -33,20 +33,31 @@ def port_candidates():
     ephemeral = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     # 30000 and above are left to the nodes' default ports.
     ports = range(10_000, min(ephemeral, 30_000)) or range(10_000, 30_000)
-    # A random start keeps concurrent scripts apart.
+    # With a random start, a script rarely tries the ports of a previous one, which may still be in TIME_WAIT.
     return itertools.islice(itertools.cycle(ports), random.SystemRandom().randrange(len(ports)), None)
 
 
 PORT_CANDIDATES = port_candidates()
+# An abstract Unix socket reserves each recent port against other processes, because its node binds it only later.
+RESERVATIONS = collections.deque()
 
 
 def free_port():
-    """A port that is free for TCP and UDP, and differs from those of earlier calls."""
+    """A port that is free for TCP and UDP, and differs from those of earlier calls in this or another process."""
     for port in PORT_CANDIDATES:
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp, contextlib.suppress(OSError):
-            tcp.bind(("", port))
-            udp.bind(("", port))
-            return port
+        reservation = socket.socket(socket.AF_UNIX)
+        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
+            try:
+                reservation.bind(f"\0starling-port-{port}")
+                tcp.bind(("", port))
+                udp.bind(("", port))
+            except OSError:
+                reservation.close()
+                continue
+        RESERVATIONS.append(reservation)
+        if len(RESERVATIONS) > 300:
+            RESERVATIONS.popleft().close()
+        return port
 
 
 def cpu_seconds(pid):
