@@ -246,9 +246,13 @@ def proxy(network: Network) -> None:
     network.ok(f"microsocks: two peers, one by name, see only the proxy; {count} packets with it, none past it")
 
     gate.host.start("microsocks-login", "microsocks", "-i", gate.v4, "-p", "1081", "-u", "alice", "-P", "p@ss:word")
-    node = home.host.node("member", "--proxy", f"socks5://alice:p%40ss%3Aword@{gate.v4}:1081", *hiding)
+    # The other peers would throttle a second connection from the proxy's address.
+    site = Site(network)
+    options = ["--nodiscover", "--addr", "127.0.0.1", "--staticnodes", site.host.node("fresh", "--nodiscover").at(site.v4)]
+    node = home.host.node("member", "--proxy", f"socks5://alice:p%40ss%3Aword@{gate.v4}:1081", *options)
     wait_for(node.peer_count, "a peer through microsocks with a password", 20)
-    wrong = home.host.node("stranger", "--proxy", f"socks5://alice:guess@{gate.v4}:1081", *hiding)
+    node.stop()
+    wrong = home.host.node("stranger", "--proxy", f"socks5://alice:guess@{gate.v4}:1081", *options)
     wait_for(lambda: "rejects the user name or password" in wrong.text(), "the wrong password is reported", 60)
     assert "ss%3Aword" not in node.text() and "guess" not in wrong.text() and wrong.peer_count() == 0
     network.ok("microsocks: the right password connects, a wrong one is reported, and neither is logged")
