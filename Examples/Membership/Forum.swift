@@ -21,8 +21,7 @@ extension Post: RLPDecodable {
         var list: RLPReader = try reader.readList()
         (epoch, text) = (try list.read(), Array(try list.readBytes(limit: Forum.maxTextBytes)))
         signature = try RingSignature(
-            tag: list.read(), challenge: list.read(), responses: list.readList(of: Hash32.self, limit: Forum.maxMembers)
-        )
+            tag: list.read(), challenge: list.read(), responses: list.readList(limit: Forum.maxMembers))
         try list.expectEnd()
     }
 }
@@ -61,6 +60,8 @@ struct Forum: Capability {
 
     mutating func started(_ node: inout CapabilityContext<Self>) { node.subscribe(to: topic) }
 
+    mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) { node.emit("connected to \(peer)") }
+
     mutating func commandReceived(_ line: String, _ node: inout CapabilityContext<Self>) {
         let (epoch, text): (UInt64, [UInt8]) = (node.unixTime.unixSeconds / Self.epochSeconds, Array(line.utf8))
         guard text.count <= Self.maxTextBytes else { return node.emit("not sent: over \(Self.maxTextBytes) bytes") }
@@ -95,8 +96,7 @@ struct Forum: Capability {
             verifying[message.peer.id] = verifying[message.peer.id].flatMap { $0 > 1 ? $0 - 1 : nil }
             guard let post else { return node.judge(message, .reject) }
             // A second post isn't the peer's fault: the peer may not have seen the first.
-            let verdict: TopicVerdict = keep(post, &node) ? .accept : .ignore
-            node.judge(message, verdict)
+            node.judge(message, keep(post, &node) ? .accept : .ignore)
         }
     }
 

@@ -26,34 +26,46 @@ GENESIS = str(EXAMPLES.parent / "Genesis/devnet/genesis.json")
 
 async def exchange(socket, address):
     """Returns the messages that a plugin of the far Starling node and a libp2p host receive from each other."""
-    at_starling, at_libp2p = Counter(), Counter()
+    at_starling, at_libp2p, probes = Counter(), Counter(), set()
     node = bridge.Node(await trio.open_unix_socket(socket))
     await node.write(bridge.ATTACH, b"\x01far/1")
     await node.write(bridge.SUBSCRIBE, TOPIC.encode())
+
+    async def publish(label):
+        await node.write(bridge.PUBLISH, bytes([len(TOPIC)]) + f"{TOPIC}from Starling {label}".encode())
+        await pubsub.publish(TOPIC, f"from libp2p {label}".encode())
+
+    def record(counts, message):
+        if b"probe" in message:
+            probes.add(message.split()[1].decode())
+        else:
+            counts[message] += 1
 
     async def read_starling():
         while True:
             kind, body = await node.read()
             if kind == bridge.TOPIC_MESSAGE:
-                at_starling[body[25 + body[24] :]] += 1
+                record(at_starling, body[25 + body[24] :])
                 await node.write(bridge.JUDGE, body[:16] + bridge.ACCEPT)
 
     async def read_libp2p(subscription, own):
         while True:
             message = await subscription.get()
             if message.from_id != own:
-                at_libp2p[message.data] += 1
+                record(at_libp2p, message.data)
 
     async with bridge.gossipsub(Multiaddr("/ip4/127.0.0.1/tcp/0")) as (host, pubsub), trio.open_nursery() as tasks:
         tasks.start_soon(read_starling)
         tasks.start_soon(read_libp2p, await pubsub.subscribe(TOPIC), host.get_id().to_bytes())
         tasks.start_soon(bridge.stay_connected, host, Multiaddr(address))
-        # Time for both meshes to form.
-        await trio.sleep(5)
+        # Both meshes have formed once a probe has crossed in each direction.
+        with trio.fail_after(60):
+            while probes != {"libp2p", "Starling"}:
+                await publish(f"probe {trio.current_time()}")
+                await trio.sleep(0.2)
         for index in range(COUNT):
-            await node.write(bridge.PUBLISH, bytes([len(TOPIC)]) + f"{TOPIC}from Starling {index}".encode())
-            await pubsub.publish(TOPIC, f"from libp2p {index}".encode())
-            await trio.sleep(0.01)
+            await publish(index)
+            await trio.sleep(1 / bridge.RATE)
         with trio.move_on_after(60):
             while min(len(at_starling), len(at_libp2p)) < COUNT:
                 await trio.sleep(0.1)

@@ -87,10 +87,11 @@ class Examples:
     def membership(self, keys, records):
         with ExitStack() as stack:
             members = [stack.enter_context(self.start("membership", "join", key, *records)) for key in keys]
-            for member in members:
-                member.wait_for("listening")
-            # Time to connect. Three posts span at most two epochs.
-            time.sleep(10)
+            wait_for(
+                lambda: all(len({peer.split("@")[0] for peer in one.printed("connected to ")}) == len(keys) - 1 for one in members),
+                "the members are connected",
+            )
+            # Three posts span at most two epochs.
             for _ in range(3):
                 members[0].type("hello")
             members[0].wait_for("not sent: you have already posted")

@@ -48,7 +48,9 @@ struct MembershipTests {
     }
 
     private func texts(at index: Int) -> [String] {
-        simulation.nodes[index].events(of: Forum.self).map { String($0.dropFirst(10)) }
+        simulation.nodes[index].events(of: Forum.self).filter { !$0.hasPrefix("connected to") }.map {
+            String($0.dropFirst(10))
+        }
     }
 
     private func publish(_ text: String, as key: PrivateKey, ring: [PublicKey]? = nil, epochs: Int = 0, in forum: Forum)
