@@ -1,9 +1,9 @@
 import CLibCrypto
-import CSecp256k1
-import Primitives
+package import CSecp256k1
+package import Primitives
 
 /// libsecp256k1's context, and conversions between its points and `PublicKey`.
-enum Secp256k1 {
+package enum Secp256k1 {
     /// The library's context. It is written only here, before anyone else has it; every function that is called with
     /// it afterwards takes it as a pointer to const, which the library allows from any number of threads.
     private struct Context: @unchecked Sendable {
@@ -25,10 +25,10 @@ enum Secp256k1 {
 
     private static let shared = Context()
 
-    static var context: OpaquePointer { shared.pointer }
+    package static var context: OpaquePointer { shared.pointer }
 
     /// The point with the coordinates `key`; nil if it is not on the curve.
-    static func parse(_ key: PublicKey) -> secp256k1_pubkey? {
+    package static func parse(_ key: PublicKey) -> secp256k1_pubkey? {
         withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 1 + PublicKey.byteCount) { encoded in
             encoded[0] = 0x04
             _ = key.withBytePointer {
@@ -46,7 +46,7 @@ enum Secp256k1 {
     }
 
     /// The coordinates of `point`, which comes from the library.
-    static func publicKey(_ point: secp256k1_pubkey) -> PublicKey {
+    package static func publicKey(_ point: secp256k1_pubkey) -> PublicKey {
         withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 1 + PublicKey.byteCount) { encoded in
             var point = point
             var count = encoded.count

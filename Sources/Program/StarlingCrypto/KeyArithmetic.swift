@@ -4,17 +4,14 @@ public import Primitives
 
 // A `PrivateKey` is a nonzero scalar modulo the order of secp256k1, and a `PublicKey` is a point other than infinity.
 
-/// Every call below takes the context as a pointer to const, which libsecp256k1 allows from any number of threads.
-nonisolated(unsafe) private let context: OpaquePointer = secp256k1_context_create(UInt32(SECP256K1_CONTEXT_NONE))
-
 extension PrivateKey {
     /// Returns the difference of two scalars modulo the group order, in constant time.
     ///
     /// - Throws: `CryptoError.invalidPrivateKey` if the scalars are equal.
     public func subtracting(_ other: PrivateKey) throws(CryptoError) -> PrivateKey {
         var scalar: [UInt8] = other.bytes
-        guard secp256k1_ec_seckey_negate(context, &scalar) == 1,
-            secp256k1_ec_seckey_tweak_add(context, &scalar, bytes) == 1
+        guard secp256k1_ec_seckey_negate(Secp256k1.context, &scalar) == 1,
+            secp256k1_ec_seckey_tweak_add(Secp256k1.context, &scalar, bytes) == 1
         else { throw .invalidPrivateKey }
         return try PrivateKey(scalar)
     }
@@ -22,7 +19,7 @@ extension PrivateKey {
     /// Returns the product of two scalars modulo the group order, in constant time.
     public func multiplied(by other: PrivateKey) -> PrivateKey {
         var scalar: [UInt8] = bytes
-        guard secp256k1_ec_seckey_tweak_mul(context, &scalar, other.bytes) == 1,
+        guard secp256k1_ec_seckey_tweak_mul(Secp256k1.context, &scalar, other.bytes) == 1,
             let product = try? PrivateKey(scalar)
         else { preconditionFailure("the group order is prime, so a product of nonzero scalars is nonzero") }
         return product
@@ -34,19 +31,15 @@ extension PublicKey {
     ///
     /// - Throws: `CryptoError.invalidPublicKey` if a point is not on the curve, or if the sum is infinity.
     public func adding(_ other: PublicKey) throws(CryptoError) -> PublicKey {
-        let terms: [secp256k1_pubkey] = [try parsed(), try other.parsed()]
+        let terms: [secp256k1_pubkey] = [self, other].compactMap { Secp256k1.parse($0) }
+        guard terms.count == 2 else { throw .invalidPublicKey }
         var sum: secp256k1_pubkey = secp256k1_pubkey()
         let isFinite: Bool = terms.withUnsafeBufferPointer { terms in
             let addresses: [UnsafePointer<secp256k1_pubkey>?] = [terms.baseAddress, terms.baseAddress?.successor()]
-            return secp256k1_ec_pubkey_combine(context, &sum, addresses, 2) == 1
+            return secp256k1_ec_pubkey_combine(Secp256k1.context, &sum, addresses, 2) == 1
         }
-        var encoded: [UInt8] = [UInt8](repeating: 0, count: 1 + Self.byteCount)
-        var count: Int = encoded.count
-        let flags: UInt32 = UInt32(SECP256K1_EC_UNCOMPRESSED)
-        guard isFinite, secp256k1_ec_pubkey_serialize(context, &encoded, &count, &sum, flags) == 1,
-            let point = PublicKey(encoded.dropFirst())
-        else { throw .invalidPublicKey }
-        return point
+        guard isFinite else { throw .invalidPublicKey }
+        return Secp256k1.publicKey(sum)
     }
 
     /// Returns the product of this point and a scalar. The multiplication takes constant time.
@@ -54,12 +47,5 @@ extension PublicKey {
     /// - Throws: `CryptoError.invalidPublicKey` if this point is not on the curve.
     public func multiplied(by scalar: PrivateKey) throws(CryptoError) -> PublicKey {
         try PublicKey(compressed: scalar.sharedPoint(with: self))
-    }
-
-    private func parsed() throws(CryptoError) -> secp256k1_pubkey {
-        var point: secp256k1_pubkey = secp256k1_pubkey()
-        guard secp256k1_ec_pubkey_parse(context, &point, [0x04] + bytes, 1 + Self.byteCount) == 1
-        else { throw .invalidPublicKey }
-        return point
     }
 }
