@@ -7,36 +7,11 @@ import StarlingChain
 struct Credit: Capability {
     typealias JobResult = Result<(head: UInt64, nonce: UInt64, values: [[UInt8]: UInt64]), any Error>
 
-    enum Message: CapabilityMessage {
+    enum Message: CodableMessage {
         case request(UInt64)
         /// A real service would send content with the number.
         case chunk(UInt64)
-        case cheque(Cheque)
-
-        static let reservedIDs: UInt8 = 3
-
-        var id: UInt8 {
-            switch self {
-            case .request: 0
-            case .chunk: 1
-            case .cheque: 2
-            }
-        }
-
-        func encode(into writer: inout RLPWriter) {
-            switch self {
-            case .request(let number), .chunk(let number): writer.list { $0.write(number) }
-            case .cheque(let cheque): writer.list { $0.write(cheque.bytes) }
-            }
-        }
-
-        init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
-            self = try WireError.decodeList(payload) { (list) throws(RLPError) in
-                guard id == 2 else { return id == 0 ? .request(try list.read()) : .chunk(try list.read()) }
-                guard let cheque = Cheque(Array(try list.readBytes(limit: 93))) else { throw .invalidValue }
-                return .cheque(cheque)
-            }
-        }
+        case cheque([UInt8])
     }
 
     enum Event {
@@ -79,13 +54,16 @@ struct Credit: Capability {
         case .chunk(let number) where number == accounts[peer.connection]?.awaited && number <= wanted:
             // Paying at half of the threshold leaves credit for the time until the cheque is mined.
             if number.isMultiple(of: Self.threshold / 2) || number == wanted {
-                node.send(.cheque(Cheque(to: peer.publicKey.address, total: number, key: devnet.key)), to: peer)
+                node.send(.cheque(Cheque(to: peer.publicKey.address, total: number, key: devnet.key).bytes), to: peer)
                 node.emit(.notice("received \(number) chunks from \(peer), and sent a cheque"))
             }
             request(number + 1, from: peer, &node)
-        case .cheque(let cheque) where cheque.issuer == peer.publicKey.address && cheque.payee == own:
+        case .cheque(let bytes):
+            guard let cheque = Cheque(bytes), cheque.issuer == peer.publicKey.address, cheque.payee == own else {
+                return node.report(.protocolBreach, by: peer)
+            }
             if cheque.total > cheques[cheque.issuer]?.total ?? 0 { cheques[cheque.issuer] = cheque }
-        case .chunk, .cheque: node.report(.protocolBreach, by: peer)
+        case .chunk: node.report(.protocolBreach, by: peer)
         }
     }
 

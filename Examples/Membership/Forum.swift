@@ -1,29 +1,11 @@
 import StarlingP2P
 
-struct Post: RLPEncodable {
+struct Post: Codable {
     let epoch: UInt64
     let text: [UInt8]
     let signature: RingSignature
 
-    func encode(to writer: inout RLPWriter) {
-        writer.list { list in
-            list.write(epoch)
-            list.write(text)
-            list.write(signature.tag)
-            list.write(signature.challenge)
-            list.write(list: signature.responses)
-        }
-    }
-}
-
-extension Post: RLPDecodable {
-    init(from reader: inout RLPReader) throws(RLPError) {
-        var list: RLPReader = try reader.readList()
-        (epoch, text) = (try list.read(), Array(try list.readBytes(limit: Forum.maxTextBytes)))
-        signature = try RingSignature(
-            tag: list.read(), challenge: list.read(), responses: list.readList(limit: Forum.maxMembers))
-        try list.expectEnd()
-    }
+    var bytes: [UInt8] { (try? MessageCoding.encode(self)) ?? [] }
 }
 
 /// A topic on which each member may publish one anonymous post per epoch. Anyone can read and relay the posts.
@@ -74,7 +56,10 @@ struct Forum: Capability {
     }
 
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
-        guard let post = try? Post(rlp: message.bytes) else { return .reject }
+        // Decoding ignores appended fields, so compare the bytes.
+        guard let post = try? MessageCoding.decode(Post.self, from: message.bytes), post.bytes == message.bytes,
+            post.text.count <= Self.maxTextBytes, post.signature.responses.count == ring.count
+        else { return .reject }
         // An honest peer forwards at most one post per member for each of the three valid epochs.
         guard isNew(post, at: node.unixTime), verifying[message.peer.id, default: 0] < 3 * ring.count,
             verifying.values.reduce(0, +) < 30 * ring.count
@@ -91,7 +76,7 @@ struct Forum: Capability {
         case .signed(nil): node.emit("not sent: this node's key isn't a member")
         case .signed(let post?):
             guard keep(post, &node) else { return node.emit("not sent: you have already posted in this minute") }
-            node.publish(post.rlp, on: topic)
+            node.publish(post.bytes, on: topic)
         case .verified(let message, let post):
             verifying[message.peer.id] = verifying[message.peer.id].flatMap { $0 > 1 ? $0 - 1 : nil }
             guard let post else { return node.judge(message, .reject) }

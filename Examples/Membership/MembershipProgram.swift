@@ -12,9 +12,7 @@ struct MembershipProgram: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Join a forum in which each member may post one anonymous line per minute.")
 
-        @Argument(
-            help: "File with this member's private key.",
-            transform: { try PrivateKey(hex: String(contentsOfFile: $0, encoding: .utf8).filter(\.isHexDigit)) })
+        @Argument(help: "File with this member's private key.", transform: { try PrivateKey(contentsOfFile: $0) })
         var key: PrivateKey
 
         @Argument(help: "ENRs or enode URLs of all members, including this one.", transform: { try NodeReference($0) })
@@ -27,20 +25,17 @@ struct MembershipProgram: AsyncParsableCommand {
                 throw ValidationError(
                     "list at most \(Forum.maxMembers) members, including this one with its IP address")
             }
-            var node: NodeConfiguration = NodeConfiguration(
-                key: key, clientID: "forum", udpPort: 0, tcpPort: own.tcpPort)
-            (node.discoveryEnabled, node.staticPeers) = (false, members.filter { $0.publicKey != key.publicKey })
-            var configuration: NodeServiceConfiguration = NodeServiceConfiguration(node: node)
-            configuration.bindHost = "\(own.ip)"
-            let service: NodeService = NodeService(configuration: configuration, store: MemoryStore())
-            try await service.register(Forum(key: key, members: members.map(\.publicKey)))
-            let (lines, interrupt): (AsyncStream<String>, SignalTrap) = (service.events(of: Forum.self), SignalTrap())
-            try await service.start()
-            Terminal.show("listening on port \(own.tcpPort)")
-            Task { for await line in lines { Terminal.show(line) } }
-            Task { for await line in Terminal.lines() { try await service.send(line, to: Forum.self) } }
-            await interrupt.wait()
-            await service.stop()
+            var settings: P2PSettings = P2PSettings(host: "\(own.ip)", port: own.tcpPort, key: key) { [members] in
+                ($0.node.discoveryEnabled, $0.node.staticPeers) = (false, members)
+            }
+            settings.onEvent = { if let line = $0.event(of: Forum.self) { Terminal.show(line) } }
+            let forum: Forum = Forum(key: key, members: members.map(\.publicKey))
+            try await P2PNode.run("members", settings: settings, capabilities: [forum]) { node in
+                let interrupt: SignalTrap = SignalTrap()
+                Terminal.show("listening on port \(own.tcpPort)")
+                Task { for await line in Terminal.lines() { try await node.service.send(line, to: Forum.self) } }
+                await interrupt.wait()
+            }
         }
     }
 
@@ -52,7 +47,10 @@ struct MembershipProgram: AsyncParsableCommand {
         var file: String
 
         func run() throws {
-            let proof: RLNProof = try JSONDecoder().decode(RLNProof.self, from: Data(contentsOf: URL(filePath: file)))
+            guard let proof = try? JSONDecoder().decode(RLNProof.self, from: Data(contentsOf: URL(filePath: file)))
+            else {
+                throw ValidationError("\(file) must be a JSON file with verifying_key, proof and public_inputs")
+            }
             Terminal.show(proof.isValid ? "the proof is valid" : "the proof is invalid")
             if !proof.isValid { throw ExitCode.failure }
         }

@@ -2,7 +2,7 @@ import StarlingCrypto
 import StarlingP2P
 
 /// A linkable ring signature (LSAG; Liu, Wei and Wong, 2004). It proves that some key of a ring has signed, without revealing which.
-struct RingSignature {
+struct RingSignature: Codable {
     /// The key image. One member's signatures have the same tag within a scope, and unrelated tags in different scopes.
     let tag: PublicKey
     /// The challenge for the ring's first member.

@@ -13,19 +13,10 @@ struct Mix: Capability {
         case dropped(String)
     }
 
-    struct Message: CapabilityMessage {
-        static let reservedIDs: UInt8 = 1
-        var id: UInt8 { 0 }
+    struct Message: CodableMessage {
         /// The packet's associated data. Packets expire with their epoch, which bounds the replay cache.
         let epoch: UInt64
-        let packet: SphinxPacket
-
-        func encode(into writer: inout RLPWriter) {
-            writer.list { list in
-                list.write(epoch)
-                list.write(packet.bytes)
-            }
-        }
+        let packet: [UInt8]
     }
 
     private enum Action {
@@ -58,7 +49,7 @@ struct Mix: Capability {
             let packet = SphinxPacket(
                 route: route, sessionKey: .generate(using: &node.random), associatedData: Array("\(epoch)".utf8))
         else { return node.emit(.dropped("sending needs \(Self.hops) other mixes and at most 1,005 bytes")) }
-        hold(.forward(Message(epoch: epoch, packet: packet), to: path[0]), from: key.publicKey.nodeID, &node)
+        hold(.forward(Message(epoch: epoch, packet: packet.bytes), to: path[0]), from: key.publicKey.nodeID, &node)
     }
 
     // A bad packet is no offence, because the previous hop can't see inside it.
@@ -70,7 +61,8 @@ struct Mix: Capability {
         else {
             return node.emit(.dropped("\(peer) isn't in the directory, exceeds its quota or sent an expired packet"))
         }
-        guard let (payload, next, secret) = message.packet.peeled(with: key, associatedData: Array("\(epoch)".utf8)),
+        guard let packet = SphinxPacket(message.packet),
+            let (payload, next, secret) = packet.peeled(with: key, associatedData: Array("\(epoch)".utf8)),
             seen[epoch, default: ([], [:])].secrets.insert(secret).inserted
         else { return node.emit(.dropped("a packet from \(peer) is damaged or replayed")) }
         seen[epoch]?.counts[peer.id, default: 0] += 1
@@ -78,7 +70,7 @@ struct Mix: Capability {
         guard let id = NodeID(payload), let contact = others.first(where: { $0.id == id }) else {
             return node.emit(.dropped("a packet's next hop isn't in the directory"))
         }
-        hold(.forward(Message(epoch: epoch, packet: next), to: contact), from: peer.id, &node)
+        hold(.forward(Message(epoch: epoch, packet: next.bytes), to: contact), from: peer.id, &node)
     }
 
     /// The delay is exponential, so the time that a packet has waited says nothing about when it will leave.
@@ -121,15 +113,5 @@ struct Mix: Capability {
             return true
         }
         node.deadline = held.map { $0.due > now ? $0.due : $0.due + Self.connectTimeout }.min()
-    }
-}
-
-extension Mix.Message {
-    init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
-        (epoch, packet) = try WireError.decodeList(payload) { (list) throws(RLPError) in
-            let epoch: UInt64 = try list.read()
-            guard let packet = SphinxPacket(Array(try list.readBytes(limit: 2_000))) else { throw .invalidValue }
-            return (epoch, packet)
-        }
     }
 }

@@ -2,12 +2,14 @@ import StarlingP2P
 
 /// Epidemic routing: a node stores every bundle until it expires, and copies it to each peer that lacks it.
 struct Courier: Capability {
-    typealias Message = CourierMessage
+    /// A signed transaction to send.
+    typealias Command = [UInt8]
 
-    enum Command {
-        case send(transaction: [UInt8])
-        /// Repeats `stored` for each bundle on disk.
-        case list
+    /// Peers offer the IDs of their bundles, and request those that they lack.
+    enum Message: CodableMessage {
+        case offer([Hash32])
+        case request([Hash32])
+        case bundle([UInt8])
     }
 
     enum Event {
@@ -32,6 +34,8 @@ struct Courier: Capability {
     }
 
     static let name: CapabilityName = CapabilityName("courier", version: 1)
+    static let limits: IngressLimits = .init(
+        maxMessageBytes: 40_000, maxBufferedBytes: 1 << 20, maxBufferedMessages: 256)
     /// The size of the store in bytes, and the least that one bundle counts for.
     static let (capacity, minCost): (Int, Int) = (1 << 20, 1 << 10)
     static let lifetimeMilliseconds: UInt64 = 24 * 3_600_000
@@ -49,13 +53,7 @@ struct Courier: Capability {
         deadlineReached(&node)
     }
 
-    mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>) {
-        guard case .send(let transaction) = command else {
-            for id in entries.keys.sorted() {
-                if let entry = entries[id], entry.isSaved { node.emit(.stored(entry.bundle)) }
-            }
-            return
-        }
+    mutating func commandReceived(_ transaction: [UInt8], _ node: inout CapabilityContext<Self>) {
         guard transaction.count <= TransactionBundle.maxPayloadBytes else {
             return node.emit(.warning("not sent: the limit is \(TransactionBundle.maxPayloadBytes) bytes"))
         }
@@ -81,9 +79,11 @@ struct Courier: Capability {
             if !missing.isEmpty { node.send(.request(missing), to: peer) }
         case .request(let ids):
             for id in ids where entries[id]?.sentTo.insert(peer.connection).inserted == true {
-                if let entry = entries[id] { node.send(.bundle(entry.bundle), to: peer) }
+                if let entry = entries[id] { node.send(.bundle(entry.bundle.encoded), to: peer) }
             }
-        case .bundle(let bundle): add([Entry(bundle: bundle, carrier: peer.id)], &node)
+        case .bundle(let bytes):
+            guard let bundle = TransactionBundle(bytes) else { return node.report(.malformedMessage, by: peer) }
+            add([Entry(bundle: bundle, carrier: peer.id)], &node)
         }
     }
 

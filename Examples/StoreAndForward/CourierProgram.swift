@@ -19,30 +19,28 @@ struct CourierProgram: AsyncParsableCommand {
     var peers: [NodeReference] = []
 
     func run() async throws {
-        let settings: P2PSettings = P2PSettings(port: port, dataDirectory: datadir) { [peers] in
+        var settings: P2PSettings = P2PSettings(port: port, dataDirectory: datadir) { [peers] in
             ($0.node.staticPeers, $0.node.discoveryEnabled) = (peers, false)
         }
-        try await P2PNode.run("carrier", settings: settings, capabilities: [Courier(number: UInt64(port))]) { node in
-            let (events, interrupt) = (node.service.events(of: Courier.self, buffering: 4_096), SignalTrap())
-            Terminal.show("\(try await node.enode)")
-            try await node.service.send(.list, to: Courier.self)
-            Task {
-                for await event in events {
-                    switch event {
-                    case .stored(let bundle):
-                        Terminal.show("bundle \(Hex.encode(bundle.encoded))")
-                        Terminal.show("transaction 0x\(Hex.encode(bundle.payload))")
-                    case .warning(let text): Terminal.show("warning: \(text)")
-                    }
-                }
+        settings.onEvent = { event in
+            switch event.event(of: Courier.self) {
+            case .stored(let bundle)?:
+                Terminal.show("bundle \(Hex.encode(bundle.encoded))")
+                Terminal.show("transaction 0x\(Hex.encode(bundle.payload))")
+            case .warning(let text)?: Terminal.show("warning: \(text)")
+            case nil: break
             }
+        }
+        try await P2PNode.run("carrier", settings: settings, capabilities: [Courier(number: UInt64(port))]) { node in
+            let interrupt: SignalTrap = SignalTrap()
+            Terminal.show("\(try await node.enode)")
             Task {
                 for await line in Terminal.lines() {
                     guard let bytes = [UInt8](hex: line), !bytes.isEmpty else {
                         Terminal.show("type a signed transaction in hex")
                         continue
                     }
-                    try await node.service.send(.send(transaction: bytes), to: Courier.self)
+                    try await node.service.send(bytes, to: Courier.self)
                 }
             }
             await interrupt.wait()

@@ -17,7 +17,9 @@ struct ChequesTests {
         let key: PrivateKey
 
         mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-            if let total { node.send(.cheque(Cheque(to: peer.publicKey.address, total: total, key: key)), to: peer) }
+            if let total {
+                node.send(.cheque(Cheque(to: peer.publicKey.address, total: total, key: key).bytes), to: peer)
+            }
             node.send(.request(.max), to: peer)
             node.send(.request(1), to: peer)
         }

@@ -13,7 +13,7 @@ struct CourierTests {
     }
 
     private func send(_ transaction: [UInt8], at node: SimulatedNode) {
-        simulation.handle(.command(Courier.name, Courier.Command.send(transaction: transaction)), at: node)
+        simulation.handle(.command(Courier.name, transaction), at: node)
     }
 
     private func bundles(at node: SimulatedNode) -> [TransactionBundle] {

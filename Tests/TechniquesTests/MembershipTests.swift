@@ -60,7 +60,7 @@ struct MembershipTests {
         let epoch = UInt64(Int(simulation.now.unixSeconds / Forum.epochSeconds) + epochs)
         let signature = try sign(text, by: key, scope: forum.scope(of: epoch), ring: ring ?? forum.ring)
         let post = Post(epoch: epoch, text: Array(text.utf8), signature: signature)
-        simulation.handle(.command(Forum.name, post.rlp), at: cheat)
+        simulation.handle(.command(Forum.name, post.bytes), at: cheat)
     }
 
     @Test func everyMemberCanSignAndTagsLinkOnlyWithinAScope() throws {

@@ -88,7 +88,7 @@ struct MixTests {
                 let packet = SphinxPacket(
                     route: [(peer.publicKey, [9])], sessionKey: DevAccounts.key(index),
                     associatedData: Array("\(epoch)".utf8))
-                if let packet { node.send(Message(epoch: epoch, packet: packet), to: peer) }
+                if let packet { node.send(Message(epoch: epoch, packet: packet.bytes), to: peer) }
             }
         }
 

@@ -68,6 +68,9 @@ public final class P2PNode: Sendable {
         let configuration: NodeServiceConfiguration = try settings.configuration(
             key: key ?? .generate(using: &random), clientID: "\(name.name)/v\(name.version)")
         let service: NodeService = NodeService(configuration: configuration, store: store)
+        if let onEvent = settings.onEvent {
+            Task { [events = service.events(buffering: 4096)] in for await event in events { onEvent(event) } }
+        }
         do throws(NodeServiceError) {
             try await service.register(messages)
             for capability in capabilities { try await service.register(capability) }

@@ -1,4 +1,5 @@
 public import EthCrypto
+public import NodeCore
 public import NodeRecord
 public import StarlingRuntime
 
@@ -28,6 +29,8 @@ public struct P2PSettings: Sendable {
     /// A proxy for all outbound connections. It disables discovery and NAT traversal, which would reveal this machine's
     /// address.
     public var proxy: SOCKSProxy?
+    /// Receives the node's events in order, including those of its startup. Up to 4,096 wait for it.
+    public var onEvent: (@Sendable (NodeEvent) -> Void)?
     /// Changes any other setting. It runs last, and its changes aren't checked against the settings above.
     public var customize: @Sendable (inout NodeServiceConfiguration) -> Void
 
