@@ -195,6 +195,7 @@ let peers = layer(
     [
         module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
         module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
+        module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
         module("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
         module(
             "Sync",
@@ -218,7 +219,7 @@ let node = layer(
             "NodeCore",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
-            DequeModule
+            StarlingAdmission DequeModule
             """),
         module(
             "EthNode",
@@ -239,7 +240,7 @@ let node = layer(
             "StarlingRuntime",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
-            CRouters Faults NodeCore Files Logging NIOCore NIOPosix
+            StarlingAdmission CRouters Faults NodeCore Files Logging NIOCore NIOPosix
             """),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
@@ -258,7 +259,7 @@ let node = layer(
             "Recording",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
-            NodeLists Consensus PeerBook Reach Gossip Sync NodeCore EthNode Files Networks NodeNIO
+            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO
             """),
     ])
 
@@ -305,8 +306,8 @@ let rpc = layer(
             "StarlingMonitoring",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
-            NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule Logging NIOCore \
-            NIOHTTP1
+            StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
+            Logging NIOCore NIOHTTP1
             """),
         module(
             "NodeRPC",
@@ -340,7 +341,7 @@ let simulation = layer(
             """
             Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire \
             Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
-            Simulator Trials DequeModule
+            StarlingAdmission Simulator Trials DequeModule
             """),
     ])
 
@@ -361,14 +362,14 @@ let program = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution Applications NodeRecord DevP2P EthWire \
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
-            Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging
+            StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(
             "StarlingP2P",
             """
             Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists StarlingMessaging Sidecar \
-            PeerBook Reach NodeCore Files StarlingRuntime
+            PeerBook Reach StarlingAdmission NodeCore Files StarlingRuntime
             """),
         module(
             "StarlingChain",
@@ -427,6 +428,7 @@ let allTests = [
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
     fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP NIOEmbedded"),
+    tests("AdmissionTests", "StarlingAdmission"),
     tests("ApplicationsTests", "Applications"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
     tests("ChainTests", "SansIO Trie TestVectors"),

@@ -3,6 +3,7 @@ import Chain
 import Consensus
 import EthCrypto
 import Foundation
+import Links
 import NodeRPC
 import Primitives
 import Testing
@@ -59,6 +60,19 @@ struct ExportTests {
         #expect(node.verbosity == 1 && node.sealing.key == "s" && node.peers.nodiscover == (topology == .ring))
         let known = (topology == .ring ? node.peers.staticnodes : node.peers.bootnodes) ?? ""
         #expect(known.matches(of: /@node(\d):30303/).map(\.1) == (topology == .ring ? ["2", "4"] : ["2", "3", "4"]))
+    }
+
+    @Test func onlyItsSentriesKnowAValidator() throws {
+        let network = try Self.network(.compose) { options, _ in options.shape = .sentries }
+        let lines = network.nodes.map { node in
+            network.arguments(
+                of: node, place: { NodePlace(host: $0.name, genesis: "g", key: "k", signerKey: "s") }, literal: { $0 })
+        }
+        for line in lines { #expect(try RootCommand.parse(line, environment: [:]) is NodeCommand) }
+        #expect(lines[0].joined().matches(of: /@node(\d+):/).map(\.1) == ["5", "6"])
+        #expect(lines[0].contains { $0.hasPrefix("--sentries=") } && !lines.joined().joined().contains("@node1:"))
+        let option = "--private-peers=" + network.nodes[0].key.publicKey.hex
+        #expect(lines.indices.filter { lines[$0].contains(option) } == [4, 5])
     }
 
     @Test func textStaysText() throws {

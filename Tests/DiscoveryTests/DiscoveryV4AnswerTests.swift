@@ -42,7 +42,8 @@ struct DiscoveryV4AnswerTests {
         let contact = Sample.contact(1)
         let hash = Keccak256.hash([1])
         var pings = PendingPings(capacity: 4)
-        pings.insert(PendingPings.Ping(contact: contact, hash: hash, isReturn: false), deadline: now + .seconds(1))
+        let ping = PendingPings.Ping(contact: contact, hash: hash, sentAt: now, isReturn: false)
+        pings.insert(ping, deadline: now + .seconds(1))
         let foreign = [
             pings.admitPong(to: hash, from: .v4(0x0808_0808)), pings.admitPong(to: Hash32(), from: contact.ip),
         ]

@@ -170,7 +170,8 @@ import Testing
             #expect(node.counters.expired == 1)
             expected = 0
         case .late:
-            now = now + .milliseconds(501)
+            // Up to 4 s, a pong may have come over a slow link.
+            now = now + .milliseconds(4001)
             node.deadlineReached(now: now)
             receive(pongPacket(hash))
         case .twice:

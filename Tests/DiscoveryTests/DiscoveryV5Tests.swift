@@ -118,7 +118,8 @@ import Testing
         var false_ = peer
         switch fault {
         case .late:
-            now = now + .seconds(1)
+            // Up to 4 s, a handshake may have come over a slow link.
+            now = now + .seconds(4)
             receive(try false_.handshake(challenge, .ping(recordSeq: 5)))
         case .signature: receive(try false_.handshake(challenge, .ping(recordSeq: 5), signedBy: Sample.key(5)))
         case .record:

@@ -15,6 +15,36 @@ struct P2PNodeTests {
         }
     }
 
+    private struct Starter: Capability {
+        typealias Message = NoMessages
+        typealias Event = String
+        static let name = CapabilityName("starter", version: 1)
+
+        func started(_ node: inout CapabilityContext<Self>) { node.emit("started") }
+    }
+
+    @Test func onEventGetsTheEventsOfTheStartup() async throws {
+        let (events, sink) = AsyncStream.makeStream(of: String.self)
+        var settings = Self.local
+        settings.onEvent = { if let event = $0.event(of: Starter.self) { sink.yield(event) } }
+        try await P2PNode.run("tested", settings: settings, capabilities: [Starter()]) { _ in
+            #expect(await events.first { _ in true } == "started")
+        }
+    }
+
+    @Test func aKeyFileIsReadOrItsProblemIsNamed() throws {
+        let path = NSTemporaryDirectory() + "key-\(UUID())"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        func problem() -> String? {
+            #expect(throws: StartError.self) { try PrivateKey(contentsOfFile: path) }?.description
+        }
+        #expect(problem() == "the key file \(path) can't be read: no such file or directory")
+        try "0x12".write(toFile: path, atomically: true, encoding: .utf8)
+        #expect(problem()?.hasPrefix("\(path) is not a private key") == true)
+        try (String(repeating: "01", count: 32) + "\r\n").write(toFile: path, atomically: true, encoding: .utf8)
+        #expect(try PrivateKey(contentsOfFile: path).bytes == [UInt8](repeating: 1, count: 32))
+    }
+
     @Test func manyConcurrentRequestsGetTheirOwnResponses() async throws {
         try await withPair { _, _, peer in
             try await withThrowingTaskGroup { group in

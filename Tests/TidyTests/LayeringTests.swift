@@ -90,7 +90,7 @@ struct LayeringTests {
         let expected = """
             CKeccak CLibCrypto CResolver CRouters CSecp256k1 CSnappy CSpawn DequeModule DevP2P Discovery EthCrypto Faults \
             Files HeapModule KeyValue Logging NIOCore NIOPosix NodeCore NodeLists NodeRecord PeerBook Primitives RLP RLPx \
-            Reach SansIO Sidecar StarlingMessaging StarlingP2P StarlingRuntime Topics
+            Reach SansIO Sidecar StarlingAdmission StarlingMessaging StarlingP2P StarlingRuntime Topics
             """
         #expect(closure.sorted().joined(separator: " ") == expected)
         let files = Checkout.sources.filter { closure.contains($0.module) && $0.imports.contains("Foundation") }

@@ -87,6 +87,8 @@ public struct EthConfiguration: HostConfiguration {
     public func open(
         _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
     ) throws(NodeError) -> EthNode {
-        try EthNode(self, localID: node.key.publicKey.nodeID, store: store, random: &random, now: now)
+        try EthNode(
+            self, localID: node.key.publicKey.nodeID, timeoutScale: node.timeoutScale, store: store, random: &random,
+            now: now)
     }
 }

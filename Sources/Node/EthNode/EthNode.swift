@@ -43,21 +43,25 @@ public struct EthNode: CapabilityHosting {
     ///
     /// - Throws: if the store can't be read, or has another chain.
     init(
-        _ configuration: EthConfiguration, localID: NodeID, store: any KeyValueStore, random: inout NodeRandom,
-        now: Instant
+        _ configuration: EthConfiguration, localID: NodeID, timeoutScale: Int = 1, store: any KeyValueStore,
+        random: inout NodeRandom, now: Instant
     ) throws(NodeError) {
         var store = ChainStore(store)
         let (genesis, head) = try ChainOpening.open(configuration, store)
         do throws(StorageError) {
             let requested: UInt64 = max(configuration.stateHistory, StateHead.rowsKept)
             store.statesKept = max(requested, try StateRetention(store).required(requested: requested))
-            let trusted = TrustedHeaders(
+            var trusted = TrustedHeaders(
                 try store.trustedChain(), localHead: head.number, followsPeers: configuration.trust == .peers,
                 random: random.fork())
+            trusted.stallPatience *= timeoutScale
             following = try Following(configuration, store, genesis: genesis.hash, head: head)
-            let blocks = BlockDownloader(genesis: genesis.hash, head: head, random: random.fork())
+            let blocks = BlockDownloader(
+                genesis: genesis.hash, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
             downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
-            let hosts = try ChainHosts(configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds)
+            let hosts = try ChainHosts(
+                configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds,
+                timeoutScale: timeoutScale)
             chain = ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))

@@ -15,6 +15,9 @@ package struct InputKind: Hashable, Sendable {
     /// A private key, or the secret of the Engine API: 64 digits.
     package static let key = InputKind("the key file", maxBytes: 64 << 10)
     package static let secret = InputKind("the JWT secret file", maxBytes: 64 << 10)
+    /// An invitation, a stake voucher or a revocation.
+    package static let credential = InputKind("the credential file", maxBytes: 64 << 10)
+    package static let allowlist = InputKind("the allowlist", maxBytes: 32 << 20)
     /// A genesis.json. Mainnet's, with 8,893 accounts, has 0.7 MB.
     package static let genesis = InputKind("the genesis file", maxBytes: 256 << 20, isJSON: true)
     /// An expected.json beside it.

@@ -1,4 +1,5 @@
 import DevP2P
+import EthCrypto
 import Primitives
 import SansIO
 
@@ -7,6 +8,8 @@ struct Connection: Sendable {
     let endpoint: Endpoint
     let isInbound: Bool
     let since: Instant
+    /// Whether it counts as inbound although this node sought it: by hole punching or through a relay.
+    var isIntroduced: Bool = false
     /// The peer's public key, once the RLPx handshake is done.
     var key: PublicKey?
     /// The result of the exchange of Hello messages.
@@ -23,6 +26,36 @@ struct Connection: Sendable {
     var isClosing = false
 
     var isEstablished: Bool { peer != nil && !isClosing }
+
+    /// Returns the peer whose Hello has just arrived.
+    func makePeer(
+        _ id: ConnectionID, _ key: PublicKey, _ hello: PeerHello, isConfigured: Bool, _ node: NodeConfiguration,
+        now: Instant
+    ) -> Peer {
+        var traits: PeerTraits = PeerTraits()
+        (traits.isConfigured, traits.isPrivate) = (isConfigured, node.privatePeers.contains(key))
+        (traits.isInitiator, traits.timeoutScale) = (!isInbound || isIntroduced, node.timeoutScale)
+        // A dial includes the TCP handshake.
+        traits.roundTrip = (now - since) / (isInbound ? 1 : 2)
+        var peer: Peer = Peer(
+            connection: id, id: key.nodeID, publicKey: key, isInbound: isInbound, clientID: hello.clientID,
+            endpoint: endpoint)
+        peer.traits = traits
+        return peer
+    }
+
+    /// Decides whether a message of an ignored peer is handled: no gossip, and one request every two seconds.
+    /// Responses are handled, so that the chain can still be fetched from the peer.
+    mutating func admitsWhileIgnored(_ use: MessageUse, now: Instant) -> Bool {
+        switch use {
+        case .gossip: return false
+        case .request:
+            var budget: TokenBucket = requestBudget ?? TokenBucket(burst: 2, perSecond: 0.5, now: now)
+            defer { requestBudget = budget }
+            return budget.take(now: now)
+        case .other: return true
+        }
+    }
 }
 
 // These are asked for each message.
@@ -40,8 +73,8 @@ extension [ConnectionID: Connection] {
     func member(_ id: ConnectionID) -> NodeID? { index(forKey: id).flatMap { values[$0].peer?.id } }
 }
 
-/// A session whose capability hasn't finished its handshake. The other capabilities don't know the peer yet, so
-/// messages to them are kept until the session opens.
+/// A session that waits for admission, or for the handshake of a capability. The other capabilities don't know the
+/// peer yet, so messages to them are kept until they do.
 struct PendingSession: Sendable {
     struct Message: Sendable {
         let capability: Int
@@ -56,8 +89,16 @@ struct PendingSession: Sendable {
     let peer: Peer
     private(set) var messages: [Message] = []
     private var bytes = 0
+    /// Whether the peer has passed the admission gate, so that the capabilities with a handshake know it.
+    private(set) var isAdmitted: Bool = false
 
     init(_ peer: Peer) { self.peer = peer }
+
+    /// Records the peer's admission. Removes and returns the messages that were kept so far.
+    mutating func admit() -> [Message] {
+        defer { (messages, bytes, isAdmitted) = ([], 0, true) }
+        return messages
+    }
 
     /// Keeps a message. Returns false if there are too many.
     mutating func keep(_ message: Message) -> Bool {

@@ -1,15 +1,18 @@
 import DequeModule
 import DevP2P
 import SansIO
+import StarlingAdmission
 import Topics
 
 /// The hosts of a node's capabilities.
 struct HostTable: HostGroup {
-    /// The hosts in the order of registration, which are all but `topics` and `st.piece`.
+    /// The hosts in the order of registration, which are all but `topics`, `st.piece` and `st.admit`.
     private(set) var registered: [any CapabilityHosting] = []
-    /// Every node has `topics` and `st.piece`. They are the last capabilities.
-    var topics = CapabilityHost(TopicsCapability())
+    /// Every node has `topics` and `st.piece`. They follow the registered ones.
+    var topics: CapabilityHost<TopicsCapability>
     var pieces: CapabilityHost<PiecesCapability> = CapabilityHost(PiecesCapability())
+    /// The last capability; nil for a node that admits everyone.
+    var gate: CapabilityHost<AdmissionGate>?
     private(set) var members: [HostMember<HostTable>] = [
         HostMember<HostTable>({ $0 }) { $1(&$0.topics) }, HostMember<HostTable>({ $0 }) { $1(&$0.pieces) },
     ]
@@ -21,7 +24,28 @@ struct HostTable: HostGroup {
     private var inbox: Deque<HostCall> = []
     private var inboxHost: Int = 0
 
-    init() { place(from: 0) }
+    init(_ configuration: NodeConfiguration) {
+        topics = CapabilityHost(TopicsCapability(limits: TopicLimits().scaled(by: configuration.timeoutScale)))
+        if let options = configuration.admission {
+            gate = CapabilityHost(AdmissionGate(options))
+            members.append(HostMember<HostTable>({ $0 }) { $0.withGate($1) })
+        }
+        place(from: 0)
+    }
+
+    /// The place of the host that handles a capability's commands; nil if there is none.
+    func recipient(ofCommandsFor name: CapabilityName) -> Int? {
+        if name == AdmissionGate.name, gate != nil { return members.count - 1 }
+        return registered.firstIndex { $0.takesCommands(of: name) }
+    }
+
+    var capabilityStatuses: [CapabilityStatus] {
+        all.flatMap { host in
+            zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, counted in
+                CapabilityStatus(name: descriptor.name, peerCount: counted.0, metrics: counted.1)
+            }
+        }
+    }
 
     var hasQueuedMessages: Bool { !inbox.isEmpty }
 

@@ -4,15 +4,32 @@ import EthCrypto
 import NodeRecord
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 
 // Creates the kernel's components from the settings.
 extension NodeConfiguration {
+    private var privateIDs: Set<NodeID> { Set(privatePeers.map(\.nodeID)) }
+
+    func check() throws(NodeError) {
+        guard !Self.timeoutScales.contains(timeoutScale) else { return }
+        throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
+    }
+
+    func makeReach(hello: LocalHello, random: inout NodeRandom, now: Instant) -> Reach? {
+        guard let reach else { return nil }
+        return Reach(
+            reach, key: key, hello: hello, isDiscovering: discoveryEnabled,
+            given: AddressFamilies.all.subtracting(addresses.learned), families: addresses.reachable,
+            privatePeers: privateIDs, timeoutScale: timeoutScale, random: random.fork(), now: now)
+    }
+
     func makePeerBook(random: NodeRandom, now: Instant) -> PeerBook {
         var limits: PeerLimits = PeerLimits(maxPeers: maxPeers)
         (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = reach != nil
         limits.minNodeIDWork = minNodeIDWork
+        limits.scaleTimeouts(by: timeoutScale)
         return PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)
     }
 
@@ -21,7 +38,8 @@ extension NodeConfiguration {
             var made: NodeDiscovery = try NodeDiscovery(
                 key: key, versions: discovery, ip: advertisedIP, ip6: addresses.ipv6, learning: addresses.learned,
                 udpPort: udpPort, tcpPort: tcpPort,
-                bootnodes: bootnodes.compactMap { $0.contact?.preferring(addresses.reachable) }, sealV4: seal,
+                bootnodes: bootnodes.compactMap { $0.contact?.preferring(addresses.reachable) }, excluded: privateIDs,
+                timeoutScale: timeoutScale, sealV4: seal,
                 random: random, now: now)
             made.reachable = addresses.reachable
             made.verifiesAll = maxPeers > 0

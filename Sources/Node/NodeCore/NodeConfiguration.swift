@@ -4,6 +4,7 @@ public import NodeRecord
 public import PeerBook
 public import Primitives
 public import Reach
+public import StarlingAdmission
 
 /// A node's address settings in addition to `NodeConfiguration.advertisedIP`.
 public struct AddressOptions: Sendable, Hashable {
@@ -58,6 +59,17 @@ public struct NodeConfiguration: Sendable {
     public var reputation = ReputationTable.standard
     /// The minimum proof of work of a peer's node id (`NodeID.work`); 0 on public networks.
     public var minNodeIDWork = 0
+    /// The admission policy and this node's credential; nil admits every node.
+    public var admission: AdmissionOptions?
+    /// The nodes for which this node is a sentry. They are trusted, get every block and topic message directly, and are
+    /// never revealed to other nodes.
+    public var privatePeers: [PublicKey] = []
+    /// The factor for the timeouts that wait for other nodes, within `timeoutScales`. For links with a round trip above
+    /// 3 s, use 1.5 times its seconds, at both ends.
+    public var timeoutScale: Int = 1
+
+    /// The valid values of `timeoutScale`.
+    public static let timeoutScales: ClosedRange<Int> = 1...30
 
     /// Whether discovery is enabled. Changing it from false to true enables both versions.
     public var discoveryEnabled: Bool {
@@ -77,5 +89,12 @@ public struct NodeConfiguration: Sendable {
         self.advertisedIP = advertisedIP
         self.udpPort = udpPort
         self.tcpPort = tcpPort
+    }
+
+    /// Makes the node connect only to these sentries, and disables everything that would reveal its address to others:
+    /// discovery, node lists and NAT traversal. Each sentry must have this node among its `privatePeers`.
+    public mutating func hide(behind sentries: [NodeReference]) {
+        (discovery, bootnodes, peerSources, reach, maxPeers) = ([], [], PeerSourceOptions(), nil, 0)
+        (staticPeers, trustedPeers) = (sentries, sentries.map(\.publicKey))
     }
 }

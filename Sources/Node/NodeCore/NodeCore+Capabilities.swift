@@ -6,6 +6,7 @@ import PeerBook
 import Primitives
 import Reach
 import SansIO
+import StarlingAdmission
 import Topics
 
 // Calls the hosts of capabilities, and carries out their effects.
@@ -28,7 +29,7 @@ extension NodeCore {
         for host in hosts.members.indices { self.call(host, call) }
     }
 
-    private mutating func withHosts(_ body: (inout HostTable, inout HostContext<any Sendable>) -> Void) {
+    mutating func withHosts(_ body: (inout HostTable, inout HostContext<any Sendable>) -> Void) {
         var context = HostContext<any Sendable>(
             now: now, wall: time.wall, random: random,
             availableUploadBytes: upload.isLimited ? upload.relayRoom(now: now) : .max,
@@ -55,10 +56,18 @@ extension NodeCore {
         }
     }
 
+    private mutating func carryOut(_ event: AdmissionGate.Event) {
+        switch event {
+        case .admitted(let id): admitted(id)
+        case .mayRetry(let ids): for id in ids { peers.retry(id, now: now) }
+        case .notice(let text): emit(.capability(AdmissionGate.name, text))
+        case .storageFailed(let text): emit(.peersForgotten(text))
+        }
+    }
+
     /// Passes a command of the program that runs the node to a capability.
     mutating func command(_ command: any Sendable, to name: CapabilityName) {
-        guard let host = hosts.registered.firstIndex(where: { $0.takesCommands(of: name) }) else { return }
-        call(host, .commandReceived(command))
+        if let host = hosts.recipient(ofCommandsFor: name) { call(host, .commandReceived(command)) }
     }
 
     /// Carries out the effects of hosts in order. An effect may lead to the call of another host, whose effects
@@ -104,6 +113,7 @@ extension NodeCore {
         case .clockDifference(let id, let difference): noteClock(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event as TopicsCapability.Event): carryOut(event)
+        case .event(let event as AdmissionGate.Event): carryOut(event)
         case .event(let event as PieceEvent): withHosts { $0.deliver(event, &$1) }
         case .event(let request as PieceRequest): withHosts { $0.perform(request, of: host, &$1) }
         case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }

@@ -1,9 +1,11 @@
 import DevP2P
 import EthCrypto
+import NodeRecord
 import PeerBook
 import Primitives
 import Reach
 import SansIO
+import StarlingAdmission
 
 // The life of a connection: TCP, RLPx handshake, Hello, session, end.
 extension NodeCore {
@@ -11,8 +13,10 @@ extension NodeCore {
         if !id.isRelayed, tellReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
             return append(.disconnect(id, .requested))
         }
-        connections[id] = Connection(endpoint: endpoint, isInbound: true, since: now)
         let isPunched = reach?.isPunching(endpoint) ?? false
+        connections[id] = Connection(
+            endpoint: endpoint, isInbound: true, since: now, isIntroduced: isPunched || id.isRelayed)
+        guard id.isRelayed || hosts.mayAccept(from: endpoint.ip, time) else { return close(id, .requested) }
         if let refusal = peers.admitInbound(id, from: endpoint, isPunched: isPunched, now: now) {
             emit(.connectionRefused(endpoint, reason: "\(refusal)"))
             // No Disconnect is sent, because the RLPx handshake hasn't begun.
@@ -74,20 +78,28 @@ extension NodeCore {
         if let reason = peers.identified(id, as: key, now: now) { refuse(id, connection, reason) }
     }
 
-    /// Called after the exchange of Hello. If a shared capability has a handshake, only that one learns of the peer
-    /// now. After its handshake, the session opens and the peer gets a slot.
+    /// Called after the exchange of Hello, which is the first proof that the key exchange wasn't a replay.
     private mutating func greeted(_ id: ConnectionID, _ hello: PeerHello) {
         guard let connection = connections[id], !connection.isClosing, let key = connection.key else { return }
         if let reason = peers.greeted(id, now: now) { return refuse(id, connection, reason) }
-        var peer = Peer(
-            connection: id, id: key.nodeID, publicKey: key, isInbound: connection.isInbound,
-            clientID: hello.clientID, endpoint: connection.endpoint)
+        var peer: Peer = connection.makePeer(
+            id, key, hello, isConfigured: peers.isOperatorPeer(key.nodeID), configuration, now: now)
         peer.shared = hello.shared.map { hosts.roster.descriptors[$0].name }
         connections[id]?.hello = hello
         connections[id]?.session = PendingSession(peer)
+        if hosts.gate == nil { admitted(id) } else { withHosts { $0.requestAdmission(of: peer, &$1) } }
+    }
+
+    /// Called when a peer has passed the admission gate. If a shared capability has a handshake, only that one learns
+    /// of the peer now. After its handshake, the session opens and the peer gets a slot.
+    mutating func admitted(_ id: ConnectionID) {
+        guard connections.isOpen(id), let peer = connections[id]?.session?.peer, let hello = connections[id]?.hello,
+            let kept = connections[id]?.session?.admit()
+        else { return }
         let first = hello.shared.filter { hosts.hasHandshake(at: $0) }
         for index in first { call(at: index, .joined(peer, index: index)) }
         if first.isEmpty { openSession(id) }
+        for message in kept { received(message, from: id) }
     }
 
     /// Opens a session, because its handshake is done or it needs none. The peer book gives the peer a slot, and the
@@ -113,7 +125,7 @@ extension NodeCore {
 
     private mutating func received(_ message: PendingSession.Message, from id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        if connections.isOpening(id), !hosts.hasHandshake(at: message.capability) {
+        if let isAdmitted = connections[id]?.session?.isAdmitted, !hosts.isActive(message.capability, isAdmitted) {
             if connections[id]?.session?.keep(message) != true { close(id, .subprotocolError) }
         } else if admitMessage(message.id, of: message.capability, from: id) {
             let call = HostCall.received(
@@ -146,6 +158,7 @@ extension NodeCore {
         guard let connection = connections.removeValue(forKey: id) else { return }
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
+        hosts.gate?.capability.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }
         emit(.peerDisconnected(peer, cause))
@@ -165,12 +178,12 @@ extension NodeCore {
     /// Dials the nodes that the peer book has chosen.
     mutating func dial() {
         guard !isStopping else { return }
-        var count = dialedCount
-        let targets = peers.startDials(now: now) {
-            count += 1
-            return ConnectionID(dialed: count)
+        let targets = peers.startDials(now: now) { [time] in
+            hosts.mayDial($0.id, at: $0.ip, $1, time)
+        } nextConnection: {
+            dialedCount += 1
+            return ConnectionID(dialed: dialedCount)
         }
-        dialedCount = count
         for target in targets {
             connections[target.connection] = Connection(endpoint: target.endpoint, isInbound: false, since: now)
             append(.dial(target.connection, to: target.endpoint, target.publicKey))

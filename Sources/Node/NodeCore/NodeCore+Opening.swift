@@ -8,14 +8,14 @@ import SansIO
 
 extension NodeCore {
     mutating func datagram(_ bytes: [UInt8], from: Endpoint) {
-        guard configuration.discoveryEnabled else { return }
+        guard configuration.discoveryEnabled, hosts.allows(from.ip) else { return }
         discovery.receive(bytes[...], from: from, now: now)
     }
 
     /// Carries out the effects of discovery.
     mutating func carryOutDiscovery() {
         guard configuration.discoveryEnabled else { return }
-        noteExpirations()
+        if let warning = time.compare(expirations: discovery.takeExpirations()) { emit(warning) }
         // Further rounds contain the responses to requests of protocols that no host answers.
         while case let effects = discovery.takeEffects(), !effects.isEmpty {
             for effect in effects { carryOut(effect) }
@@ -26,6 +26,7 @@ extension NodeCore {
     private mutating func carryOut(_ effect: DiscoveryEffect) {
         switch effect {
         case .send(let bytes, let to):
+            guard hosts.allows(to.ip) else { return }
             upload.note(control: bytes.count, now: now)
             append(.sendDatagram(bytes, to: to))
         case .found(let contact, let version):

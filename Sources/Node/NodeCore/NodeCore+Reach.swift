@@ -1,5 +1,6 @@
 import DevP2P
 import Discovery
+import EthCrypto
 import NodeRecord
 import PeerBook
 import Primitives
@@ -11,18 +12,28 @@ extension NodeInput {
     package static func reach(_ input: ReachInput) -> Self { .command(ReachCapability.name, input) }
 }
 
+extension NodeEffect {
+    /// The effect as an order for a connection through a relay; nil if it concerns no connection.
+    fileprivate var asTunnelOrder: (id: ConnectionID, order: TunnelOrder)? {
+        switch self {
+        case .send(let id, let messages): (id, .send(messages))
+        case .disconnect(let id, let reason): (id, .disconnect(reason))
+        case .demandAnswer(let id): (id, .demandAnswer)
+        case .pause(let id): (id, .pause(true))
+        case .resume(let id): (id, .pause(false))
+        default: nil
+        }
+    }
+}
+
 // Joins `Reach` to discovery, the peer book and the connections.
 extension NodeCore {
     /// It is registered first.
     private static let reachIndex = 0
 
     mutating func startReach() {
-        guard let options = configuration.reach else { return }
-        reach = Reach(
-            options, key: configuration.key, hello: localHello, isDiscovering: configuration.discoveryEnabled,
-            given: AddressFamilies.all.subtracting(configuration.addresses.learned),
-            families: configuration.addresses.reachable, random: random.fork(), now: now)
-        if configuration.discovery.contains(.v5) { try? discovery.setEntry(Reach.talkProtocol, rlp: [1]) }
+        reach = configuration.makeReach(hello: localHello, random: &random, now: now)
+        if reach != nil, configuration.discovery.contains(.v5) { try? discovery.setEntry(Reach.talkProtocol, rlp: [1]) }
     }
 
     /// Calls `Reach` with what the node knows; nil if there is none.
@@ -69,16 +80,7 @@ extension NodeCore {
     /// No driver knows the connections that go through relays.
     private mutating func divertToTunnels() {
         for effect in takeEffects() {
-            let diverted: (id: ConnectionID, order: TunnelOrder)? =
-                switch effect {
-                case .send(let id, let messages): (id, .send(messages))
-                case .disconnect(let id, let reason): (id, .disconnect(reason))
-                case .demandAnswer(let id): (id, .demandAnswer)
-                case .pause(let id): (id, .pause(true))
-                case .resume(let id): (id, .pause(false))
-                default: nil
-                }
-            if let (id, order) = diverted, id.isRelayed {
+            if let (id, order) = effect.asTunnelOrder, id.isRelayed {
                 reach?.carryOut(order, on: id, now: time.now)
             } else {
                 append(effect)
@@ -98,7 +100,10 @@ extension NodeCore {
         case .congested(let id, let isCongested): congested(id, isCongested)
         case .order(let order):
             guard !isStopping else { return }
-            if case .punch(let endpoint, _) = order { reach?.dialed(endpoint.ip, now: time.now) }
+            if case .punch(let endpoint, let key) = order {
+                guard hosts.mayDial(key.nodeID, at: endpoint.ip, peers.isOperatorPeer(key.nodeID), time) else { return }
+                reach?.dialed(endpoint.ip, now: time.now)
+            }
             emit(.capability(ReachCapability.name, order))
         case .event(let event): emit(.capability(ReachCapability.name, event))
         }

@@ -1,6 +1,7 @@
 import DevP2P
 import Discovery
 import NodeRecord
+import PeerBook
 import Primitives
 import Reach
 
@@ -22,11 +23,13 @@ struct TalkTable: Sendable {
     private var lastNumber: UInt64 = 0
 
     /// Keeps a request until it is answered, and numbers it. A host that answers none loses the oldest.
-    mutating func add(_ request: TalkRequestV5) -> UInt64 {
+    mutating func add(_ request: TalkRequestV5, protocolName: String) -> TalkRequest {
         lastNumber += 1
         if received.count == Self.maxReceived { received.removeFirst() }
         received.append((lastNumber, request))
-        return lastNumber
+        return TalkRequest(
+            number: lastNumber, sender: request.sender, endpoint: request.endpoint, protocolName: protocolName,
+            message: request.message)
     }
 
     mutating func take(_ number: UInt64) -> TalkRequestV5? {
@@ -47,6 +50,8 @@ struct TalkTable: Sendable {
 extension NodeCore {
     /// Passes a request to the host that answers its protocol. Without one, the response is empty.
     mutating func talkRequested(_ request: TalkRequestV5) {
+        guard hosts.mayTalk(to: request.sender, at: request.endpoint.ip, peers.isOperatorPeer(request.sender), time)
+        else { return discovery.respond(to: request, with: [], now: now) }
         if request.protocolID.elementsEqual(Reach.talkProtocol.utf8),
             let response = reach?.checkRequested(request.message, from: request.endpoint.ip, now: time.now)
         {
@@ -55,13 +60,7 @@ extension NodeCore {
         guard let name = String(validating: request.protocolID, as: UTF8.self),
             let host = hosts.registered.firstIndex(where: { $0.answersTalk(of: name) })
         else { return discovery.respond(to: request, with: [], now: now) }
-        let number = hosts.talks.add(request)
-        call(
-            host,
-            .talkRequested(
-                TalkRequest(
-                    number: number, sender: request.sender, endpoint: request.endpoint, protocolName: name,
-                    message: request.message)))
+        call(host, .talkRequested(hosts.talks.add(request, protocolName: name)))
     }
 
     mutating func answerTalk(_ number: UInt64, with message: [UInt8]) {
@@ -71,9 +70,10 @@ extension NodeCore {
     mutating func talk(
         _ message: [UInt8], _ protocolName: String, to contact: NodeContact, ticket: UInt64, of host: Int
     ) {
-        guard configuration.discoveryEnabled, let number = hosts.talks.begin(.host(host, ticket: ticket)) else {
-            return call(host, .talkEnded(ticket: ticket, response: nil))
-        }
+        guard configuration.discoveryEnabled,
+            hosts.mayTalk(to: contact.id, at: contact.ip, peers.isOperatorPeer(contact.id), time),
+            let number = hosts.talks.begin(.host(host, ticket: ticket))
+        else { return call(host, .talkEnded(ticket: ticket, response: nil)) }
         discovery.talk(message, protocolID: Array(protocolName.utf8), to: contact, ticket: number, now: now)
     }
 

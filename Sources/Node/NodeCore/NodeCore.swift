@@ -36,7 +36,7 @@ public struct NodeCore: Sendable {
     /// If discovery is off, this only keeps the node's record.
     var discovery: NodeDiscovery
     var dns: DomainNames
-    var hosts = HostTable()
+    var hosts: HostTable
     var archive: PeerArchive
     var upload: Upload
     /// Nil unless the configuration wants it, and before the start.
@@ -50,7 +50,7 @@ public struct NodeCore: Sendable {
     /// The columns of the node itself in its store. The hosts have their own (`HostConfiguration`).
     public static let columns: [Column] = [.peers, .capabilities]
 
-    /// - Throws: if the node's record can't be created.
+    /// - Throws: if the node's record can't be created, or a setting is out of range.
     public init(
         configuration: NodeConfiguration, store: any KeyValueStore, random seed: NodeRandom, now: Instant
     ) throws(NodeError) {
@@ -64,7 +64,9 @@ public struct NodeCore: Sendable {
         configuration: NodeConfiguration, store: any KeyValueStore, seal: any PacketSealV4, random seed: NodeRandom,
         now: Instant
     ) throws(NodeError) {
+        try configuration.check()
         var random = seed
+        hosts = HostTable(configuration)
         peers = configuration.makePeerBook(random: random.fork(), now: now)
         archive = PeerArchive(store, now: now)
         discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
@@ -72,7 +74,7 @@ public struct NodeCore: Sendable {
         dns = DomainNames(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
-        time = NodeTime(now: now)
+        time = NodeTime(now: now, timeoutScale: configuration.timeoutScale)
         self.random = random
         if configuration.reach != nil { register(ReachCapability()) }
     }

@@ -4,6 +4,7 @@ public import PeerBook
 package import Primitives
 package import Reach
 public import SansIO
+package import StarlingAdmission
 
 /// A point-in-time view of a node's state, for JSON-RPC, metrics, the dashboard and monitoring.
 ///
@@ -18,7 +19,7 @@ public struct NodeSnapshot: Sendable {
     public package(set) var status: NodeStatus
     /// The connected peers, sorted by connection ID.
     public package(set) var peers: [PeerStatus] = []
-    /// One entry for each version of each capability, in the order of registration, `topics` and `st.piece` last.
+    /// One entry for each version of each capability, in the order of registration, the built-in ones last.
     public package(set) var capabilities: [CapabilityStatus] = []
     /// The custom metrics that capabilities report.
     public package(set) var metrics: [NamedMetric] = []
@@ -32,6 +33,8 @@ public struct NodeSnapshot: Sendable {
     public package(set) var journal = PeerJournal()
     /// Whether others can reach the node; nil for one that doesn't find that out.
     package var reach: ReachStatus?
+    /// The nodes that the admission policy refused most recently, the oldest first.
+    package var refusals: [RefusalLog.Entry] = []
 
     /// The number of static nodes that have an address, including those added at run time.
     package var staticCount: Int = 0
@@ -43,6 +46,23 @@ public struct NodeSnapshot: Sendable {
         self.status = status
         self.takenAt = takenAt
         self.unixTime = unixTime
+    }
+
+    fileprivate init(of core: NodeCore, now: Instant) {
+        self.init(core.status, takenAt: now, unixTime: core.time.wall.unixTime(at: now))
+        peers = core.peerStatuses
+        capabilities = core.capabilityStatuses
+        metrics = core.hosts.all.flatMap(\.namedMetrics)
+        bans = core.peers.bans(now: now)
+        sources = core.peers.sources(of: peers.map(\.peer.id))
+        upload = core.uploadStatus
+        journal = core.journal
+        staticCount = core.peers.staticContacts.count
+        reach = core.reach?.status
+        refusals = core.hosts.gate?.capability.refusals.entries ?? []
+        for host in core.hosts.registered {
+            if let part = host.snapshotPart { add(part) }
+        }
     }
 
     /// The part that a host (`CapabilityHosting.snapshotPart`) or the driver has added; nil if there is none of this
@@ -99,20 +119,5 @@ extension NodeCore {
     ///
     /// - Complexity: O(peers log peers + candidates + scored nodes), and the parts of the hosts: well below a
     ///   millisecond with 50 peers.
-    public func snapshot(now: Instant) -> NodeSnapshot {
-        var snapshot = NodeSnapshot(status, takenAt: now, unixTime: time.wall.unixTime(at: now))
-        snapshot.peers = peerStatuses
-        snapshot.capabilities = capabilityStatuses
-        snapshot.metrics = hosts.registered.flatMap(\.namedMetrics) + hosts.pieces.namedMetrics
-        snapshot.bans = peers.bans(now: now)
-        snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
-        snapshot.upload = uploadStatus
-        snapshot.journal = journal
-        snapshot.staticCount = peers.staticContacts.count
-        snapshot.reach = reach?.status
-        for host in hosts.registered {
-            if let part = host.snapshotPart { snapshot.add(part) }
-        }
-        return snapshot
-    }
+    public func snapshot(now: Instant) -> NodeSnapshot { NodeSnapshot(of: self, now: now) }
 }

@@ -68,14 +68,8 @@ public struct CapabilityStatus: Sendable, Hashable {
 
 // The state of a running node, for other rooms. `snapshot` has all of it.
 extension NodeCore {
-    /// The capabilities in the order of registration, `topics` and `st.piece` last.
-    public var capabilityStatuses: [CapabilityStatus] {
-        hosts.all.flatMap { host in
-            zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, counted in
-                CapabilityStatus(name: descriptor.name, peerCount: counted.0, metrics: counted.1)
-            }
-        }
-    }
+    /// The capabilities in the order of registration, followed by the built-in ones.
+    public var capabilityStatuses: [CapabilityStatus] { hosts.capabilityStatuses }
 
     /// The names of the capabilities that every node has.
     public static var builtIn: [CapabilityName] { [TopicsCapability.name, PiecesCapability.name] }

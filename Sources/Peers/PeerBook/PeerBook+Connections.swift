@@ -125,16 +125,7 @@ extension PeerBook {
     }
 
     private func slotRefusal(of id: NodeID, _ link: ConnectionTable.Link) -> PeerRefusal? {
-        guard !trusted.contains(id) else { return nil }
-        // A duplicate that this connection replaces frees its slot.
-        let freed = connections.links(of: id).filter { $0.connection != link.connection && $0.phase == .ready }
-        if connections.peerCount - freed.count >= limits.maxPeers { return .tooManyPeers }
-        if link.isInbound, !isStatic(id),
-            connections.inboundCount - freed.count(where: \.isInbound) >= limits.maxInbound
-        {
-            return .inboundSlotsFull
-        }
-        return nil
+        trusted.contains(id) ? nil : connections.slotRefusal(of: id, link, isStatic: isStatic(id), limits)
     }
 
     /// A node that is connected and connects again may have lost the old connection, for instance by a power failure. Its next

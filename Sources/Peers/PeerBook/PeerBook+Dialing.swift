@@ -1,6 +1,6 @@
 package import DevP2P
 import EthCrypto
-import NodeRecord
+package import NodeRecord
 package import Primitives
 package import SansIO
 
@@ -26,12 +26,20 @@ extension PeerBook {
     /// Starts the dials that are due. Each counts as under way until its result is reported by `identified`,
     /// `dialFailed`, `dialPostponed` or `disconnected`.
     ///
-    /// - Parameter nextConnection: gives a new id for a connection.
-    package mutating func startDials(now: Instant, nextConnection: () -> ConnectionID) -> [DialTarget] {
+    /// - Parameters:
+    ///   - isAllowed: asks the admission policy about a node, with whether it is static or trusted.
+    ///   - nextConnection: gives a new id for a connection.
+    package mutating func startDials(
+        now: Instant, isAllowed: (NodeContact, Bool) -> Bool = { _, _ in true }, nextConnection: () -> ConnectionID
+    ) -> [DialTarget] {
         candidates.wake(now: now)
         var targets: [DialTarget] = []
         while connections.dialingCount < limits.maxActiveDials, let candidate = takeCandidate(now: now) {
             let id = candidate.contact.id
+            guard isAllowed(candidate.contact, isOperatorPeer(id)) else {
+                candidates.release(id, at: now + .seconds(30))
+                continue
+            }
             let target = DialTarget(
                 connection: nextConnection(), id: id, publicKey: candidate.contact.publicKey,
                 endpoint: candidate.contact.tcpEndpoint, isStatic: candidate.isStatic)

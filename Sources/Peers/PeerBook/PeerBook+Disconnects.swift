@@ -47,6 +47,13 @@ extension PeerBook {
         candidates.release(id, at: nil)
     }
 
+    /// Ends the delay before the next dial of a node that the admission policy may now allow.
+    package mutating func retry(_ id: NodeID, now: Instant) {
+        guard ban(of: id, now: now) == nil, connections.links(of: id).isEmpty else { return }
+        backoff.reset(id)
+        candidates.release(id, at: nil)
+    }
+
     /// Removes a connection and sets when its node may be dialed again.
     ///
     /// - Parameters:

@@ -100,13 +100,17 @@ extension PeerBook {
     }
 
     /// The present bans, ordered by their end.
-    package func bans(now: Instant) -> [PeerBan] {
-        let nodes = standings.nodes.compactMap { id, standing -> PeerBan? in
+    package func bans(now: Instant) -> [PeerBan] { standings.bans(table, now: now) }
+}
+
+extension Standings {
+    fileprivate func bans(_ table: ReputationTable, now: Instant) -> [PeerBan] {
+        let nodes = self.nodes.compactMap { id, standing -> PeerBan? in
             guard standing.isBanned(now: now), let ban = standing.ban else { return nil }
             return PeerBan(.node(id), for: ban.offence, until: ban.until, count: standing.bans)
         }
-        let addresses = standings.addresses.compactMap { ip, ban -> PeerBan? in
-            guard standings.isBanned(ip, table, now: now) else { return nil }
+        let addresses = self.addresses.compactMap { ip, ban -> PeerBan? in
+            guard isBanned(ip, table, now: now) else { return nil }
             return PeerBan(.address(ip), for: nil, until: ban.until, count: ban.nodes.count)
         }
         return (nodes + addresses).sorted {

@@ -140,6 +140,13 @@ package struct PeerLimits: Hashable, Sendable {
 }
 
 extension PeerLimits {
+    /// Multiplies the times that a peer has to complete a handshake or to contribute by `NodeConfiguration.timeoutScale`.
+    package mutating func scaleTimeouts(by factor: Int) {
+        for time in [\Self.handshakeGrace, \.duplicateGrace, \.idleAge, \.quietIdleAge, \.guestAge, \.trialAge] {
+            self[keyPath: time] *= factor
+        }
+    }
+
     /// Number of dialed slots, static peers included; at least one unless this node dials nobody.
     package var maxDialed: Int {
         dialRatio > 0 && maxPeers > 0 ? max(1, maxPeers / dialRatio, min(minDialed, maxPeers / 2)) : 0

@@ -36,12 +36,13 @@ package struct Reach: Sendable {
 
     private let key: PrivateKey
     private let hello: LocalHello
+    private let tunnelLimits: ConnectionLimits
     /// The families whose address the operator has given.
     let given: AddressFamilies
     var random: NodeRandom
     var out = Outbox<ReachEffect>()
 
-    var checks = [ReachCheck(.v4), ReachCheck(.v6)]
+    var checks: [ReachCheck]
     var dialBack: DialBack
     var dialBacks = 0
     /// When this node has dialed an address last.
@@ -63,13 +64,19 @@ package struct Reach: Sendable {
     /// - Parameters:
     ///   - given: the families whose address the operator has given.
     ///   - families: those that the machine can reach.
+    ///   - privatePeers: the nodes that it never asks others about.
     package init(
         _ options: ReachOptions, key: PrivateKey, hello: LocalHello, isDiscovering: Bool, given: AddressFamilies,
-        families: AddressFamilies, random: NodeRandom, now: Instant
+        families: AddressFamilies, privatePeers: Set<NodeID> = [], timeoutScale: Int = 1, random: NodeRandom,
+        now: Instant
     ) {
         (self.key, self.hello, self.given, self.families, self.random) = (key, hello, given, families, random)
         dialBack = DialBack(now: now)
-        meetings = options.punchesHoles ? Meetings(meetsStrangers: isDiscovering) : nil
+        tunnelLimits = ConnectionLimits.standard.scaled(by: timeoutScale)
+        checks = [.v4, .v6].map { ReachCheck($0, timeoutScale: timeoutScale) }
+        if options.punchesHoles {
+            meetings = Meetings(meetsStrangers: isDiscovering, privatePeers: privatePeers, timeoutScale: timeoutScale)
+        }
         relay = options.relays ? RelayService(now: now) : nil
     }
 
@@ -123,8 +130,8 @@ package struct Reach: Sendable {
                 ways[peer.connection] = way
                 out.append(.event(.met(peer.id, way)))
             }
-            // Nothing is relayed twice.
-            guard !peer.connection.isRelayed else { return }
+            // Nothing is relayed twice, and a private peer is introduced to nobody.
+            guard !peer.connection.isRelayed, !peer.traits.isPrivate else { return }
             introducer.peerJoined(peer, now: now)
             meetings?.peerJoined(peer, &out, now: now)
         case .received(let message, let peer):
@@ -181,11 +188,14 @@ package struct Reach: Sendable {
 
     /// Both ends begin the key exchange as initiators, so each knows that the other one has the key that the relay has named.
     private mutating func opened(_ circuit: UInt64, of peer: Peer, to other: PublicKey, _ node: Node, now: Instant) {
-        let (key, hello, random) = (key, hello, random.fork())
+        let (key, hello, limits, random) = (key, hello, tunnelLimits, random.fork())
         guard meetings?.admits(other.nodeID, by: peer, node.book) == true,
             let id = tunnels.open(
                 circuit, of: peer, to: other.nodeID, now: now,
-                { PeerConnection(initiatorTo: other, identity: key, hello: hello, random: random, now: now) })
+                {
+                    PeerConnection(
+                        initiatorTo: other, identity: key, hello: hello, random: random, now: now, limits: limits)
+                })
         else { return out.append(.send(.close(circuit: circuit), to: peer.connection)) }
         out.append(.accept(id))
     }

@@ -71,7 +71,7 @@ public enum StarlingProgram {
     /// The namespaces of JSON-RPC, those of `plugins` included.
     static var namespaces: [String] {
         let own = plugins.compactMap { $0.methods.first?.name.prefix { $0 != "_" } }
-        return RPCMethod.namespaces + own.map(String.init)
+        return RPCMethod.namespaces + [AdmissionMethods.namespace] + own.map(String.init)
     }
 
     static var capabilities: [any Capability] { additions.withLock { $0.capabilities } }
@@ -91,7 +91,7 @@ struct RootCommand: AsyncParsableCommand {
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             LoadCommand.self, PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, ReplayCommand.self,
-            AppCommand.self,
+            AppCommand.self, CredentialCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self,
             ChaosCommand.self,

@@ -11,5 +11,6 @@
 @_exported public import Reach
 @_exported public import SansIO
 @_exported public import Sidecar
+@_exported public import StarlingAdmission
 @_exported public import StarlingMessaging
 @_exported public import StarlingRuntime

@@ -14,18 +14,22 @@ package enum NetworkShape: Hashable, Sendable, CustomStringConvertible {
     case line
     /// The last node is connected to all others.
     case star
+    /// Validators are hidden behind sentries, and all other nodes use discovery (`SentryPlan`).
+    case sentries
     /// Each node is connected to at least this many random nodes. The graph is connected.
     case random(Int)
 
     /// The accepted texts, for error messages and help.
-    package static let forms: String = "discovery, full, ring, line, star or random-K (such as random-8)"
+    package static let forms: String = "discovery, full, ring, line, star, sentries or random-K (such as random-8)"
 
     /// Parses one of `forms`; nil for anything else.
     package init?(_ text: String) {
         let degree: Int? = text.hasPrefix("random-") ? Int(text.dropFirst(7)) : nil
         if let degree, degree > 0 {
             self = .random(degree)
-        } else if let shape = [Self.discovery, .full, .ring, .line, .star].first(where: { $0.description == text }) {
+        } else if let shape = [Self.discovery, .full, .ring, .line, .star, .sentries].first(where: {
+            $0.description == text
+        }) {
             self = shape
         } else {
             return nil
@@ -39,17 +43,23 @@ package enum NetworkShape: Hashable, Sendable, CustomStringConvertible {
         case .ring: "ring"
         case .line: "line"
         case .star: "star"
+        case .sentries: "sentries"
         case .random(let degree): "random-\(degree)"
         }
     }
 
-    /// The neighbours of each node in ascending order; nil for `discovery`.
+    /// The assignment of sentries; nil for other topologies.
+    package func sentryPlan(nodes: Int, validators: Int) throws(Misstatement) -> SentryPlan? {
+        self == .sentries ? try SentryPlan(nodes: nodes, validators: validators) : nil
+    }
+
+    /// The neighbours of each node in ascending order; nil if nodes use discovery.
     ///
     /// The same arguments give the same graph. It is always connected.
     package func neighbours(nodes: Int, seed: UInt64) throws(Misstatement) -> [[Int]]? {
         var graph: Graph = Graph(nodes: nodes)
         switch self {
-        case .discovery: return nil
+        case .discovery, .sentries: return nil
         case .full:
             for node in 0..<nodes {
                 for other in 0..<node { graph.connect(node, other) }

@@ -6,6 +6,7 @@ import Gossip
 import Primitives
 import Storage
 import Sync
+import Topics
 
 /// The capabilities of a chain, each with its host.
 ///
@@ -21,7 +22,7 @@ struct ChainHosts: HostGroup {
     }
 
     var eth: CapabilityHost<EthSessions>
-    var blocks = CapabilityHost(BlockGossip())
+    var blocks: CapabilityHost<BlockGossip>
     var snap: CapabilityHost<SnapSessions>
     /// The driver of the consensus, whatever its type.
     var consensus: any ConsensusHosting
@@ -55,7 +56,8 @@ struct ChainHosts: HostGroup {
 
     /// - Parameter unixTime: the time of day in seconds. By it the blocks that peers have now are known to have access lists, or not.
     init(
-        _ configuration: EthConfiguration, _ store: ChainStore, genesis: Header, head: ChainHead, unixTime: UInt64
+        _ configuration: EthConfiguration, _ store: ChainStore, genesis: Header, head: ChainHead, unixTime: UInt64,
+        timeoutScale: Int = 1
     ) throws(StorageError) {
         let config = configuration.genesis.config
         let forks = ForkSchedule(config: config, genesisHash: genesis.hash, genesisTime: genesis.timestamp)
@@ -64,6 +66,7 @@ struct ChainHosts: HostGroup {
             EthSessions(
                 chain: view, server: ChainServer(store), withCells: configuration.blobVerifier != nil,
                 newest: configuration.newestEth))
+        blocks = CapabilityHost(BlockGossip(mesh: TopicLimits().scaled(by: timeoutScale)))
         blocks.capability.headNumber = head.number
         // Each chain has the state of its genesis block. One that isn't executed may have that of its head from a file.
         let hasState = head.number > 0 ? try store.stateHead()?.block.hash == head.hash : false

@@ -112,7 +112,7 @@ struct EthSessions: Capability {
     mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         sessions[peer.connection] = .awaitingStatus(said: chain.head.hash)
         node.send(.status(chain.status(version: EthVersion(of: peer))), to: peer)
-        setTimeout(of: peer, node.now + EthLimits.handshakeTimeout, &node)
+        setTimeout(of: peer, node.now + peer.timeout(EthLimits.handshakeTimeout), &node)
     }
 
     mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {

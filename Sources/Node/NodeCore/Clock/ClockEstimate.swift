@@ -33,10 +33,14 @@ struct ClockEstimate: Sendable {
     private static let enoughSubnets = 3
     private static let patience = Duration.seconds(10)
 
+    /// The one-way delay that is tolerated in addition to `tolerance`.
+    private let latency: Duration
     /// The oldest first.
     private var samples: [Sample] = []
     private var isOffSince: Instant?
     private var silentUntil: Instant?
+
+    init(latency: Duration = .zero) { self.latency = latency }
 
     /// Adds a sample: another clock is ahead of this node's by `difference`.
     mutating func note(_ difference: Duration, from ip: IPAddress, by source: Source, now: Instant) {
@@ -55,7 +59,7 @@ struct ClockEstimate: Sendable {
         guard let best = samples.map(\.source).max() else { return nil }
         let differences = samples.filter { $0.source == best }.map(\.difference).sorted()
         let median = differences[(differences.count - 1) / 2]
-        guard median > Self.tolerance || median < .zero - Self.tolerance else {
+        guard median > Self.tolerance || median < .zero - Self.tolerance - latency else {
             isOffSince = nil
             return nil
         }
@@ -69,7 +73,7 @@ struct ClockEstimate: Sendable {
     }
 
     /// Discards all samples, because the clock was set.
-    mutating func clear() { self = ClockEstimate() }
+    mutating func clear() { self = ClockEstimate(latency: latency) }
 }
 
 extension ClockEstimate {

@@ -5,9 +5,6 @@ import SansIO
 
 // The time of day. Timers use the node's own monotonic time instead.
 extension NodeCore {
-    /// The time of day, for the timestamps of headers and packets.
-    var unixTime: Instant { time.wall.unixTime(at: now) }
-
     /// Called when the system clock was set: by the operator, by NTP, or after the machine has slept.
     mutating func clockSet(_ offset: Duration) {
         let change = offset - time.wall.offset
@@ -25,23 +22,6 @@ extension NodeCore {
     mutating func noteClock(_ difference: Duration, of id: ConnectionID) {
         guard let connection = connections[id] else { return }
         time.others.note(difference, from: connection.endpoint.ip, by: .peer, now: now)
-        warnOfClock()
-    }
-
-    /// Adds the clock differences of packets that discovery has received, including expired ones.
-    mutating func noteExpirations() {
-        let heard = discovery.takeExpirations()
-        for (expiration, ip) in heard {
-            guard let difference = ClockEstimate.difference(expiration: expiration, unixTime: unixTime) else {
-                continue
-            }
-            time.others.note(difference, from: ip, by: .datagram, now: now)
-        }
-        if !heard.isEmpty { warnOfClock() }
-    }
-
-    private mutating func warnOfClock() {
-        guard let (difference, subnets) = time.others.takeWarning(now: now) else { return }
-        emit(.clockDiffers(by: difference, subnets: subnets))
+        if let warning = time.takeWarning() { emit(warning) }
     }
 }

@@ -11,10 +11,32 @@ struct NodeTime: Sendable {
     /// Converts `now` to the time of day.
     var wall = WallClock()
     /// The estimated difference to the clocks of others.
-    var others = ClockEstimate()
+    var others: ClockEstimate
 
-    init(now: Instant) {
+    init(now: Instant, timeoutScale: Int) {
         self.now = now
         startedAt = now
+        // The latency of a slow link looks like a clock difference.
+        others = ClockEstimate(latency: .milliseconds(500) * (timeoutScale - 1))
+    }
+
+    /// The time of day, for the timestamps of headers and packets.
+    var unixTime: Instant { wall.unixTime(at: now) }
+
+    /// Adds the clock differences of packets that discovery has received, including expired ones.
+    ///
+    /// - Returns: the warning that is due, if any.
+    mutating func compare(expirations: [(expiration: UInt64, ip: IPAddress)]) -> NodeEvent? {
+        for (expiration, ip) in expirations {
+            guard let difference = ClockEstimate.difference(expiration: expiration, unixTime: unixTime) else {
+                continue
+            }
+            others.note(difference, from: ip, by: .datagram, now: now)
+        }
+        return expirations.isEmpty ? nil : takeWarning()
+    }
+
+    mutating func takeWarning() -> NodeEvent? {
+        others.takeWarning(now: now).map { .clockDiffers(by: $0.difference, subnets: $0.subnets) }
     }
 }

@@ -90,7 +90,7 @@ extension NodeCore {
     mutating func multicast(_ bytes: [UInt8], from source: Endpoint) {
         let now = now
         let contacts = dns.local?.received(bytes, from: source, now: now, using: &random) ?? []
-        for contact in contacts where contact.id != discovery.id {
+        for contact in contacts where contact.id != discovery.id && hosts.allows(source.ip) {
             if addHearsay(contact, from: .localNetwork, at: source.ip) == nil {
                 startDiscovery(with: [contact], from: source.ip)
             }

@@ -15,7 +15,7 @@ extension NodeCore {
         archive.noteLosses(peers.restore(archive.load(), now: now))
         for line in archive.takeLosses() { emit(.peersForgotten(line)) }
         for contact in configuration.staticPeers.compactMap(\.contact) { peers.addStatic(contact, now: now) }
-        for key in configuration.trustedPeers { peers.addTrusted(key.nodeID, now: now) }
+        for key in configuration.trustedPeers + configuration.privatePeers { peers.addTrusted(key.nodeID, now: now) }
     }
 
     /// Writes the records of peers that have changed since the last write.
@@ -35,20 +35,11 @@ extension NodeCore {
         for contact in contacts { addHearsay(contact, from: .hearsay(by: peer.id), at: peer.endpoint.ip) }
     }
 
-    /// Decides whether a message is handled; false drops it.
-    ///
-    /// All messages are, unless the peer is ignored. Then its gossip is dropped, and its requests are limited to one
-    /// every two seconds. Responses are handled, so that the chain can still be fetched from the peer. A dropped
-    /// message isn't marked as seen, so it counts as new when another peer delivers it.
+    /// Decides whether a message is handled, as all are unless the peer is ignored. A dropped message isn't marked as
+    /// seen, so it counts as new when another peer delivers it.
     mutating func admitMessage(_ message: UInt8, of index: Int, from id: ConnectionID) -> Bool {
         guard let peer = connections.member(id), peers.isIgnored(peer, now: now) else { return true }
-        switch hosts.host(of: index).use(of: message, at: index) {
-        case .gossip: return false
-        case .request:
-            var budget = connections[id]?.requestBudget ?? TokenBucket(burst: 2, perSecond: 0.5, now: now)
-            defer { connections[id]?.requestBudget = budget }
-            return budget.take(now: now)
-        case .other: return true
-        }
+        let use: MessageUse = hosts.host(of: index).use(of: message, at: index)
+        return connections[id]?.admitsWhileIgnored(use, now: time.now) ?? false
     }
 }

@@ -1,8 +1,10 @@
+import DevP2P
 import Discovery
 import EthCrypto
 import NodeRecord
 import PeerBook
 import Primitives
+import StarlingAdmission
 
 /// Finds the causes in a node's own configuration that keep it from connecting.
 struct ConfigurationCheck {
@@ -18,6 +20,11 @@ struct ConfigurationCheck {
             .local,
             limit == 0 ? "this node runs with --maxpeers 0" : "this node's peer slots are full (--maxpeers \(limit))",
             remedy: "raise --maxpeers, or add the other node to --trustednodes too")
+    }
+
+    /// Why the admission policy has refused a static node; nil if it hasn't.
+    func refusal(of id: NodeID) -> Obstacle? {
+        core.hosts.gate?.capability.refusals.entries.first { $0.id == id }.map { .notAdmitted($0.reason) }
     }
 
     /// The obstacle if a static node's URL has this node's own address and port; nil otherwise.
@@ -44,7 +51,8 @@ struct ConfigurationCheck {
     var causesOfNoPeers: [Obstacle] {
         let configuration: NodeConfiguration = core.configuration
         var causes: [Obstacle] = []
-        if configuration.maxPeers == 0 {
+        let dialsTrustedNodes: Bool = configuration.staticPeers.contains { core.peers.isTrusted($0.publicKey.nodeID) }
+        if configuration.maxPeers == 0, !dialsTrustedNodes {
             causes.append(Obstacle(.local, "with --maxpeers 0 only trusted nodes can be peers", remedy: "raise it"))
         }
         let hasStatics: Bool = !core.peers.staticContacts.isEmpty || !core.dns.hosts.names(.staticPeer).isEmpty

@@ -164,7 +164,7 @@ package struct ConnectionDiagnostics: Sendable {
             let place: String = host.map { "\($0):\(contact.tcpPort)" } ?? "\(contact.tcpEndpoint)"
             let subject: String = "static node \(contact.id.short) at \(place)"
             let failure: Failure? = rest.removeValue(forKey: contact.id)
-            if let obstacle = check.missingSlot(for: contact.id) {
+            if let obstacle = check.missingSlot(for: contact.id) ?? check.refusal(of: contact.id) {
                 add(obstacle, of: contact.id, subject, since: now, isPatient: core.configuration.maxPeers > 0)
             } else if let failure {
                 let obstacle: Obstacle = check.ownAddress(contact.tcpEndpoint) ?? failure.obstacle

@@ -1,5 +1,6 @@
 import DevP2P
 import PeerBook
+import StarlingAdmission
 
 extension PeerEvent {
     /// The reason why the node isn't a peer; nil if the event prevents no session.
@@ -35,12 +36,19 @@ extension PeerEvent {
             Obstacle(
                 .mismatch, reason, remedy: "give both nodes the same fork schedule, and update the older one",
                 summary: "on an incompatible fork of the chain")
+        case AdmissionGate.refusalLabel: .notAdmitted(reason)
         default: Obstacle(.mismatch, reason, remedy: Obstacle.sameProtocol, summary: "in breach of the protocol")
         }
     }
 }
 
 extension Obstacle {
+    static func notAdmitted(_ reason: String) -> Obstacle {
+        Obstacle(
+            .mismatch, reason, remedy: "check --allowlist, --netrestrict and the other node's --credential",
+            summary: "refused by this node's admission policy")
+    }
+
     fileprivate static let sameChain: String = "start both nodes with the same --network or --genesis"
     fileprivate static let sameProtocol: String = "check that the address is the devp2p port of a compatible client"
     fileprivate static let peerEvents: String = "starling_peerEvents on both nodes has the details"
@@ -68,7 +76,8 @@ extension CloseCause {
         case .timeout:
             Obstacle(
                 .transient, "it accepted the TCP connection, but didn't answer the handshake",
-                remedy: "check that the port is the other node's devp2p port, and that the node isn't stalled",
+                remedy: "check that the port is the other node's devp2p port, and that the node isn't stalled; "
+                    + "on a very slow link, use --timeout-scale",
                 summary: "silent during the handshake")
         case .outputOverflow:
             Obstacle(.transient, "it reads too slowly", remedy: "check the other node's load", summary: "too slow")
@@ -94,6 +103,11 @@ extension CloseCause {
                 .transient, fact,
                 remedy: "check that the other node hasn't banned this one, and that both have a protocol in common and "
                     + "the same --min-node-id-work", summary: summary)
+        case .requested:
+            Obstacle(
+                .transient, fact,
+                remedy: "in a permissioned network, 'starling peers' on the other node shows the reason",
+                summary: summary)
         default: Obstacle(.transient, fact, remedy: "the other node's log has the reason", summary: summary)
         }
     }

@@ -8,6 +8,8 @@ struct FieldReader: Sendable {
 
     init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
+    var isAtEnd: Bool { rest.isEmpty }
+
     mutating func take<Value: Field>(_ type: Value.Type = Value.self) throws(MalformedField) -> Value {
         guard depth < Self.maxDepth else { throw MalformedField() }
         depth += 1

@@ -6,6 +6,7 @@ import NodeLists
 import NodeRecord
 import Primitives
 import Reach
+import StarlingAdmission
 
 extension NodeInput {
     /// Why the input can't be written; nil if it can. A command is a value of any type, and only some have an encoding.
@@ -14,6 +15,7 @@ extension NodeInput {
         let kind: Any.Type = type(of: command)
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
             || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
+            || kind == AdmissionGate.Command.self
         {
             return nil
         }
@@ -43,6 +45,7 @@ extension NodeInput {
         case .command(let name, let submission as CheckedSubmission): out.byte(33).put(name).put(submission)
         case .command(_, let input as ReachInput): out.byte(21).put(input)
         case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
+        case .command(_, let command as AdmissionGate.Command): out.byte(34).put(command)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -78,6 +81,7 @@ extension NodeInput {
         case 22: try .command(fields.take(), SubmissionBatch(fields.take(), isRestored: true, ReplyTo { _ in }))
         case 32: try .command(TrustedAddresses.name, TrustedAddresses(fields.take(), fields.take()))
         case 33: try .command(fields.take(), fields.take(CheckedSubmission.self))
+        case 34: try .command(AdmissionGate.name, fields.take(AdmissionGate.Command.self))
         default: throw MalformedField()
         }
     }

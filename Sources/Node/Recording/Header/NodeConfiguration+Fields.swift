@@ -6,6 +6,7 @@ import NodeRecord
 import PeerBook
 import Primitives
 import Reach
+import StarlingAdmission
 
 extension NodeConfiguration {
     /// All but the key.
@@ -17,6 +18,7 @@ extension NodeConfiguration {
         out.put(bootnodes).put(staticPeers).put(trustedPeers)
         out.put(maxPeers).put(uploadLimits).put(maxServing)
         out.put(reputation).put(minNodeIDWork).put(reach)
+        out.put(timeoutScale).put(privatePeers).put(admission)
         return withExtendedLifetime(out) { Array(out.written) }
     }
 
@@ -32,6 +34,11 @@ extension NodeConfiguration {
         (maxPeers, uploadLimits, maxServing) = try (fields.take(), fields.take(), fields.take())
         (reputation, minNodeIDWork) = try (fields.take(), fields.take())
         reach = try fields.take(ReachOptions?.self)
+        // Earlier recordings end here.
+        guard !fields.isAtEnd else { return }
+        (timeoutScale, privatePeers, admission) = try (
+            fields.take(), fields.take(), fields.take(AdmissionOptions?.self)
+        )
     }
 }
 

@@ -1,16 +1,15 @@
+import DevP2P
 import NIOCore
 import NIOPosix
 import Primitives
 
 /// Opens TCP connections.
 enum Dialer {
-    /// As in go-ethereum's dialer.
-    static let connectTimeout = TimeAmount.seconds(15)
-
     /// Connects the handler to an endpoint, on the handler's own event loop. The handler reports the result to its
     /// owner.
     static func dial(_ endpoint: Endpoint, for handler: ConnectionHandler) {
-        connect(to: endpoint, on: handler.eventLoop, faults: handler.setup.faults) { channel in
+        connect(to: endpoint, on: handler.eventLoop, limits: handler.setup.limits, faults: handler.setup.faults) {
+            channel in
             guard !handler.isAborted else { throw ChannelError.ioOnClosedChannel }
             try channel.pipeline.syncOperations.addHandler(handler)
         }.whenFailure { error in handler.connectionFailed(error) }
@@ -20,7 +19,7 @@ enum Dialer {
     static func dial(_ endpoint: Endpoint, from listening: Endpoint, for handler: ConnectionHandler) {
         // On the event loop, so that nothing is read before the handler is there.
         handler.eventLoop.execute {
-            bootstrap(on: handler.eventLoop, from: listening, to: endpoint)
+            bootstrap(on: handler.eventLoop, from: listening, to: endpoint, timeout: handler.setup.limits.connect)
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         if let faults = handler.setup.faults {
@@ -36,10 +35,12 @@ enum Dialer {
     }
 
     /// For connections from the listener's address, and from its port unless that is 0.
-    static func bootstrap(on loop: any EventLoop, from own: Endpoint, to endpoint: Endpoint) -> ClientBootstrap {
+    static func bootstrap(on loop: any EventLoop, from own: Endpoint, to endpoint: Endpoint, timeout: Duration)
+        -> ClientBootstrap
+    {
         let ip: IPAddress = !own.ip.isUnspecified ? own.ip : endpoint.ip.isV4 ? .v4(0) : .v6(0, 0)
         return ClientBootstrap(group: loop)
-            .connectTimeout(connectTimeout)
+            .connectTimeout(TimeAmount(timeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
             .channelOption(.socketOption(.sharedPort), value: 1)
@@ -48,7 +49,7 @@ enum Dialer {
 
     /// - Parameter prepare: adds the handlers, on the event loop.
     static func connect(
-        to endpoint: Endpoint, on loop: any EventLoop, faults: FaultBoard?,
+        to endpoint: Endpoint, on loop: any EventLoop, limits: ConnectionLimits = .standard, faults: FaultBoard?,
         prepare: @escaping @Sendable (any Channel) throws -> Void
     ) -> EventLoopFuture<any Channel> {
         var bootstrap: ClientBootstrap = ClientBootstrap(group: loop)
@@ -56,7 +57,7 @@ enum Dialer {
         if let own = faults?.ownAddress { bootstrap = bootstrap.bind(to: SocketAddress(Endpoint(ip: own, port: 0))) }
         return
             bootstrap
-            .connectTimeout(connectTimeout)
+            .connectTimeout(TimeAmount(limits.connect))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -70,7 +71,8 @@ enum Dialer {
     /// Why a dial failed, as a short description.
     static func reason(_ error: any Error) -> String {
         switch error {
-        case ChannelError.connectTimeout: "no response within \(connectTimeout.nanoseconds / 1_000_000_000) seconds"
+        case ChannelError.connectTimeout(let timeout):
+            "no response within \(timeout.nanoseconds / 1_000_000_000) seconds"
         default: SocketFailure.words(error)
         }
     }

@@ -1,3 +1,4 @@
+import DevP2P
 import NIOCore
 import NIOPosix
 import Primitives
@@ -35,7 +36,7 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
     /// Connects a handler through the proxy. Called on its event loop.
     func dial(_ target: SOCKSHandshake.Target, for handler: ConnectionHandler) -> EventLoopFuture<Void> {
         ClientBootstrap(group: handler.eventLoop)
-            .connectTimeout(Dialer.connectTimeout)
+            .connectTimeout(TimeAmount(handler.setup.limits.connect))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connect(host: host, port: Int(port))
             .flatMapErrorThrowing { throw Failure.unreachable(reason: Dialer.reason($0)) }

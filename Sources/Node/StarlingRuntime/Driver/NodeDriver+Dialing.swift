@@ -30,14 +30,14 @@ extension NodeDriver {
     func carryOut(_ order: ReachOrder) {
         guard let surroundings, FileDescriptors.areSpare else { return }
         let (loop, listening, acceptor) = (loops.group.next(), surroundings.listening, surroundings.acceptor)
+        let timeout: Duration = Reach.punchTime * core.configuration.timeoutScale
         switch order {
         case .dialBack(let endpoint):
-            Dialer.bootstrap(on: loop, from: Endpoint(ip: listening.ip, port: 0), to: endpoint)
-                .connectTimeout(TimeAmount(Reach.punchTime)).connect(to: SocketAddress(endpoint))
-                .whenSuccess { $0.close(promise: nil) }
+            Dialer.bootstrap(on: loop, from: Endpoint(ip: listening.ip, port: 0), to: endpoint, timeout: timeout)
+                .connect(to: SocketAddress(endpoint)).whenSuccess { $0.close(promise: nil) }
         case .punch(let endpoint, let key):
             loop.execute {
-                Dialer.bootstrap(on: loop, from: listening, to: endpoint).connectTimeout(TimeAmount(Reach.punchTime))
+                Dialer.bootstrap(on: loop, from: listening, to: endpoint, timeout: timeout)
                     .connect(to: SocketAddress(endpoint)).whenSuccess { channel in
                         guard let handler = acceptor.accept(channel, as: .initiator(to: key)) else {
                             return channel.close(promise: nil)

@@ -5,7 +5,6 @@ import NIOCore
 import NIOPosix
 public import NodeCore
 import Primitives
-import Reach
 import SansIO
 public import Sidecar
 
@@ -68,8 +67,7 @@ public actor NodeService {
     ) {
         self.configuration = configuration
         self.hosts = hosts
-        names = Set(hosts.flatMap(\.capabilities)).union(NodeCore.builtIn)
-        if configuration.node.reach != nil { names.insert(ReachCapability.name) }
+        names = Set(hosts.flatMap(\.capabilities)).union(configuration.builtInCapabilities)
         self.store = store
         acceptor = Acceptor(maxPeers: configuration.node.maxPeers)
         loops = EventLoops(count: configuration.threads)
@@ -128,7 +126,7 @@ public actor NodeService {
                 guard case .starting = state else { throw .notRunning }
                 let driver = try makeDriver(listener, udpPort: socket?.port)
                 try await openAttachments(driver)
-                let multicast = try await bindMulticast()
+                let multicast = try await configuration.bindMulticast(on: home)
                 guard case .starting = state else {
                     multicast?.close()
                     throw .notRunning
@@ -197,23 +195,8 @@ public actor NodeService {
         }
     }
 
-    private func bindMulticast() async throws(NodeServiceError) -> MulticastSocket? {
-        guard configuration.node.peerSources.localNetwork else { return nil }
-        do throws(BindError) {
-            return try await MulticastSocket.bind(host: configuration.bindHost, on: home, logger: configuration.logger)
-        } catch {
-            throw .bind(error)
-        }
-    }
-
     private func makeDriver(_ listener: Listener, udpPort: UInt16?) throws(NodeServiceError) -> NodeDriver {
-        var node = configuration.node
-        // A node that takes no peers announces no port for them.
-        if node.tcpPort == 0, node.maxPeers > 0 { node.tcpPort = listener.port }
-        node.addresses.reachable.formIntersection(AddressFamilies(reachableFrom: listener.endpoint?.ip))
-        if node.udpPort == 0 { node.udpPort = udpPort ?? 0 }
-        // Half of the processor is for what peers ask, on threads beside those for the node's own jobs.
-        node.maxServing = max(1, System.coreCount / 2)
+        let node: NodeConfiguration = configuration.node(boundTo: listener, udpPort: udpPort)
         let jobThreads = max(1, configuration.jobThreads) + node.maxServing
         let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
         let core: NodeCore
@@ -228,7 +211,7 @@ public actor NodeService {
         }
         var setup = ConnectionSetup(
             identity: node.key, hello: core.localHello, clock: clock, logger: configuration.logger)
-        setup.limits = configuration.connectionLimits
+        setup.limits = configuration.connectionLimits.scaled(by: node.timeoutScale)
         (setup.faults, setup.proxy) = (configuration.faults, configuration.proxy)
         return NodeDriver(
             core: core, home: home, loops: loops, setup: setup,

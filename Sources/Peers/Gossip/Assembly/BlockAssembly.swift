@@ -120,11 +120,12 @@ extension BlockAssembly {
             let form = partial.forms[index]
             let request = BlockRequest(
                 kind: .transactions(of: partial.hash, count: form.missingCount), peer: form.sender)
-            guard let id = requests.ask(request, of: form.sender, timeout: limits.transactionsTimeout, now: now) else {
+            let timeout: Duration = form.sender.timeout(limits.transactionsTimeout)
+            guard let id = requests.ask(request, of: form.sender, timeout: timeout, now: now) else {
                 partial.spend(index)
                 continue
             }
-            let indices = partial.asked(index, id, next: now + limits.nextAskDelay)
+            let indices = partial.asked(index, id, next: now + form.sender.scaled(limits.nextAskDelay))
             actions.append(.getTransactions(requestID: id, partial.hash, indices, of: form.sender))
         }
     }
@@ -133,7 +134,7 @@ extension BlockAssembly {
     private mutating func askWhole(_ partial: inout PartialBlock<Form>, now: Instant) {
         while let peer = partial.nextForWhole(limit: limits.maxWholeRequests) {
             let request = BlockRequest(kind: .whole(partial.hash), peer: peer)
-            let id = requests.ask(request, of: peer, timeout: limits.requestTimeout, now: now)
+            let id = requests.ask(request, of: peer, timeout: peer.scaled(limits.requestTimeout), now: now)
             partial.askedWhole(peer, id)
             guard let id else { continue }
             return actions.append(.getBlock(requestID: id, partial.hash, of: peer))

@@ -111,7 +111,8 @@ struct CellFetcher: Sendable {
             let free = entry.sources.firstIndex { requests.count(of: $0) < limits.cellRequestsPerPeer }
             guard let free else { continue }
             let peer = entry.sources[free]
-            guard let id = requests.add(hash, to: peer, timeout: limits.requestTimeout, now: now) else { continue }
+            let timeout: Duration = peer.scaled(limits.requestTimeout)
+            guard let id = requests.add(hash, to: peer, timeout: timeout, now: now) else { continue }
             out.append(.send(.getCells(requestID: id, CellsRequest(hashes: [hash], cells: Self.cells)), to: [peer]))
             entries[hash]?.sources.remove(at: free)
             entries[hash]?.isRequested = true

@@ -246,7 +246,7 @@ struct TransactionFetcher: Sendable {
             } else {
                 out.append(.offence(.requestTimeout, by: source.peer))
                 sources[connection]?.flight?.isLate = true
-                timeouts.set(connection, to: now + Self.patience)
+                timeouts.set(connection, to: now + source.peer.scaled(Self.patience))
                 // The other announcers are asked next. This one stays, because its response may be cut off.
                 for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
             }
@@ -276,7 +276,7 @@ struct TransactionFetcher: Sendable {
             let request = Request(id: nextRequestID, peer: peer, hashes: hashes)
             nextRequestID &+= 1
             sources[connection]?.flight = Source.Flight(id: request.id, hashes: hashes, sentAt: now)
-            setTimeout(of: connection, now + limits.requestTimeout)
+            setTimeout(of: connection, now + peer.scaled(limits.requestTimeout))
             requests.append(request)
         }
         return requests

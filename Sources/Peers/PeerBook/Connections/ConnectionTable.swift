@@ -118,6 +118,15 @@ struct ConnectionTable: Sendable {
     /// The connections of a node, oldest first.
     func links(of node: NodeID) -> [Link] { (byNode[node] ?? []).compactMap { links[$0] } }
 
+    /// Why there is no slot for a connection to the node; nil if there is one.
+    func slotRefusal(of id: NodeID, _ link: Link, isStatic: Bool, _ limits: PeerLimits) -> PeerRefusal? {
+        // A duplicate that this connection replaces frees its slot.
+        let freed: [Link] = links(of: id).filter { $0.connection != link.connection && $0.phase == .ready }
+        if peerCount - freed.count >= limits.maxPeers { return .tooManyPeers }
+        let isInboundFull: Bool = inboundCount - freed.count(where: \.isInbound) >= limits.maxInbound
+        return link.isInbound && !isStatic && isInboundFull ? .inboundSlotsFull : nil
+    }
+
     // MARK: Pending inbound connections
 
     /// Accepted connections that aren't peers yet, the oldest first.

@@ -72,12 +72,14 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
     ///
     /// It is 35 s only where the node may throttle this one (see `delay`), or has been down for a while. No throttle
     /// applies on a private network, after a session that outlasted it, or while the port refuses connections, as
-    /// during a restart.
+    /// during a restart. A node that has only static peers, such as a validator behind sentries, never waits long for one
+    /// that is down.
     func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
     {
         let hasOutlastedThrottle: Bool = self == .closed && link.isReady(for: limits.inboundThrottle, now: now)
-        let isRestarting: Bool = self == .unreachable && now - link.opened < .seconds(2) && failures <= 6
-        return link.endpoint.ip.isLAN || hasOutlastedThrottle || isRestarting ? .seconds(5) : .seconds(35)
+        let isRestarting: Bool = now - link.opened < .seconds(2) && failures <= 6
+        let isUrgent: Bool = self == .unreachable && (isRestarting || limits.maxPeers == 0)
+        return link.endpoint.ip.isLAN || hasOutlastedThrottle || isUrgent ? .seconds(5) : .seconds(35)
     }
 
     /// The delay after the first failure, and the limit for its doubling.

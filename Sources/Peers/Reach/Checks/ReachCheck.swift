@@ -26,9 +26,9 @@ struct ReachCheck: Sendable {
 
     private static let maxHelpers = 16
     private static let questionsAtOnce = 3
-    private static let patience = Duration.seconds(4)
     private static let interval = Duration.seconds(600)
 
+    private let patience: Duration
     private(set) var verdict: Reachability
     /// The nodes that dial back, the latest last, one of each subnet.
     private var helpers: [NodeContact] = []
@@ -38,7 +38,10 @@ struct ReachCheck: Sendable {
     /// The number of rounds in a row without a verdict.
     private var failures = 0
 
-    init(_ family: AddressFamilies) { verdict = Reachability(family: family) }
+    init(_ family: AddressFamilies, timeoutScale: Int = 1) {
+        verdict = Reachability(family: family)
+        patience = .seconds(4) * timeoutScale
+    }
 
     var deadline: Instant? { helpers.isEmpty ? nil : due }
 
@@ -68,7 +71,7 @@ struct ReachCheck: Sendable {
         let shuffled = helpers.shuffled(using: &random)
         let asked = shuffled.filter { !facts.hasContacted($0.ip) } + shuffled.filter { facts.hasContacted($0.ip) }
         questions = asked.prefix(Self.questionsAtOnce).map { Question(helper: $0) }
-        due = now + Self.patience
+        due = now + patience
         return questions.map(\.helper)
     }
 

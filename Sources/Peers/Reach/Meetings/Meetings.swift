@@ -37,6 +37,8 @@ struct Meetings: Sendable {
 
     /// Whether the node takes part in discovery. Otherwise it meets only the nodes that its operator has named.
     private let meetsStrangers: Bool
+    private let privatePeers: Set<NodeID>
+    private let punchTime: Duration
     private var introducers: [Peer] = []
     private var waiting = Waiting.nobody
     private var meetings: [Meeting] = []
@@ -46,7 +48,10 @@ struct Meetings: Sendable {
     private var byIntroducer = Allowances<NodeID>(burst: 8, perSecond: 0.5)
     private var bySubnet = Allowances<Subnet>(burst: 3, perSecond: 1.0 / 30)
 
-    init(meetsStrangers: Bool) { self.meetsStrangers = meetsStrangers }
+    init(meetsStrangers: Bool, privatePeers: Set<NodeID> = [], timeoutScale: Int = 1) {
+        (self.meetsStrangers, self.privatePeers) = (meetsStrangers, privatePeers)
+        punchTime = Reach.punchTime * timeoutScale
+    }
 
     var deadline: Instant? { meetings.reduce(nextSearch) { .earliest($0, $1.ping ?? $1.end) } }
 
@@ -91,7 +96,7 @@ struct Meetings: Sendable {
         var meeting = Meeting(contact: contact, relay: other.relays ? peer : nil, end: now)
         if RelayRules.mayName(ip, port: port, from: peer.endpoint.ip), bySubnet.take(of: Subnet(ip), now: now) {
             out.append(.order(.punch(other.endpoint, other.key)))
-            meeting.end = now + Reach.punchTime
+            meeting.end = now + punchTime
             if other.udpPort > 1024 {
                 out.append(.ping(contact))
                 meeting.ping = now + .seconds(1)
@@ -131,7 +136,7 @@ struct Meetings: Sendable {
     private mutating func searchStaticPeers(_ book: PeerBook, _ out: inout Outbox<ReachEffect>, now: Instant) {
         let former = searches
         searches = [:]
-        for id in book.missingStaticPeers {
+        for id in book.missingStaticPeers where !privatePeers.contains(id) {
             var search = former[id] ?? Search(next: now + Self.interval)
             if search.next <= now, !isMeeting(id) {
                 for peer in introducers { out.append(.send(.find(id), to: peer.connection)) }

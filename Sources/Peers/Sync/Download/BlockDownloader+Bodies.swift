@@ -23,7 +23,8 @@ extension BlockDownloader {
                 limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
             guard !numbers.isEmpty else { continue }
             let request = Request.bodies(session: current.id, numbers: numbers)
-            guard let id = requests.ask(request, of: peer, timeout: limits.bodiesTimeout, now: now) else { continue }
+            let timeout: Duration = limits.bodiesTimeout + peer.latencyAllowance
+            guard let id = requests.ask(request, of: peer, timeout: timeout, now: now) else { continue }
             peers[peer.connection]?.fetching = numbers
             queue.markUnderway(numbers)
             outbox.append(.send(.getBlockBodies(requestID: id, queue.headers(numbers).map(\.hash)), to: peer))

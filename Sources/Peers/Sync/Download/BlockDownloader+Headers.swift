@@ -9,7 +9,8 @@ extension BlockDownloader {
     mutating func ask(_ request: HeadersRequest, _ now: Instant) {
         guard let current = session else { return }
         let id = requests.ask(
-            .headers(session: current.id, request), of: current.master, timeout: limits.headersTimeout, now: now)
+            .headers(session: current.id, request), of: current.master,
+            timeout: limits.headersTimeout + current.master.latencyAllowance, now: now)
         guard let id else {
             // The peer still has pending requests of earlier sessions.
             stopHeaders(now)

@@ -72,6 +72,17 @@ public struct DownloadLimits: Sendable, Hashable {
         return min(patience, limit)
     }
 
+    /// Returns the limits with the waits for peers multiplied by `NodeConfiguration.timeoutScale`.
+    package func scaled(by factor: Int) -> DownloadLimits {
+        var limits: DownloadLimits = self
+        let waits: [WritableKeyPath<Self, Duration>] = [
+            \.headersTimeout, \.headersPatience, \.bodiesTimeout, \.bodiesPatience, \.stallPatience, \.announceGrace,
+            \.probeInterval,
+        ]
+        for wait in waits { limits[keyPath: wait] *= factor }
+        return limits
+    }
+
     /// The defaults.
     public static let standard = DownloadLimits()
 }

@@ -53,6 +53,9 @@ public struct RecordDownloader: Sendable {
         var request: Request?
         /// A block that the peer has sent in part.
         var partial: PartialReceipts?
+
+        /// How long the lowest missing block may take before another peer is asked for it too.
+        var latePatience: Duration { peer.scaled(.seconds(3)) }
     }
 
     /// With fewer blocks waiting than this, more are looked up.
@@ -60,8 +63,6 @@ public struct RecordDownloader: Sendable {
     /// The maximum number of peers that are asked at once. A response has some 2 MB.
     private static let maxActive = 16
     private static let timeout = Duration.seconds(10)
-    /// How long the lowest missing block may take before another peer is asked for it too.
-    private static let latePatience = Duration.seconds(3)
     /// How long a peer isn't asked that had no records, or false ones.
     private static let pause = Duration.seconds(30)
 
@@ -109,7 +110,7 @@ public struct RecordDownloader: Sendable {
         note(resumesAt)
         guard !missing.isEmpty || !requests.isEmpty else { return earliest }
         for entry in peers.values {
-            note(entry.request.map { $0.isGivenUp ? nil : $0.sentAt + Self.latePatience } ?? entry.pausedUntil)
+            note(entry.request.map { $0.isGivenUp ? nil : $0.sentAt + entry.latePatience } ?? entry.pausedUntil)
         }
         return earliest
     }
@@ -340,9 +341,9 @@ public struct RecordDownloader: Sendable {
 
     /// The lowest missing block is late, which may hold up the chain. That is no offence, but another peer is asked too.
     private mutating func replaceLatePeer(_ now: Instant) {
-        let late = peers.values.filter {
-            $0.request.map { !$0.isGivenUp && now - $0.sentAt >= Self.latePatience } ?? false
-                && requests.count(of: $0.peer) > 0
+        let late = peers.values.filter { entry in
+            entry.request.map { !$0.isGivenUp && now - $0.sentAt >= entry.latePatience } ?? false
+                && requests.count(of: entry.peer) > 0
         }
         func rank(_ entry: Entry) -> UInt64 { entry.request.map { order.rank($0.blocks[0].number) } ?? .max }
         guard let slowest = late.min(by: { (rank($0), $0.peer.connection) < (rank($1), $1.peer.connection) }),
@@ -368,7 +369,7 @@ public struct RecordDownloader: Sendable {
     }
 
     private mutating func request(_ content: Request, of peer: Peer, _ now: Instant) {
-        guard let id = requests.add((), to: peer, timeout: Self.timeout, now: now) else {
+        guard let id = requests.add((), to: peer, timeout: peer.timeout(Self.timeout), now: now) else {
             return giveBack(content, content.blocks)
         }
         var request = content

@@ -15,7 +15,7 @@ extension TrustedHeaders {
         if followsPeers { note(poll.next) }
         guard goal != .idle, next != nil else { return earliest }
         note(peers.values.filter { !$0.isBusy }.map(\.pausedUntil).filter { $0 > lastCall }.min())
-        note(window.waitingSince.map { $0 + Self.stallPatience }.flatMap { $0 > lastCall ? $0 : nil })
+        note(window.waitingSince.map { $0 + stallPatience }.flatMap { $0 > lastCall ? $0 : nil })
         return earliest
     }
 
@@ -93,7 +93,7 @@ extension TrustedHeaders {
 
     /// The first headers are late, and all others wait for them. That is no offence, but another peer is asked too.
     private mutating func replaceLatePeer(_ now: Instant) {
-        guard let since = window.waitingSince, now - since >= Self.stallPatience, let slow = window.giveUpFirst() else {
+        guard let since = window.waitingSince, now - since >= stallPatience, let slow = window.giveUpFirst() else {
             return
         }
         peers[slow]?.size.timedOut()
@@ -115,7 +115,9 @@ extension TrustedHeaders {
     }
 
     mutating func send(_ request: HeadersRequest, _ pending: Request, to peer: Peer, _ now: Instant) -> UInt64? {
-        guard let id = requests.add(pending, to: peer, timeout: Self.timeout, now: now) else { return nil }
+        guard let id = requests.add(pending, to: peer, timeout: peer.timeout(Self.timeout), now: now) else {
+            return nil
+        }
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: peer))
         return id
     }

@@ -77,7 +77,7 @@ public struct TrustedHeaders: Sendable {
     /// How long a peer isn't asked that lacked a header, was late or false.
     static let pause = Duration.seconds(10)
     /// How long all other headers wait for the first ones before another peer is asked for them too.
-    static let stallPatience = Duration.seconds(2)
+    package var stallPatience: Duration = .seconds(2)
     /// The maximum number of headers to request where they may be known already.
     static let maxGuess: UInt64 = 1_024
     /// How long a search for what most peers have may go without an answer.

@@ -56,6 +56,8 @@ struct ClusterLayout {
     let record: ClusterRecord
     let nodes: [Node]
     let network: NetworkDefinition
+    /// Nil unless the topology is `sentries`.
+    let sentryPlan: SentryPlan?
     /// The first JSON-RPC port that the cluster had before and has lost to another program; nil if it has lost none.
     let lostPort: UInt16?
     private let standardPorts: StandardPorts?
@@ -90,7 +92,7 @@ struct ClusterLayout {
             let changed = zip(record.ports?.rpc ?? [], ports.rpc).first { $0 != $1 }
             lostPort = (options.baseHTTPPort ?? 0) == 0 ? changed?.0 : nil
             record.ports = ports
-            self.record = record
+            (self.record, sentryPlan) = (record, try record.sentryPlan())
             nodes = try Self.nodes(options, record, ports, folder.path)
             ids = Dictionary(nodes.enumerated().map { ($1.key.publicKey.nodeID.hex, $0) }) { first, _ in first }
             network = try Self.network(options, record, signers: nodes.compactMap(\.signerKey?.publicKey.address))
@@ -173,7 +175,8 @@ struct ClusterLayout {
                 "--maxpeers \(maxPeers): with --topology \(record.wiring) a node has \(most) peers; use --maxpeers \(most) "
                     + "or more")
         }
-        let possible = degrees?.min() ?? min(record.nodes - 1, options.maxPeers ?? .max)
+        let fixed: Int? = try record.sentryPlan()?.sentries(of: 0)?.count ?? degrees?.min()
+        let possible = fixed ?? min(record.nodes - 1, options.maxPeers ?? .max)
         if let wanted = options.untilPeered, wanted > possible {
             throw .options(
                 "--until-peered \(wanted) can't be reached: with \(record.nodes) nodes and --topology \(record.wiring), "
@@ -234,14 +237,21 @@ struct ClusterLayout {
         var arguments = [
             "node", "--genesis", genesisPath, "--networkid", "\(network.networkID)", "--datadir", node.datadir,
             "--identity", node.name, "--port", "\(node.port)", "--addr", "\(node.ip)", "--http.port",
-            "\(node.httpPort)", "--nat", "extip:\(node.ip)", "--until-stdin-closes",
+            "\(node.httpPort)", "--until-stdin-closes",
         ]
+        let index = nodes.firstIndex { $0.name == node.name } ?? 0
+        let sentries: [Int]? = sentryPlan?.sentries(of: index)
+        if sentries == nil { arguments += ["--nat", "extip:\(node.ip)"] }
         if node.signerKey != nil { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
         for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
         var own = [("--verbosity", "\(options.verbosity)")]
         if let limit = record.gasLimit { own.append(("--miner.gaslimit", "\(limit)")) }
-        let index = nodes.firstIndex { $0.name == node.name } ?? 0
-        if let neighbours = node.neighbours {
+        if let hidden = sentryPlan?.validators(behind: index), !hidden.isEmpty {
+            arguments += ["--private-peers", hidden.map { nodes[$0].key.publicKey.hex }.joined(separator: ",")]
+        }
+        if let sentries {
+            arguments += ["--sentries", sentries.map { nodes[$0].enode }.joined(separator: ",")]
+        } else if let neighbours = node.neighbours {
             // The later node dials the earlier one, which is already running. Both trust each other, and there are no
             // slots for other peers, so there are no other connections.
             let dialed = neighbours.filter { $0 < index }.map { nodes[$0].enode }
@@ -249,7 +259,8 @@ struct ClusterLayout {
             arguments += ["--nodiscover", "--trustednodes", neighbours.map { nodes[$0].enode }.joined(separator: ",")]
             own.append(("--maxpeers", "0"))
         } else {
-            let entries = Topology.bootnodes(of: index, among: nodes.count)
+            let first: Int = sentryPlan?.publicNodes.lowerBound ?? 0
+            let entries = Topology.bootnodes(of: index - first, among: nodes.count - first).map { first + $0 }
             let bootnodes = options.bootnodes + entries.compactMap { try? nodes[$0].record().description }
             if !bootnodes.isEmpty { arguments += ["--bootnodes", bootnodes.joined(separator: ",")] }
             if let maxPeers = options.maxPeers { own.append(("--maxpeers", "\(maxPeers)")) }

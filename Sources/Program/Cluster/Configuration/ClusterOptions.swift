@@ -101,7 +101,7 @@ public struct ClusterOptions: Sendable {
         "--genesis", "--network", "--networkid", "--datadir", "--port", "--discovery.port", "--addr", "--http.port",
         "--http.addr", "--no-http", "--http", "--nodekey", "--nodekeyhex", "--nat", "--bootnodes", "--staticnodes",
         "--trustednodes", "--nodiscover", "--mine", "--miner.key", "--until-stdin-closes", "--capability", "--identity",
-        "--fork",
+        "--fork", "--sentries", "--private-peers",
     ]
 
     /// The names of the options in `nodeOptions`, without values.

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Faults
 import Files
 import Foundation
 import Links
@@ -30,9 +31,10 @@ struct ClusterRecord: Codable, Equatable {
 
     /// The parameters for a new cluster.
     init(_ options: ClusterOptions) throws(ClusterError) {
-        nodes = options.nodes ?? 4
+        let hasSentries: Bool = options.shape == .sentries
+        nodes = options.nodes ?? (hasSentries ? min(3 * (options.signers ?? 4), ClusterOptions.maxNodes) : 4)
         blockTime = options.blockTime ?? 2
-        let signers = options.signers ?? min(nodes, ClusterOptions.maxSigners)
+        let signers = options.signers ?? min(hasSentries ? max(1, nodes / 3) : nodes, ClusterOptions.maxSigners)
         guard signers <= nodes else {
             throw .options(
                 "--signers \(signers): there are only \(nodes) nodes; use --nodes \(signers), or fewer signers")
@@ -63,6 +65,13 @@ struct ClusterRecord: Codable, Equatable {
     /// Clusters of earlier releases have the rules of London.
     var forkName: String { fork ?? Fork.london.name }
     var wiring: NetworkShape { topology.flatMap { NetworkShape($0) } ?? .discovery }
+
+    /// Nil unless the topology is `sentries`.
+    func sentryPlan() throws(ClusterError) -> SentryPlan? {
+        do { return try wiring.sentryPlan(nodes: nodes, validators: signerCount) } catch {
+            throw .topology("--topology \(error)")
+        }
+    }
 
     /// Where its nodes listen for peers.
     var address: IPAddress { isIPv6 == true ? .v6(0, 1) : .loopback }

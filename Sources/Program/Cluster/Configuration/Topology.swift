@@ -27,7 +27,7 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
         case .full?: self = .full
         case .ring?: self = .ring
         case .random(let degree)?: self = .random(degree)
-        case .line?, .star?, nil: return nil
+        case .line?, .star?, .sentries?, nil: return nil
         }
     }
 

@@ -29,6 +29,7 @@ package struct ExportedNetwork {
     private let record: ClusterRecord
     private let accounts: [PrivateKey]
     private let neighbours: [[Int]]?
+    private let sentryPlan: SentryPlan?
 
     /// - Parameter options: with `datadir`, the parameters are those of the cluster there, if there is one.
     package init(_ options: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
@@ -37,6 +38,7 @@ package struct ExportedNetwork {
         let record = try Self.record(options)
         self.record = record
         neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
+        sentryPlan = try record.sentryPlan()
         var random = SystemRandomNumberGenerator()
         func key(_ known: PrivateKey) -> PrivateKey { export.hasTestKeys ? known : .generate(using: &random) }
         let usesNodeKey = options.plugins.first { $0.title == record.consensusName }?.usesNodeKey == true
@@ -123,7 +125,12 @@ package struct ExportedNetwork {
         func list(_ texts: [String]) -> String? { texts.isEmpty ? nil : texts.joined(separator: ",") }
         let (own, fixed) = (place(node), neighbours?[node.index])
         // Several bootnodes, because any machine may be away.
-        let bootnodes = options.bootnodes.map(literal) + enodes(nodes.indices.filter { $0 != node.index }.prefix(3))
+        let others: [Int] = (sentryPlan?.publicNodes ?? nodes.indices).filter { $0 != node.index }
+        let bootnodes = options.bootnodes.map(literal) + enodes(others.prefix(3))
+        let sentries: [Int]? = sentryPlan?.sentries(of: node.index)
+        let hidden: [String] = sentryPlan?.validators(behind: node.index).map { nodes[$0].key.publicKey.hex } ?? []
+        // A hidden validator only dials, so it keeps its default of listening on loopback.
+        let omitted: Set<String> = sentries == nil ? [] : ["--addr", "--nat", "--maxpeers", "--bootnodes"]
         let values: KeyValuePairs<String, String?> = [
             "--genesis": own.genesis, "--datadir": own.datadir, "--identity": node.name, "--nodekey": own.key,
             "--miner.key": node.signerKey == nil ? nil : own.signerKey, "--addr": own.address, "--port": "\(own.port)",
@@ -135,9 +142,10 @@ package struct ExportedNetwork {
             "--bootnodes": fixed == nil ? list(bootnodes) : nil,
             // Both sides dial, because engines start nodes in any order.
             "--staticnodes": list(enodes(fixed ?? [])), "--trustednodes": list(enodes(fixed ?? [])),
+            "--sentries": list(enodes(sentries ?? [])), "--private-peers": list(hidden),
         ]
         let flags = (node.signerKey == nil ? [] : ["--mine"]) + (fixed == nil ? [] : ["--nodiscover"])
-        let given = options.nodeOptionNames
+        let given = options.nodeOptionNames.union(omitted)
         let words = values.compactMap { name, value in given.contains(name) ? nil : value.map { "\(name)=\($0)" } }
         return ["node"] + flags + words + options.nodeOptions.map(literal)
     }

@@ -58,7 +58,9 @@ struct Laboratory {
     func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
 
     var reachability: Reachability {
-        let topology: [[Int]] = layout.nodes.compactMap(\.neighbours)
+        let topology: [[Int]] =
+            layout.sentryPlan.map { layout.nodes.indices.map($0.possiblePeers) }
+            ?? layout.nodes.compactMap(\.neighbours)
         return Reachability(topology: topology.isEmpty ? nil : topology, faults: faults.disruptions)
     }
 

@@ -8,7 +8,7 @@ package import Scenarios
 extension ClusterOptions {
     /// The values of a file that describe what processes can't have.
     private static let simulatedOnly =
-        ["adversaries", "newcomers", "reach"]
+        ["adversaries", "newcomers", "reach", "sponsor_slots"]
         + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "nat_kinds", "job_ms"].map {
             "network." + $0
         }
@@ -36,6 +36,7 @@ extension ClusterOptions {
                 "--discovery", scenario.discovery == .both ? "both" : scenario.discovery == .v5 ? "v5" : "v4",
             ]
         }
+        if scenario.timeoutScale > 1 { nodeOptions += ["--timeout-scale", "\(scenario.timeoutScale)"] }
         try adoptChain(of: scenario)
         baseHTTPPort = baseHTTPPort ?? 0
         isQuiet = true

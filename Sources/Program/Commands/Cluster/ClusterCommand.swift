@@ -31,7 +31,9 @@ struct ClusterCommand: AsyncParsableCommand {
             Join.self, Down.self, Export.self,
         ])
 
-    @Option(help: ArgumentHelp("Number of nodes. Default: 4.", valueName: "count"))
+    @Option(
+        help: ArgumentHelp(
+            "Number of nodes. Default: 4, or three per validator with --topology sentries.", valueName: "count"))
     var nodes: Int?
 
     @Option(
@@ -46,7 +48,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of validators, which are the first nodes. Default: all nodes, at most \(ClusterOptions.maxSigners).",
+            "Number of validators, which are the first nodes. Default: all nodes, at most \(ClusterOptions.maxSigners); "
+                + "with --topology sentries, a third of the nodes, or 4.",
             valueName: "count"))
     var signers: Int?
 

@@ -15,17 +15,20 @@ struct GenesisCommand: ParsableCommand {
             help: "Genesis file, or name of a network: mainnet, sepolia, holesky, hoodi, devnet.", completion: .file())
         var genesis: String
 
-        func load() throws -> (genesis: Genesis, header: Header) {
-            do {
-                let applications = StarlingProgram.applications.map(\.name)
-                let network =
-                    try genesis == "devnet"
-                    ? .devnet(from: .newest, applications: applications) : NetworkDefinition.named(genesis)
-                for note in network.notes { warn(note) }
-                return (network.genesis, try GenesisState.block(of: network.genesis).header)
-            } catch {
-                throw CleanExit.failure("genesis: \(error)")
-            }
+        func load() throws -> (genesis: Genesis, header: Header) { try GenesisCommand.load(genesis) }
+    }
+
+    /// Loads a genesis file, or a network by its name.
+    static func load(_ genesis: String) throws -> (genesis: Genesis, header: Header) {
+        do {
+            let applications = StarlingProgram.applications.map(\.name)
+            let network =
+                try genesis == "devnet"
+                ? .devnet(from: .newest, applications: applications) : NetworkDefinition.named(genesis)
+            for note in network.notes { warn(note) }
+            return (network.genesis, try GenesisState.block(of: network.genesis).header)
+        } catch {
+            throw CleanExit.failure("genesis: \(error)")
         }
     }
 

@@ -92,6 +92,7 @@ struct NodeLog {
                 """)
         }
         for note in setup.network.notes + setup.warnings { logger.warning("\(note)") }
+        if let summary = setup.admission?.summary { logger.info("\(summary)") }
         if let proxy = setup.node.proxy { logger.info("all dials go through the proxy at \(proxy)") }
         logger.info("JSON-RPC \(rpc ?? "off")")
         if let metrics { logger.info("metrics \(metrics)") }

@@ -23,6 +23,8 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Consensus client (Engine API)") var engine: EngineOptions
     @OptionGroup(title: "External plugins") var programs: ProgramOptions
     @OptionGroup(title: "Peers") var peers: PeerOptions
+    @OptionGroup(title: "Admission") var admission: AdmissionFlags
+    @OptionGroup(title: "Sentries") var sentry: SentryFlags
     @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
     @OptionGroup(title: "NAT traversal and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
@@ -60,15 +62,18 @@ struct NodeCommand: AsyncParsableCommand {
     func validate() throws {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try recording.validate(self)
+        try sentry.validate(self)
         guard http.isEnabled || !metrics.metrics || metrics.ownPort != nil else {
             throw ValidationError("--metrics needs the JSON-RPC server; remove --no-http, or add --metrics.port")
         }
     }
 
+    var usesDiscovery: Bool { !peers.nodiscover && sentry.sentries == nil }
+
     /// The ports without which the node doesn't start, in the order in which it opens them.
     var ports: [ChosenPort] {
         var ports = [ChosenPort(option: "--port", port: peers.port)]
-        if !peers.nodiscover {
+        if usesDiscovery {
             let option = peers.discoveryPort == nil ? "--port" : "--discovery.port"
             ports.append(ChosenPort(option: option, port: peers.discoveryPort ?? peers.port, isUDP: true))
         }

@@ -61,6 +61,7 @@ struct NodeRun {
         let events = service.events(buffering: 4096)
         let validators: Task<Void, Never> = watchValidators(of: service, store)
         defer { validators.cancel() }
+        let allowlist: AllowlistWatch? = AllowlistWatch(setup.admission, of: service, logger: log.logger)
         var reporting: Task<Void, Never>?
         do {
             try await service.register(setup.chain)
@@ -69,7 +70,7 @@ struct NodeRun {
             try await service.start()
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
-            let server = try await startRPC(service, node)
+            let server = try await startRPC(service, node, allowlist)
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
             log.started(
@@ -83,12 +84,10 @@ struct NodeRun {
             let listening: Task<Void, Never> = Task { [log] in
                 await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
             }
-            let deciding = try await decide(service)
-            defer {
-                listening.cancel()
-                watching.cancel()
-                deciding?.cancel()
-            }
+            let tasks: [Task<Void, Never>?] = [
+                watching, listening, try await decide(service), allowlist.map { watch in Task { await watch.run() } },
+            ]
+            defer { for task in tasks { task?.cancel() } }
             await signals.wait()
             log.stopping()
             await engine?.server.stop()
@@ -177,7 +176,7 @@ struct NodeRun {
     }
 
     private func startRPC(
-        _ service: NodeService, _ node: RunningNode
+        _ service: NodeService, _ node: RunningNode, _ allowlist: AllowlistWatch?
     ) async throws -> (server: RPCServer, url: String)? {
         guard http.isEnabled else { return nil }
         var options = RPCOptions()
@@ -190,7 +189,8 @@ struct NodeRun {
         let (logger, most) = (log.logger, options.maxConnections)
         let server = RPCServer(
             access: node, host: http.address, port: Int(http.port), options: options,
-            methods: RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods,
+            methods: RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods
+                + AdmissionMethods(service: service, allowlist: allowlist).all,
             logger: logger,
             onPause: { service.lackedDescriptors() },
             onFull: {

@@ -16,6 +16,7 @@ import PeerBook
 import Primitives
 import RocksStore
 import Sidecar
+import StarlingAdmission
 import Storage
 
 /// Turns the options of `starling node` into a node's configuration.
@@ -40,6 +41,8 @@ struct NodeSetup {
     let consensusProgram: String?
     /// The capabilities of `--capability`, which external programs serve.
     let reservations: [SidecarReservation]
+    /// Nil for a node that admits everyone and has no credential.
+    let admission: AdmissionSetup?
 
     init(_ command: NodeCommand) throws {
         network = try Self.network(command.network)
@@ -59,19 +62,9 @@ struct NodeSetup {
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
         consensusProgram = command.programs.consensusPath
         isAddressGiven = peers.addr != nil
-        var node = NodeConfiguration(
-            key: key, clientID: Version.clientID(identity: peers.identity),
-            udpPort: peers.nodiscover ? 0 : peers.discoveryPort ?? peers.port, tcpPort: peers.port)
-        node.maxPeers = peers.maxpeers
-        node.uploadLimits = try peers.uploadLimits()
-        node.minNodeIDWork = peers.minNodeIDWork
-        guard key.publicKey.nodeID.work >= peers.minNodeIDWork else {
-            throw SetupError(
-                "this node's ID has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "
-                    + "\(peers.minNodeIDWork): generate a key with 'starling key generate --work "
-                    + "\(peers.minNodeIDWork) FILE', and use it with --nodekey")
-        }
-        if let path = peers.reputationTable { node.reputation = try Self.reputationTable(path) }
+        var node: NodeConfiguration = try Self.node(command, key: key)
+        admission = try command.admission.setup(for: network, key: key.publicKey)
+        node.admission = admission?.options
         var chain = EthConfiguration(
             genesis: network.genesis, networkID: network.networkID, consensus: choice.consensus,
             executor: choice.executor)
@@ -92,13 +85,34 @@ struct NodeSetup {
         var configuration = NodeServiceConfiguration(node: node)
         try Self.setSockets(command, network, in: &configuration)
         try Self.setNodes(peers, network, in: &configuration)
+        try command.sentry.apply(to: &configuration)
         self.node = configuration
         let merge: String? = try Self.mergeWarning(network, choice, hasChain: RocksStore.isPresent(at: chainFolder))
-        warnings = [
-            merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
-        ]
-        .compactMap(\.self)
+        warnings =
+            [
+                merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
+            ]
+            .compactMap(\.self) + (admission?.warnings ?? [])
         reservations = try peers.capability.map(Self.reservation)
+    }
+
+    private static func node(_ command: NodeCommand, key: PrivateKey) throws -> NodeConfiguration {
+        let peers: PeerOptions = command.peers
+        var node: NodeConfiguration = NodeConfiguration(
+            key: key, clientID: Version.clientID(identity: peers.identity),
+            udpPort: command.usesDiscovery ? peers.discoveryPort ?? peers.port : 0, tcpPort: peers.port)
+        (node.maxPeers, node.minNodeIDWork, node.timeoutScale) = (
+            peers.maxpeers, peers.minNodeIDWork, peers.timeoutScale
+        )
+        node.uploadLimits = try peers.uploadLimits()
+        guard key.publicKey.nodeID.work >= peers.minNodeIDWork else {
+            throw SetupError(
+                "this node's ID has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "
+                    + "\(peers.minNodeIDWork): generate a key with 'starling key generate --work "
+                    + "\(peers.minNodeIDWork) FILE', and use it with --nodekey")
+        }
+        if let path = peers.reputationTable { node.reputation = try reputationTable(path) }
+        return node
     }
 
     /// Refuses a new Clique chain that would change to proof of stake. An existing one continues, with a warning.
@@ -221,10 +235,10 @@ struct NodeSetup {
         _ command: NodeCommand, _ network: NetworkDefinition, in configuration: inout NodeServiceConfiguration
     ) throws {
         let peers = command.peers
-        configuration.bindHost = peers.addr ?? network.listenAddress
-        configuration.node.discovery = peers.nodiscover ? [] : peers.discovery.versions
+        configuration.bindHost = peers.addr ?? (command.sentry.sentries == nil ? network.listenAddress : "127.0.0.1")
+        configuration.node.discovery = command.usesDiscovery ? peers.discovery.versions : []
         configuration.node.peerSources = try command.hearsay.options(
-            for: network, isDiscovering: !peers.nodiscover && !command.reach.hidesAddress)
+            for: network, isDiscovering: command.usesDiscovery && !command.reach.hidesAddress)
         try command.reach.apply(to: &configuration)
     }
 
@@ -249,9 +263,8 @@ struct NodeSetup {
     ) throws {
         let bootnodes =
             try peers.bootnodes.map { try nodes($0, "--bootnodes") } ?? network.bootnodeReferences
-        let staticNodes = try nodes(peers.staticnodes, "--staticnodes")
+        let staticNodes = try dialableNodes(peers.staticnodes, "--staticnodes")
         if let why = bootnodes.lazy.compactMap(\.discoveryObstacle).first { throw SetupError("--bootnodes: \(why)") }
-        if let why = staticNodes.lazy.compactMap(\.dialObstacle).first { throw SetupError("--staticnodes: \(why)") }
         configuration.node.bootnodes = bootnodes
         configuration.node.staticPeers = staticNodes
         configuration.trustedNodes = try nodes(peers.trustednodes, "--trustednodes")
@@ -262,6 +275,12 @@ struct NodeSetup {
                 "--bootnodes and --staticnodes have \(names) host names; use at most "
                     + "\(NodeConfiguration.maxNames), and IP addresses for the other nodes")
         }
+    }
+
+    static func dialableNodes(_ list: String?, _ option: String) throws -> [NodeReference] {
+        let nodes: [NodeReference] = try nodes(list, option)
+        if let why = nodes.lazy.compactMap(\.dialObstacle).first { throw SetupError("\(option): \(why)") }
+        return nodes
     }
 
     private static func nodes(_ list: String?, _ option: String) throws -> [NodeReference] {
@@ -287,6 +306,8 @@ extension NodeSetup {
             node: NodeConfiguration(key: key, clientID: "", udpPort: 0, tcpPort: 0))
         try setNodes(peers, network, in: &configuration)
         try setSockets(command, network, in: &configuration)
+        try command.sentry.apply(to: &configuration)
+        _ = try command.admission.setup(for: network, key: isKeyGiven ? key.publicKey : nil)
         if let path = peers.reputationTable { _ = try reputationTable(path) }
         _ = try peers.capability.map(reservation)
     }

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Cluster
+import Foundation
 import NodeRPC
 import PeerBook
 
@@ -9,14 +11,32 @@ struct PeersCommand: AsyncParsableCommand {
             Columns: connection direction (dir), client ID (client), median response time (latency), penalty score \
             (0 is best), and recent contributions (usefulness).
             """,
-        subcommands: [List.self, Bans.self, Sources.self, Table.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Refused.self, Bans.self, Sources.self, Table.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the connected peers.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the connected peers, and the last nodes that the admission policy refused.")
 
         @OptionGroup var target: RPCTarget
 
-        func run() async throws { try await target.show("admin_peers") { try PeerTable.peers($0, now: $1) } }
+        func run() async throws {
+            try await target.show("admin_peers") { try PeerTable.peers($0, now: $1) }
+            // Other clients and earlier releases lack the method.
+            let reply: RPCClient.Reply? = try await target.withClient { try? await $0.call(Refused.method) }
+            guard !target.json, let reply, reply.json.array?.isEmpty == false else { return }
+            let now: Double = Date().timeIntervalSince1970 * 1000
+            print("\n" + (try PeerTable.refusals(Array(reply.data), now: now, limit: 10)), terminator: "")
+        }
+    }
+
+    struct Refused: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the nodes that the admission policy refused, with the reasons.")
+        static let method: String = "starling_peerRefusals"
+
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws { try await target.show(Self.method) { try PeerTable.refusals($0, now: $1) } }
     }
 
     struct Bans: AsyncParsableCommand {

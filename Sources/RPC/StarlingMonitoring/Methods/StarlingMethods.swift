@@ -6,6 +6,7 @@ import NodeNIO
 import PeerBook
 import Primitives
 import SansIO
+import StarlingAdmission
 package import StarlingJSONRPC
 import Storage
 
@@ -95,6 +96,12 @@ extension RPCMethod {
                         "useful": .number("\(source.useful)"),
                     ]
                 })
+        },
+        RPCMethod(
+            "starling_peerRefusals", [],
+            "Returns the last 128 nodes that the admission policy refused, each with its latest reason, oldest first."
+        ) { (context, _) async throws(RPCError) in
+            .array(try await context.snapshot().node.refusals.map { .refusal($0) })
         },
         RPCMethod(
             "starling_peerBans", [],

@@ -2,6 +2,7 @@ import DevP2P
 import PeerBook
 import Primitives
 import SansIO
+import StarlingAdmission
 import StarlingJSONRPC
 
 extension JSON {
@@ -30,6 +31,14 @@ extension JSON {
     }
 
     /// One element of starling_peerBans.
+    static func refusal(_ entry: RefusalLog.Entry) -> JSON {
+        [
+            "id": .optional(entry.id) { .string($0.hex) }, "address": .optional(entry.address) { .string("\($0)") },
+            "reason": .string(entry.reason), "count": .number("\(entry.count)"),
+            "lastMs": .milliseconds(entry.unixTime),
+        ]
+    }
+
     static func ban(_ ban: PeerBan) -> JSON {
         var members: [Member] = []
         switch ban.subject {

@@ -1,7 +1,7 @@
 import Primitives
 import StarlingJSONRPC
 
-/// Formats responses to admin_peers, starling_peerBans and starling_peerSources as tables for `starling peers`.
+/// Formats responses to admin_peers and the starling_peer… methods as tables for `starling peers`.
 ///
 /// The response may come from another client: members that it lacks are shown as dashes.
 package enum PeerTable {
@@ -38,6 +38,21 @@ package enum PeerTable {
         }
         return table(["node or address", "for", "ends in", "bans so far"], rows)
             + "\(rows.count) \(rows.count == 1 ? "ban" : "bans")\n"
+    }
+
+    /// The table of a response to starling_peerRefusals, with the newest `limit` rows; otherwise as `peers`.
+    package static func refusals(_ answer: [UInt8], now: Double, limit: Int = .max) throws(PeerTableError) -> String {
+        let all: [JSON] = try result(answer)
+        let rows: [[String]] = all.suffix(limit).map { entry in
+            let age: String = value(entry["lastMs"]).map { time(max(0, now - $0) / 1000) + " ago" } ?? "-"
+            return [
+                short(entry["id"]), entry["address"]?.string.map { cut($0, 47) } ?? "relayed", age,
+                digits(entry["count"]) ?? "-", entry["reason"]?.string.map { cut($0, 200) } ?? "-",
+            ]
+        }
+        let rest: String = all.count > rows.count ? "; 'peers refused' lists all" : ""
+        return table(["id", "address", "last", "times", "reason"], rows)
+            + "\(all.count) refused \(all.count == 1 ? "node" : "nodes")\(rest)\n"
     }
 
     /// The table of a response to starling_peerSources; parameters and errors as for `peers`.

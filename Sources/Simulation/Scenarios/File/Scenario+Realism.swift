@@ -3,6 +3,7 @@ import Faults
 import JSONText
 import Links
 import Networks
+import NodeCore
 
 // Reads the members of a scenario file that describe the topology, the chain's rules and the load.
 extension Scenario {
@@ -21,10 +22,13 @@ extension Scenario {
             poolSlotsByNode = try sizes.map { field throws(ScenarioError) in try field.whole(64...1_000_000) }
         }
         hasPublicAddresses = try members["addresses"]?.choice(Addresses.self) != .private
+        timeoutScale = try members.whole("timeout_scale", NodeConfiguration.timeoutScales, 1)
+        sponsorSlots = try members["sponsor_slots"]?.whole(1...1000)
         guard let field = members["topology"] else { return }
         guard let shape = NetworkShape(try field.string()) else { throw field.error("must be \(NetworkShape.forms)") }
         topology = shape
-        let nodes: Int = nodes
+        let (nodes, signers): (Int, Int) = (nodes, signers)
+        _ = try field.checking { () throws(Misstatement) in try shape.sentryPlan(nodes: nodes, validators: signers) }
         guard shape != .full || nodes <= maxPeers + 1,
             try field.checking({ () throws(Misstatement) in try shape.neighbours(nodes: nodes, seed: 1) })?
                 .allSatisfy({ $0.count <= maxPeers }) ?? true

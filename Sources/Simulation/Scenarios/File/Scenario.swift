@@ -35,6 +35,10 @@ public struct Scenario: Sendable {
     package var topology: NetworkShape = .discovery
     /// Whether nodes have public addresses, each in a /24 of its own. Private ones are exempt from several limits.
     package var hasPublicAddresses: Bool = true
+    /// `NodeConfiguration.timeoutScale` of all nodes.
+    package var timeoutScale: Int = 1
+    /// If set, nodes need invitations. Each honest node is its own sponsor, and all adversaries share one.
+    var sponsorSlots: Int?
     /// The gas limit of blocks.
     package var gasLimit: UInt64 = 30_000_000
     /// The fork of the genesis block; nil for London in the simulator, and the newest on processes.

@@ -28,7 +28,7 @@ public enum ScenarioFile {
         let members = try field.members([
             "about", "nodes", "seconds", "start_within", "max_peers", "pool_slots", "network", "blocks", "transactions",
             "faults", "adversaries", "heal_at", "limits", "discovery", "newcomers", "expect", "end_early", "reach",
-            "topology", "addresses",
+            "topology", "addresses", "timeout_scale", "sponsor_slots",
         ])
         var scenario = try scenario(field, members, name: name)
         scenario.reach = try members["reach"]?.choice(ReachChoice.self).options

@@ -14,6 +14,7 @@ import PeerBook
 import Primitives
 import SansIO
 import Simulator
+import StarlingAdmission
 import Trials
 
 /// The chain and the nodes of a scenario, derived from the seed.
@@ -37,6 +38,7 @@ struct ScenarioNetwork {
     private let bootnodes: [NodeContact]
     /// The fixed peers of each node; nil if nodes use discovery.
     private let neighbours: [[Int]]?
+    private let sentryPlan: SentryPlan?
     private let blobVerifier: SharedBlobVerifier = SharedBlobVerifier()
 
     init(
@@ -46,7 +48,10 @@ struct ScenarioNetwork {
         self.roles = roles
         let endpoints = Self.endpoints(
             scenario.nodes, roles, arePublic: scenario.hasPublicAddresses || scenario.reach != nil)
-        do { neighbours = try scenario.topology.neighbours(nodes: scenario.nodes, seed: seed) } catch {
+        do {
+            neighbours = try scenario.topology.neighbours(nodes: scenario.nodes, seed: seed)
+            sentryPlan = try scenario.topology.sentryPlan(nodes: scenario.nodes, validators: scenario.signers)
+        } catch {
             throw ScenarioError("topology \(error)")
         }
         self.endpoints = endpoints
@@ -71,7 +76,8 @@ struct ScenarioNetwork {
         if let fork = scenario.fork { genesis.begin(with: fork) }
         if let (fork, second) = scenario.hardFork { genesis.schedule(fork, at: start + UInt64(second)) }
         self.genesis = genesis
-        bootnodes = zip(keys, endpoints).prefix(Self.bootnodeCount).map(NodeContact.init)
+        let hidden: Int = sentryPlan?.publicNodes.lowerBound ?? 0
+        bootnodes = zip(keys, endpoints).dropFirst(hidden).prefix(Self.bootnodeCount).map(NodeContact.init)
     }
 
     /// Accounts that nobody uses. Each tenth is a contract with slots.
@@ -138,7 +144,9 @@ struct ScenarioNetwork {
             udpPort: endpoints[index].port, tcpPort: endpoints[index].port)
         // An eclipse attacker keeps as many sessions as it can.
         configuration.node.maxPeers = roles[index]?.kind == .eclipse ? 2 * scenario.nodes : scenario.maxPeers
-        configuration.node.reach = scenario.reach
+        (configuration.node.reach, configuration.node.timeoutScale) = (scenario.reach, scenario.timeoutScale)
+        configuration.node.admission = admission(of: index)
+        configuration.node.privatePeers = sentryPlan?.validators(behind: index).map { keys[$0].publicKey } ?? []
         configuration.chain.blobVerifier = blobVerifier
         if scenario.isNewcomer(index) { configuration.chain.sync = .snap }
         if let slots = scenario.poolSlots(of: index) { configuration.chain.pool = Self.pool(slots) }
@@ -147,6 +155,10 @@ struct ScenarioNetwork {
         )
         if roles[index]?.kind.isTolerant == true {
             for offence in Offence.allCases { configuration.node.reputation[offence].points = 0 }
+        }
+        if let sentries = sentryPlan?.sentries(of: index) {
+            configuration.node.hide(behind: sentries.map { .contact(contact($0)) })
+            return configuration
         }
         guard let neighbours = neighbours?[index] else {
             configuration.node.bootnodes = bootnodes.filter { $0.publicKey != keys[index].publicKey }.map {
@@ -159,6 +171,25 @@ struct ScenarioNetwork {
         configuration.node.staticPeers = neighbours.filter { $0 < index }.map { .contact(contact($0)) }
         configuration.node.trustedPeers = neighbours.map { keys[$0].publicKey }
         return configuration
+    }
+
+    /// The first node is the founder. Adversaries are invited by one sponsor, and admit everyone.
+    private func admission(of index: Int) -> AdmissionOptions? {
+        guard let slots = scenario.sponsorSlots else { return nil }
+        let (founder, node): (PrivateKey, Address) = (keys[0], keys[index].publicKey.address)
+        var rules: AdmissionRules = AdmissionRules()
+        let invitation: Invitation?
+        if roles[index] == nil {
+            (rules.founders, rules.sponsorSlots) = ([founder.publicKey.address], slots)
+            invitation = try? Invitation(of: node, network: .zero, expiry: .max, by: founder)
+        } else {
+            let sponsor: PrivateKey = accounts[0]
+            invitation = try? Invitation(
+                of: sponsor.publicKey.address, network: .zero, expiry: .max, depth: 1, by: founder
+            )
+            .inviting(node, expiry: .max, by: sponsor)
+        }
+        return AdmissionOptions(policy: rules, credential: invitation.map(Credential.invitation))
     }
 
     /// The limits of a pool of another size, in the same proportions.

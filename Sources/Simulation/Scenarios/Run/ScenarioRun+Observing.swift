@@ -76,6 +76,8 @@ extension ScenarioRun {
         if case .banned = event { tally.bans.append(Tally.Ban(by: node, of: other, at: second)) }
         guard isHonest(node), isHonest(other) else { return }
         judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
+        // A validator dials its sentries before they have started.
+        guard other < simulation.nodes.count else { return }
         tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
     }
 

@@ -61,11 +61,16 @@ extension Lane {
         let hello = node.core.localHello
         let local = node.clock.local(now)
         let random = node.random.fork()
+        let limits: ConnectionLimits = .standard.scaled(by: node.configuration.timeoutScale)
         if simulation.crypto == .plain {
-            return PeerConnection(plainWith: key, identity: identity, hello: hello, random: random, now: local)
+            return PeerConnection(
+                plainWith: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
         }
-        guard let key else { return PeerConnection(recipient: identity, hello: hello, random: random, now: local) }
-        return PeerConnection(initiatorTo: key, identity: identity, hello: hello, random: random, now: local)
+        guard let key else {
+            return PeerConnection(recipient: identity, hello: hello, random: random, now: local, limits: limits)
+        }
+        return PeerConnection(
+            initiatorTo: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
     }
 
     // MARK: Bytes

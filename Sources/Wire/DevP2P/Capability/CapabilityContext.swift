@@ -60,6 +60,9 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// This capability's persistent records in the node's store. Access does disk I/O, so use them only in jobs.
     public var records: Records { Records(node.store, owner: C.name.name) }
 
+    /// The node's whole store, for jobs.
+    package var store: any KeyValueStore { node.store }
+
     /// Sends a message to one peer. Does nothing if the peer has disconnected.
     @inlinable
     public mutating func send(_ message: C.Message, to peer: Peer) { broadcast(message, to: [peer]) }

@@ -12,13 +12,14 @@ public struct Peer: Sendable {
         let clientID: String
         let endpoint: Endpoint
         let shared: [CapabilityName]
+        let traits: PeerTraits
 
         init(
             _ id: NodeID, _ publicKey: PublicKey, _ isInbound: Bool, _ clientID: String, _ endpoint: Endpoint,
-            _ shared: [CapabilityName]
+            _ shared: [CapabilityName], _ traits: PeerTraits
         ) {
             (self.id, self.publicKey, self.isInbound) = (id, publicKey, isInbound)
-            (self.clientID, self.endpoint, self.shared) = (clientID, endpoint, shared)
+            (self.clientID, self.endpoint, self.shared, self.traits) = (clientID, endpoint, shared, traits)
         }
     }
 
@@ -42,7 +43,11 @@ public struct Peer: Sendable {
     /// The capabilities that the peer shares with this node, each in the negotiated version.
     public package(set) var shared: [CapabilityName] {
         get { details.shared }
-        set { details = Details(id, publicKey, isInbound, clientID, endpoint, newValue) }
+        set { details = Details(id, publicKey, isInbound, clientID, endpoint, newValue, traits) }
+    }
+    package var traits: PeerTraits {
+        get { details.traits }
+        set { details = Details(id, publicKey, isInbound, clientID, endpoint, shared, newValue) }
     }
 
     /// Creates a peer with `version` 0 and no shared capabilities. `id` is not checked against `publicKey`.
@@ -51,7 +56,7 @@ public struct Peer: Sendable {
         endpoint: Endpoint
     ) {
         self.connection = connection
-        details = Details(id, publicKey, isInbound, clientID, endpoint, [])
+        details = Details(id, publicKey, isInbound, clientID, endpoint, [], PeerTraits())
     }
 }
 

@@ -1,5 +1,7 @@
 /// Timeouts and size limits of one connection. The defaults are go-ethereum's unless a reason is given.
 public struct ConnectionLimits: Sendable {
+    /// The timeout for opening a TCP connection.
+    package var connect: Duration = .seconds(15)
     /// The timeout of the whole key exchange.
     public var handshake = Duration.seconds(5)
     /// The timeout from the key exchange to the peer's Hello. go-ethereum allows 30 s, but until then a stranger holds
@@ -35,6 +37,15 @@ public struct ConnectionLimits: Sendable {
 
     /// Extends the handshake timeouts, because a round trip through Tor may take seconds.
     package mutating func allowForProxy() { (handshake, hello) = (.seconds(20), .seconds(20)) }
+
+    /// Returns the limits with the timeouts that wait for the peer multiplied by `NodeConfiguration.timeoutScale`.
+    package func scaled(by factor: Int) -> ConnectionLimits {
+        var limits: ConnectionLimits = self
+        for timeout in [\Self.connect, \.handshake, \.hello, \.idle, \.answer, \.write] {
+            limits[keyPath: timeout] *= factor
+        }
+        return limits
+    }
 
     /// The defaults.
     public static let standard = ConnectionLimits()

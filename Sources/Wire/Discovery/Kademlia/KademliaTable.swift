@@ -29,6 +29,8 @@ public struct KademliaTable: Sendable {
 
     /// The id of this node.
     public let localID: NodeID
+    /// Nodes that the table refuses.
+    var excluded: Set<NodeID> = []
     var buckets: [Bucket]
     private var subnets = SubnetCounter(limit: tableSubnetLimit)
     var revalidation = RevalidationSchedule()
@@ -77,7 +79,9 @@ public struct KademliaTable: Sendable {
         _ contact: NodeContact, from source: Source, isLive: Bool = false, by versions: DiscoveryVersions = .v4,
         now: Instant, random: inout NodeRandom
     ) -> Admission {
-        guard contact.id != localID, RelayRules.isUsable(contact.ip, port: contact.udpPort) else { return .refused }
+        guard contact.id != localID, !excluded.contains(contact.id),
+            RelayRules.isUsable(contact.ip, port: contact.udpPort)
+        else { return .refused }
         let bucket = bucketIndex(of: contact.id)
         if let index = buckets[bucket].index(of: contact.id) {
             let admission = update(bucket, index, with: contact, from: source)

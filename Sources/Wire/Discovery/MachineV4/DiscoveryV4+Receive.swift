@@ -108,8 +108,7 @@ extension DiscoveryV4 {
         let owed = PendingPings.Owed(hash: hash, to: to)
         let hasProof = bonds.hasProof(of: peer, now: now)
         let isAnswered =
-            hasProof || sender.endpoint.ip.isLAN
-            || pings.admitEarlyAnswer(to: peer, deadline: now + Self.replyTimeout)
+            hasProof || sender.endpoint.ip.isLAN || pings.admitEarlyAnswer(to: peer, timeout: replyTimeout, now: now)
         if isAnswered { answer(owed, of: peer, at: sender.endpoint, as: local, now: now) }
         // Of the endpoint that the ping states only the TCP port is used.
         let contact = NodeContact(
@@ -135,7 +134,7 @@ extension DiscoveryV4 {
     }
 
     private mutating func received(_ pong: PacketV4.Pong, from sender: Sender, as local: LocalNode, now: Instant) {
-        guard let ping = pings.take(sender.address, hash: pong.pingHash) else {
+        guard let ping = pings.take(sender.address, hash: pong.pingHash, now: now) else {
             outcomes.append(.dropped(.unsolicited))
             return
         }
@@ -178,7 +177,7 @@ extension DiscoveryV4 {
         queries[index].nodes += nodes.count
         // go-ethereum fills each packet except the last one; but packets may arrive out of order.
         if nodes.count < PacketV4.Neighbors.maxNodes {
-            queries[index].deadline = min(queries[index].deadline, now + Self.lastPacketGrace)
+            queries[index].deadline = min(queries[index].deadline, now + lastPacketGrace)
         }
         let contacts = nodes.compactMap { node in
             node.endpoint.ip.map {

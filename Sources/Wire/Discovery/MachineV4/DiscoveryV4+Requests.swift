@@ -33,7 +33,8 @@ extension DiscoveryV4 {
             isStranger && !isReturn
                 ? .contact(datagram, to: contact.udpEndpoint) : .send(datagram, to: contact.udpEndpoint))
         pings.insert(
-            PendingPings.Ping(contact: contact, hash: hash, isReturn: isReturn), deadline: now + Self.replyTimeout)
+            PendingPings.Ping(contact: contact, hash: hash, sentAt: now, isReturn: isReturn),
+            deadline: now + replyTimeout)
         return true
     }
 
@@ -52,10 +53,10 @@ extension DiscoveryV4 {
         let peer = PeerAddress(contact)
         if bonds.isProved(to: peer, now: now) {
             sendRequest(index, as: local, now: now)
-        } else if let pong = bonds.lastPong(of: peer), now - pong < Self.replyTimeout {
+        } else if let pong = bonds.lastPong(of: peer), now - pong < replyTimeout {
             // Our ping has just been answered; the peer's ping may be on its way.
             queries[index].phase = .awaitingPing
-            queries[index].deadline = pong + Self.replyTimeout
+            queries[index].deadline = pong + replyTimeout
         } else if !ping(contact, as: local, now: now) {
             endQuery(index)
         }
@@ -69,7 +70,7 @@ extension DiscoveryV4 {
                 sendRequest(index, as: local, now: now)
             } else {
                 queries[index].phase = .awaitingPing
-                queries[index].deadline = now + Self.replyTimeout
+                queries[index].deadline = now + replyTimeout
             }
         }
     }
@@ -102,7 +103,7 @@ extension DiscoveryV4 {
         let hash = send(packet, to: queries[index].contact.udpEndpoint)
         queries[index].phase = .awaitingReply
         let isFirst = queries[index].hashes.isEmpty
-        queries[index].deadline = now + (isFirst ? Self.retryDelay : Self.replyTimeout - Self.retryDelay)
+        queries[index].deadline = now + (isFirst ? retryDelay : replyTimeout - retryDelay)
         queries[index].hashes.append(hash)
     }
 

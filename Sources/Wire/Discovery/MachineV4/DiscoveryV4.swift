@@ -14,11 +14,6 @@ import SansIO
 struct DiscoveryV4: Sendable {
     /// The seconds for which a sent packet is valid.
     static let expiration: UInt64 = 20
-    static let replyTimeout = Duration.milliseconds(500)
-    /// The time without a response after which a request is sent again, once, within `replyTimeout`.
-    static let retryDelay = Duration.milliseconds(200)
-    /// How long to wait for more packets of a response after one that may be the last.
-    static let lastPacketGrace = Duration.milliseconds(50)
     /// The maximum number of pending pings; above it, the pings in return to pings of others are omitted. It is what
     /// the rate limit admits of pings from strangers within `replyTimeout`, so that a flood of them doesn't keep others
     /// out.
@@ -46,6 +41,13 @@ struct DiscoveryV4: Sendable {
         for index in queries.indices { earliest = .earliest(earliest, queries[index].deadline) }
         return earliest
     }
+
+    /// 500 ms, or more on a slow link.
+    var replyTimeout: Duration { pings.times.timeout(.milliseconds(500)) }
+    /// The time without a response after which a request is sent again, once, within `replyTimeout`.
+    var retryDelay: Duration { replyTimeout * 2 / 5 }
+    /// How long to wait for more packets of a response after one that may be the last.
+    var lastPacketGrace: Duration { replyTimeout / 10 }
 
     var pendingPingCount: Int { pings.count }
 

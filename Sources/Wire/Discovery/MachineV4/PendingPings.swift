@@ -8,6 +8,7 @@ struct PendingPings: Sendable {
         let contact: NodeContact
         /// The hash of the ping, which the pong must contain.
         let hash: Hash32
+        let sentAt: Instant
         /// Whether it was sent only because the peer had pinged.
         var isReturn: Bool
         /// A ping of the peer that is answered once the peer has proved its endpoint.
@@ -34,6 +35,9 @@ struct PendingPings: Sendable {
     private var hashes: [Hash32: PeerAddress] = [:]
     private var deadlines = DeadlineHeap<UInt64>()
     private var nextSerial: UInt64 = 0
+    /// The last ping to each peer that timed out. On a slow link its pong is still on the way.
+    private var overdue: BoundedMap<PeerAddress, Ping> = BoundedMap(capacity: 128)
+    var times: ResponseTimes = ResponseTimes()
 
     init(capacity: Int) { self.capacity = capacity }
 
@@ -67,9 +71,20 @@ struct PendingPings: Sendable {
     }
 
     /// Removes and returns the ping that a pong answers; nil if there is none with this hash.
-    mutating func take(_ peer: PeerAddress, hash: Hash32) -> Ping? {
-        guard let (serial, ping) = pings[peer], ping.hash == hash else { return nil }
-        forget(serial)
+    mutating func take(_ peer: PeerAddress, hash: Hash32, now: Instant) -> Ping? {
+        if let (serial, ping) = pings[peer], ping.hash == hash {
+            forget(serial)
+            return measured(ping, now: now)
+        }
+        guard let ping = overdue[peer], ping.hash == hash else { return nil }
+        overdue[peer] = nil
+        return now - ping.sentAt <= times.window ? measured(ping, now: now) : nil
+    }
+
+    /// Measures a ping's round trip, unless the peer has provoked the ping: anyone could supply all samples in that way.
+    @discardableResult
+    private mutating func measured(_ ping: Ping, now: Instant) -> Ping {
+        if !ping.isReturn { times.add(now - ping.sentAt, of: ping.contact.ip) }
         return ping
     }
 
@@ -79,16 +94,18 @@ struct PendingPings: Sendable {
             return nil
         }
         forget(serial)
+        overdue[peer] = ping
         return ping
     }
 
     /// Whether a ping of this peer is to be answered although it has no proof: this node has contacted it, so it may be
-    /// the peer that waits for a proof. Only the first such ping is, and then the peer has time for its pong until
-    /// `deadline`.
-    mutating func admitEarlyAnswer(to peer: PeerAddress, deadline: Instant) -> Bool {
+    /// the peer that waits for a proof. Only the first such ping is, and then the peer has another `timeout` for its pong.
+    mutating func admitEarlyAnswer(to peer: PeerAddress, timeout: Duration, now: Instant) -> Bool {
+        // Such a ping may also be the late reaction to one of this node's.
+        if let ping = overdue[peer] { measured(ping, now: now) }
         guard let (serial, ping) = pings[peer], !ping.isReturn, !ping.hasAnswered else { return false }
         pings[peer]?.ping.hasAnswered = true
-        deadlines.set(serial, to: deadline)
+        deadlines.set(serial, to: now + timeout)
         return true
     }
 

@@ -15,10 +15,16 @@ struct CallTableV5: Sendable {
     /// wait.
     private var waiting: [PeerV5: [UInt64]] = [:]
     private(set) var recordQueryCount = 0
+    /// When the last request to each endpoint that timed out was sent. On a slow link its response is still on the way.
+    private var overdue: BoundedMap<Endpoint, Instant> = BoundedMap(capacity: 128)
+    var times: ResponseTimes = ResponseTimes()
 
     var count: Int { calls.count }
     var pingCount: Int { pings.count }
     var deadline: Instant? { deadlines.next }
+    /// The time for each packet of a response, and for the WHOAREYOU packet before it: go-ethereum's `respTimeoutV5`, or
+    /// more on a slow link.
+    var timeout: Duration { times.timeout(.milliseconds(700)) }
 
     subscript(_ id: UInt64) -> CallV5? { calls[id] }
 
@@ -45,11 +51,23 @@ struct CallTableV5: Sendable {
     }
 
     /// Notes that a request was sent in the packet with this nonce.
-    mutating func sent(_ id: UInt64, nonce: [UInt8], deadline: Instant) {
+    mutating func sent(_ id: UInt64, nonce: [UInt8], now: Instant) {
         if let former = calls[id]?.nonce { nonces[former] = nil }
         calls[id]?.nonce = nonce
+        calls[id]?.sentAt = now
         nonces[nonce] = id
-        deadlines.set(id, to: deadline)
+        deadlines.set(id, to: now + timeout)
+    }
+
+    /// Measures the round trip of a request that got its first response packet, or a WHOAREYOU packet.
+    mutating func measure(_ call: CallV5, now: Instant) {
+        if call.received == 0, !call.isReturn { times.add(now - call.sentAt, of: call.contact.ip) }
+    }
+
+    /// Handles a response that matches no pending request. If a request to its sender has timed out, the round trip is
+    /// at least the time since then.
+    mutating func measureLate(from endpoint: Endpoint, now: Instant) {
+        if let sentAt = overdue[endpoint] { times.add(now - sentAt, of: endpoint.ip) }
     }
 
     /// The request whose last packet had this nonce, if it was sent to this endpoint.
@@ -63,7 +81,8 @@ struct CallTableV5: Sendable {
         calls[id] = call
     }
 
-    mutating func setDeadline(_ id: UInt64, to deadline: Instant) { deadlines.set(id, to: deadline) }
+    /// Restarts a request's timeout, for the next packet of its response.
+    mutating func extend(_ id: UInt64, now: Instant) { deadlines.set(id, to: now + timeout) }
 
     /// Removes and returns a request.
     mutating func remove(_ id: UInt64) -> CallV5? {
@@ -77,7 +96,11 @@ struct CallTableV5: Sendable {
 
     /// Removes and returns a request that wasn't answered in time; nil if there is none.
     mutating func popExpired(_ now: Instant) -> CallV5? {
-        while let id = deadlines.popDue(now) { if let call = remove(id) { return call } }
+        while let id = deadlines.popDue(now) {
+            guard let call = remove(id) else { continue }
+            if !call.isReturn { overdue[call.contact.udpEndpoint] = call.sentAt }
+            return call
+        }
         return nil
     }
 }

@@ -19,6 +19,8 @@ struct CallV5: Sendable {
     var isReturn = false
     /// The nonce of the packet that was sent last: a WHOAREYOU packet names it.
     var nonce: [UInt8] = []
+    /// When that packet was sent.
+    var sentAt: Instant = .distantFuture
     /// Whether a WHOAREYOU packet was answered for this request. A second one is ignored.
     var hasShakenHands = false
     /// The number of NODES packets to expect; 0 before the first one.

@@ -69,7 +69,7 @@ extension DiscoveryV5 {
         now: Instant
     ) -> DatagramReceipt {
         let peer = PeerV5(id: handshake.source, endpoint: source)
-        guard var challenge = challenges[peer], now - challenge.at < Self.handshakeTimeout,
+        guard var challenge = challenges[peer], now - challenge.at < calls.times.window,
             challenge.attempts < Self.maxAttempts
         else { return drop(.unsolicited) }
         challenge.attempts += 1
@@ -148,8 +148,10 @@ extension DiscoveryV5 {
         _ message: MessageV5, from peer: PeerV5, as local: LocalNode, now: Instant
     ) -> DatagramReceipt {
         guard let id = message.requestID.number, let call = calls[id], call.peer == peer else {
+            calls.measureLate(from: peer.endpoint, now: now)
             return drop(.unsolicited)
         }
+        calls.measure(call, now: now)
         switch (message.body, call.kind) {
         case (.pong(let seq, let endpoint), .ping):
             _ = calls.remove(id)
@@ -160,7 +162,7 @@ extension DiscoveryV5 {
                 if call.total == 0 { call.total = min(max(1, Int(total)), Self.maxNodesPackets) }
                 call.received += 1
             }
-            calls.setDeadline(id, to: now + Self.responseTimeout)
+            calls.extend(id, now: now)
             if kind == .record {
                 recordArrived(records, for: id)
             } else {

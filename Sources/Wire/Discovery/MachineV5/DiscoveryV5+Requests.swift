@@ -73,14 +73,14 @@ extension DiscoveryV5 {
         let packet = PacketV5(
             .message(from: local.id), nonce: nonce, maskingIV: random.bytes(PacketV5.maskingIVByteCount))
         calls.holdBack(after: peer)
-        calls.sent(id, nonce: nonce, deadline: now + Self.responseTimeout)
+        calls.sent(id, nonce: nonce, now: now)
         // As many bytes as in go-ethereum.
         outcomes.append(.contact(packet.masked(for: peer.id, message: random.bytes(20)), to: peer.endpoint))
     }
 
     private mutating func sendRequest(_ id: UInt64, as local: LocalNode, now: Instant) {
         guard let call = calls[id], let nonce = send(call.message, to: call.peer, as: local) else { return }
-        calls.sent(id, nonce: nonce, deadline: now + Self.responseTimeout)
+        calls.sent(id, nonce: nonce, now: now)
     }
 
     /// Sends the requests that have waited for the first message of a peer.
@@ -109,8 +109,10 @@ extension DiscoveryV5 {
     ) -> DatagramReceipt {
         let challenge = reader.head
         guard let id = calls.request(nonce: reader.nonce, to: source), let call = calls[id], !call.hasShakenHands else {
+            calls.measureLate(from: source, now: now)
             return drop(.unsolicited)
         }
+        calls.measure(call, now: now)
         let peer = call.peer
         let ephemeral = PrivateKey.generate(using: &random)
         guard let secret = try? ephemeral.sharedPoint(with: call.contact.publicKey) else { return drop(.malformed) }
@@ -129,7 +131,7 @@ extension DiscoveryV5 {
         sessions.insert(session, of: peer)
         calls.holdBack(after: peer)
         calls.update(id) { $0.hasShakenHands = true }
-        calls.sent(id, nonce: answer.nonce, deadline: now + Self.responseTimeout)
+        calls.sent(id, nonce: answer.nonce, now: now)
         let message = session.seal(call.message.encoded, in: answer)
         outcomes.append(.send(answer.masked(for: peer.id, message: message), to: source))
         return .handled

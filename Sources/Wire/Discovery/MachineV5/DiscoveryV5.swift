@@ -15,9 +15,7 @@ import SansIO
 ///
 /// Only a node that has answered a WHOAREYOU packet gets more than that packet.
 struct DiscoveryV5: Sendable {
-    /// The time for each packet of a response, and for the WHOAREYOU packet before it (go-ethereum's `respTimeoutV5`).
-    static let responseTimeout = Duration.milliseconds(700)
-    /// The time in which a WHOAREYOU packet must be answered.
+    /// The time for which a WHOAREYOU packet is repeated. Until another replaces it, a slow peer can still answer it.
     static let handshakeTimeout = Duration.seconds(1)
     /// The maximum number of pending requests.
     static let maxCalls = 1024

@@ -17,6 +17,11 @@ struct DiscoverySides: Sendable {
         if versions.contains(.v5) { v5 = DiscoveryV5(key: key, random: random.fork()) }
     }
 
+    mutating func scaleTimeouts(by factor: Int) {
+        v4.pings.times.scale = factor
+        v5?.calls.times.scale = factor
+    }
+
     /// Passes a datagram to the protocol that it belongs to.
     mutating func receive(
         _ datagram: ArraySlice<UInt8>, from source: Endpoint, as local: LocalNode, limiter: inout IngressLimiter,

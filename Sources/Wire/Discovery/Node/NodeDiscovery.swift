@@ -75,25 +75,28 @@ package struct NodeDiscovery: Sendable {
     ///   - entries: further pairs of the record, as key and raw RLP item, such as `eth` with its fork id.
     ///   - previousSeq: the sequence number of the last record signed with this key, if known.
     ///   - bootnodes: the nodes to start from. While few nodes are known, those that don't answer are pinged again and again.
+    ///   - excluded: nodes that never enter the table, and so are never named to others.
     ///   - sealV4: how discv4 packets are signed; only a simulation passes another than the protocol's.
     /// - Throws: as `NodeRecordDraft.signed`, if the entries are invalid or too large.
     package init(
         key: PrivateKey, versions: DiscoveryVersions = .v4, ip: IPAddress?, ip6: IPAddress? = nil,
         learning learned: AddressFamilies? = nil, udpPort: UInt16, tcpPort: UInt16,
         entries: [(key: String, value: [UInt8])] = [], previousSeq: UInt64? = nil, bootnodes: [NodeContact],
-        sealV4: any PacketSealV4 = SignatureSealV4(), random: NodeRandom, now: Instant
+        excluded: Set<NodeID> = [], timeoutScale: Int = 1, sealV4: any PacketSealV4 = SignatureSealV4(),
+        random: NodeRandom, now: Instant
     ) throws(NodeRecordError) {
         let endpoint = LocalEndpoint(
             addresses: [ip, ip6].compactMap(\.self), learning: learned ?? (ip == nil ? .all : []), udpPort: udpPort,
             tcpPort: tcpPort)
         local = try LocalNode(key: key, endpoint: endpoint, entries: entries, previousSeq: previousSeq, now: now)
         table = KademliaTable(localID: local.id)
+        table.excluded = excluded
         lookups = Lookups(bootnodes: bootnodes, localID: local.id, now: now)
         limiter = IngressLimiter(now: now)
         var random = random
         sides = DiscoverySides(versions, key: key, sealV4: sealV4, random: &random)
-        self.random = random
-        deadline = now
+        sides.scaleTimeouts(by: timeoutScale)
+        (self.random, deadline) = (random, now)
     }
 
     /// This node's id.

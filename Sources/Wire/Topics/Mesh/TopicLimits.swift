@@ -179,4 +179,14 @@ public struct TopicLimits: Hashable, Sendable {
     public var retainedLifetime = Duration.seconds(600)
 
     public init() {}
+
+    /// Returns the limits with the waits for peers multiplied by `NodeConfiguration.timeoutScale`.
+    package func scaled(by factor: Int) -> TopicLimits {
+        var limits: TopicLimits = self
+        for wait in [\Self.graftGrace, \.wantDelay, \.wantInterval, \.seenLifetime] {
+            limits[keyPath: wait] *= factor
+        }
+        limits.cachedBeats *= UInt32(factor)
+        return limits
+    }
 }

@@ -149,8 +149,9 @@ extension TopicMesh {
     }
 
     private mutating func forward(_ id: TopicMessageID, isAnnounced: Bool) {
-        guard let message = cache[id], let mesh = topics[message.topic]?.mesh else { return }
-        forward(id, to: spread(id, message, mesh: mesh), isAnnounced: isAnnounced)
+        guard let message = cache[id], let topic = topics[message.topic] else { return }
+        let direct: PeerSet = direct.intersection(topic.subscribers).subtracting(message.holders)
+        forward(id, to: spread(id, message, mesh: topic.mesh).union(direct), isAnnounced: isAnnounced)
     }
 
     private mutating func forward(_ id: TopicMessageID, to receivers: PeerSet, isAnnounced: Bool) {

@@ -33,6 +33,8 @@ public struct TopicMesh: Sendable {
     var wantedDeadlines = DeadlineHeap<TopicMessageID>()
     var refusals = Refusals()
     var pulling = PullingPeers()
+    /// The peers that get every message, whether or not they are in the mesh (gossipsub's explicit peering).
+    var direct: PeerSet = PeerSet()
     var expected: ExpectedMessages = ExpectedMessages()
     var retained: RetainedPeers
     /// Messages to be announced before the next heartbeat; see `hurry`.
@@ -145,8 +147,12 @@ public struct TopicMesh: Sendable {
         cache.removePeer(slot)
         refusals.remove(slot)
         pulling.remove(slot)
+        direct.remove(slot)
         dropPromises(of: slot, now: now)
     }
+
+    /// Makes a peer a direct peer, which has few other sources.
+    mutating func makeDirect(_ peer: ConnectionID) { if let slot = slots[peer] { direct.insert(slot) } }
 
     /// Whether a peer takes part in the mesh.
     public func knows(_ peer: ConnectionID) -> Bool { slots[peer] != nil }

@@ -30,6 +30,7 @@ package struct MeshMembers: Sendable {
             peer: peer,
             referrals: TokenBucket(burst: limits.referralBurst, perSecond: limits.referralsPerSecond, now: node.now))
         let identity = peer.id.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        defer { if peer.traits.isPrivate { mesh.makeDirect(peer.connection) } }
         return mesh.peerJoined(
             peer.connection, identity: identity, isOutbound: !peer.isInbound, now: node.now, random: &node.random)
     }
@@ -83,11 +84,11 @@ package struct MeshMembers: Sendable {
     }
 
     /// The contacts for a prune: only nodes that this node has dialed, so that their addresses are known to work.
-    /// Addresses of a local network are given only to peers in it.
+    /// Addresses of a local network are given only to peers in it, and those of private peers to nobody.
     private func contacts(_ connections: [ConnectionID], for receiver: ConnectionID) -> [MeshContact] {
         guard let receiver = self[receiver] else { return [] }
         return connections.compactMap { self[$0] }
-            .filter { !$0.isInbound && $0.endpoint.ip.isLAN == receiver.endpoint.ip.isLAN }
+            .filter { !$0.isInbound && !$0.traits.isPrivate && $0.endpoint.ip.isLAN == receiver.endpoint.ip.isLAN }
             .prefix(TopicLimits.maxContacts)
             .map { MeshContact(endpoint: $0.endpoint, publicKey: $0.publicKey) }
     }

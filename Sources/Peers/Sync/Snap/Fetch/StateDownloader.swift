@@ -407,7 +407,7 @@ public struct StateDownloader: Sendable {
                 let request = StateRequest(
                     content: content, pivot: pivot, isRepair: isRepair, bytes: entry.bytes, sentAt: now)
                 guard let message = request.message,
-                    let id = requests.add(request, to: entry.peer, timeout: Self.timeout, now: now)
+                    let id = requests.add(request, to: entry.peer, timeout: entry.peer.timeout(Self.timeout), now: now)
                 else {
                     parts.giveBack(request)
                     continue

@@ -134,7 +134,8 @@ package struct StateInquiry: Sendable {
         let peer = next.removeFirst()
         let request = StateRequest(
             content: .accounts(.all), pivot: pivot, isRepair: false, bytes: 1_024, sentAt: now)
-        guard let message = request.message, let id = requests.add(request, to: peer, timeout: Self.timeout, now: now)
+        guard let message = request.message,
+            let id = requests.add(request, to: peer, timeout: peer.timeout(Self.timeout), now: now)
         else { return }
         outbox.append(.send(.request(id: id, message), to: peer))
     }

@@ -77,6 +77,13 @@ struct PeerOptions: ParsableArguments {
     var minNodeIDWork = 0
 
     @Option(
+        name: .customLong("timeout-scale"),
+        help: ArgumentHelp(
+            "Factor for the timeouts of discovery, handshakes and requests, for links with a round trip above 3 s. Use 1.5 "
+                + "times the round trip in seconds, at both ends.", valueName: "factor"))
+    var timeoutScale: Int = 1
+
+    @Option(
         name: .customLong("eth-version"),
         help: ArgumentHelp(
             "Highest eth protocol version to offer, such as 69. Default: the latest.", valueName: "number"))
@@ -116,6 +123,9 @@ struct PeerOptions: ParsableArguments {
     func validate() throws {
         _ = try uploadLimits()
         guard maxpeers >= 0 else { throw ValidationError("--maxpeers must not be negative") }
+        guard NodeConfiguration.timeoutScales.contains(timeoutScale) else {
+            throw ValidationError("--timeout-scale must be 1 to \(NodeConfiguration.timeoutScales.upperBound)")
+        }
         guard NodeIDWork.range.contains(minNodeIDWork) else {
             throw ValidationError("--min-node-id-work must be 0 to \(NodeIDWork.range.upperBound)")
         }

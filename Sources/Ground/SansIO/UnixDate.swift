@@ -1,11 +1,11 @@
 /// A time in seconds since the Unix epoch as a date in UTC, for people: `2026-11-04 12:00 UTC`.
-struct UnixDate: CustomStringConvertible {
+package struct UnixDate: CustomStringConvertible {
     private let seconds: UInt64
 
-    init(_ seconds: UInt64) { self.seconds = seconds }
+    package init(_ seconds: UInt64) { self.seconds = seconds }
 
     /// The civil date of a day (Howard Hinnant, "chrono-Compatible Low-Level Date Algorithms", `civil_from_days`).
-    var description: String {
+    package var description: String {
         let days = Int64(min(seconds / 86_400, 1 << 40)) + 719_468
         let era = days / 146_097
         let dayOfEra = days % 146_097

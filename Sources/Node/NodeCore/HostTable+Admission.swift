@@ -1,0 +1,38 @@
+import DevP2P
+import Primitives
+import StarlingAdmission
+
+// The kernel's requests to the admission gate. A node without a gate allows everything.
+extension HostTable {
+    func allows(_ address: IPAddress) -> Bool { gate?.capability.allows(address) ?? true }
+
+    mutating func mayAccept(from address: IPAddress, _ time: NodeTime) -> Bool {
+        gate?.capability.mayAccept(from: address, unixTime: time.unixTime) ?? true
+    }
+
+    mutating func mayDial(_ id: NodeID, at address: IPAddress, _ isConfigured: Bool, _ time: NodeTime) -> Bool {
+        gate?.capability.mayDial(id, at: address, isConfigured: isConfigured, unixTime: time.unixTime) ?? true
+    }
+
+    func mayTalk(to id: NodeID, at address: IPAddress, _ isConfigured: Bool, _ time: NodeTime) -> Bool {
+        gate?.capability.mayTalk(to: id, at: address, isConfigured: isConfigured, unixTime: time.unixTime) ?? true
+    }
+
+    /// Passes a peer to the gate, which emits `admitted` or disconnects it.
+    mutating func requestAdmission(of peer: Peer, _ node: inout HostContext<any Sendable>) {
+        guard let index = gate?.index else { return }
+        if peer.shared.contains(AdmissionGate.name) { call(owner(of: index), .joined(peer, index: index), &node) }
+        with({ $0 }, { $0.withGate($1) }, &node) { (gate: inout AdmissionGate, node) in gate.greeted(peer, &node) }
+    }
+
+    /// Whether a capability already knows a peer whose session isn't open yet, and so takes its messages.
+    func isActive(_ capability: Int, _ isAdmitted: Bool) -> Bool {
+        isAdmitted && hasHandshake(at: capability) || capability == gate?.index
+    }
+
+    mutating func withGate(_ body: (inout CapabilityHost<AdmissionGate>) -> Void) {
+        guard var host = gate.take() else { return }
+        body(&host)
+        gate = host
+    }
+}

@@ -1,0 +1,19 @@
+import DevP2P
+import NodeCore
+public import StarlingAdmission
+
+extension NodeService {
+    /// Replaces the admission policy, and disconnects the peers that the new one refuses.
+    ///
+    /// - Throws: `notRunning`; `noSuchCapability` if the node has no `NodeConfiguration.admission`.
+    public func setAdmissionPolicy(_ policy: any AdmissionPolicy) throws(NodeServiceError) {
+        try running(AdmissionGate.name).handle(.setAdmissionPolicy(policy))
+    }
+
+    /// Stores a revocation and forwards it to the peers. Returns the reason if the node rejects it.
+    ///
+    /// - Throws: as `setAdmissionPolicy`.
+    public func revoke(_ revocation: Revocation) async throws(NodeServiceError) -> RevocationError? {
+        try await ask(AdmissionGate.name) { AdmissionGate.Command.revoke(revocation, $0) }
+    }
+}

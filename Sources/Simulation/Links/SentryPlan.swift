@@ -1,0 +1,34 @@
+package import Faults
+
+/// The topology `sentries`: the first nodes are validators, each connected only to two of the others, which use discovery.
+///
+/// With at least three times as many nodes as validators, no sentry serves two validators.
+package struct SentryPlan: Sendable {
+    private let validatorCount: Int
+    /// The sentries, and any further nodes.
+    package let publicNodes: Range<Int>
+
+    package init(nodes: Int, validators: Int) throws(Misstatement) {
+        guard nodes >= validators + 2 else {
+            throw Misstatement(
+                "sentries needs at least two nodes that aren't validators; use \(3 * validators) nodes, or fewer signers"
+            )
+        }
+        (validatorCount, publicNodes) = (validators, validators..<nodes)
+    }
+
+    /// The sentries of a validator; nil for any other node.
+    package func sentries(of node: Int) -> [Int]? {
+        node < validatorCount ? [0, 1].map { validatorCount + (2 * node + $0) % publicNodes.count } : nil
+    }
+
+    /// The validators that a node is a sentry for.
+    package func validators(behind node: Int) -> [Int] {
+        (0..<validatorCount).filter { sentries(of: $0)?.contains(node) == true }
+    }
+
+    /// The nodes that a node may be connected to.
+    package func possiblePeers(of node: Int) -> [Int] {
+        sentries(of: node) ?? validators(behind: node) + publicNodes.filter { $0 != node }
+    }
+}

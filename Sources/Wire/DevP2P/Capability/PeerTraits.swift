@@ -1,0 +1,35 @@
+/// What the node knows about a peer from its own configuration and from opening the connection.
+package struct PeerTraits: Sendable {
+    /// Whether the peer was a static or trusted node when it connected.
+    package var isConfigured: Bool = false
+    /// Whether the peer is one of `NodeConfiguration.privatePeers`, which other nodes must not learn of.
+    package var isPrivate: Bool = false
+    /// Whether this node sought the connection: by a dial, by hole punching or through a relay.
+    package var isInitiator: Bool = false
+    /// The round trip, estimated from the duration of the handshakes. A peer can inflate it.
+    package var roundTrip: Duration = .zero
+    /// `NodeConfiguration.timeoutScale`.
+    package var timeoutScale: Int = 1
+
+    package init() {}
+}
+
+extension Peer {
+    /// The default timeouts allow for the lower bound. The upper bound limits what a peer gains by a slow handshake.
+    private static let measuredRoundTrips: ClosedRange<Duration> = .milliseconds(500) ... .seconds(4)
+
+    /// Adapts a request timeout to a slow link: multiplies it by `NodeConfiguration.timeoutScale`, and adds four times
+    /// the part of the measured round trip that exceeds 0.5 s, for TCP's slow start.
+    ///
+    /// A peer can obtain up to 14 s more by delaying its handshake. So don't make other work wait for this timeout.
+    public func timeout(_ base: Duration) -> Duration { scaled(base) + latencyAllowance }
+
+    /// The part of `timeout` that comes from the measured round trip.
+    package var latencyAllowance: Duration {
+        let range: ClosedRange<Duration> = Self.measuredRoundTrips
+        return max(.zero, min(traits.roundTrip, range.upperBound) - range.lowerBound) * 4
+    }
+
+    /// Multiplies a duration by `NodeConfiguration.timeoutScale`, which the peer can't influence.
+    package func scaled(_ base: Duration) -> Duration { base * traits.timeoutScale }
+}

@@ -1,0 +1,56 @@
+import EthCrypto
+import NodeRecord
+import Primitives
+import SansIO
+import Testing
+
+@testable import Commands
+
+@Suite("Allowlist files")
+struct AllowlistFileTests {
+    private static let urls = ["@34.1.2.3:30303?discport=0", "@[2001:db8::1]:30303", ""].enumerated().map {
+        index, host in
+        var random = NodeRandom(seed: UInt64(index))
+        return "enode://" + PrivateKey.generate(using: &random).publicKey.hex + host
+    }
+    private static let (first, second) = (urls[0], urls[1])
+
+    private static let files = [
+        "# Ours\n\(first)  # head office\n\n  \(second)\n# end",
+        "[\"\(first)\",\n \"\(second)\"]",
+        "# Ours\naccounts-allowlist=[]\nnodes-allowlist=[\"\(first)\", # old ] name\n  '\(second)',\n] # end\n",
+        "# Ours\nnodes-whitelist = [\"\(first)\",\"\(second)\"]\n# end",
+    ]
+
+    @Test(arguments: files) func anEditKeepsTheFormatAndTheComments(text: String) throws {
+        let all = try Self.urls.map { try EnodeURL($0) }
+        let file = try AllowlistFile(path: "list", text: text)
+        #expect(file.entries == Array(all[..<2]) && file.warnings == [])
+        for entries in [Array(all[1...]), []] {
+            let edited = file.text(with: entries)
+            #expect(try AllowlistFile(path: "list", text: edited).entries == entries)
+            #expect(edited.first == text.first)
+            for part in ["# end", "accounts-allowlist=[]", "nodes-whitelist"] {
+                #expect(edited.contains(part) == text.contains(part))
+            }
+        }
+    }
+
+    @Test(arguments: [
+        ("\(first)\n\nenode://12\n", "list:3: invalid enode URL"),
+        ("[\n\"\(first)\",\n\"enode://\"\n]", "list:3: invalid enode URL"),
+        ("nodes-allowlist=[\n\"\(first)\",\n\"\(second.dropLast(6))\"]", "list:3: invalid enode URL"),
+        ("nodes-allowlist=[\"\(first)\",\n\"enode", "list:2:"), ("[\"\(first)\",\n", "list: invalid JSON"),
+        ("\nnodes-allowlist=\"\(first)\"", "list:2: nodes-allowlist must be a list"),
+        ("accounts-allowlist=[]", "list has no nodes-allowlist"), ("[1]", "list: the array must contain only strings"),
+    ])
+    func anErrorNamesItsLine(text: String, start: String) {
+        let error = #expect(throws: SetupError.self) { try AllowlistFile(path: "list", text: text) }
+        #expect(error?.description.hasPrefix(start) == true, "\(error?.description ?? "")")
+    }
+
+    @Test func accountPermissionsAreReportedAsNotEnforced() throws {
+        let file = try AllowlistFile(path: "list", text: "nodes-allowlist=[]\naccounts-allowlist=[\"0x01\"]")
+        #expect(file.warnings == ["list:2: accounts-allowlist is not enforced; Starling uses only nodes-allowlist"])
+    }
+}
