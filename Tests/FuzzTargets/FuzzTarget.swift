@@ -42,6 +42,9 @@ public struct FuzzTarget: Sendable {
             "transaction", "transactions of all types", maxBytes: 4096, seeds: Seeds.transaction, run: fuzzTransaction),
         FuzzTarget("block", "headers, blocks, receipts", maxBytes: 8192, seeds: Seeds.block, run: fuzzBlock),
         FuzzTarget("record", "ENR and enode URLs", maxBytes: 512, seeds: Seeds.record, run: fuzzRecord),
+        FuzzTarget(
+            "credential", "invitations, vouchers and revocations", maxBytes: 1200, seeds: Seeds.credential,
+            run: fuzzCredential),
         FuzzTarget("packet", "discv4 datagrams, raw and signed", maxBytes: 1400, seeds: Seeds.packet, run: fuzzPacket),
         FuzzTarget(
             "packet5", "discv5 packets and messages", maxBytes: 1400, seeds: Seeds.packetV5, run: fuzzPacketV5),
