@@ -160,12 +160,12 @@ def start_miniupnpd(network: Network, site: Site) -> None:
     wait_for(lambda: ":5351" in site.router.run("ss -lun"), "miniupnpd listens", 10)
 
 
-def start_geth(network: Network, site: Site) -> FarNode:
+def start_geth(network: Network, site: Site, *extra: str) -> FarNode:
     geth = FarNode("geth", site.host, "geth.ipc")
     command = [*site.host.prefix, network.geth, "--datadir", geth.folder]
     subprocess.run([*command, "init", f"{network.folder}/genesis.json"], capture_output=True, check=True)
     options = ["--networkid", "4242", "--syncmode", "full", "--nat", "none", "--nodiscover", "--bootnodes", "", "--cache", "128"]
-    return geth.launch([*command, *options])
+    return geth.launch([*command, *options, *extra])
 
 
 def forwards(site: Site) -> bool:

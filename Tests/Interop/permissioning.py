@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""Admission and sentries on real sockets, in network namespaces. Needs root.
+
+    Tools/interop permissioning [--geth PATH] [--only PART,…]
+
+allowlist   a Besu permissions file is edited, damaged, and changed with perm methods; a listed go-ethereum syncs; the run replays
+sentries    a crawler finds no validator of `cluster --topology sentries`, and they propose in turn after losing a sentry each
+"""
+
+import argparse
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from geth import SIGNER, genesis
+from nodes import Network, Node, wait_for
+from reach import start_geth
+from sites import FarNode, Site
+
+
+def starling(network: Network, *arguments: str) -> str:
+    return subprocess.run([network.starling, *arguments], check=True, capture_output=True, text=True).stdout
+
+
+def refusal(node: FarNode, other: FarNode) -> str:
+    wanted = other.call("admin_nodeInfo")["id"]
+    return next((entry["reason"] for entry in node.call("starling_peerRefusals") if entry["id"] == wanted), "")
+
+
+def error_of(node: FarNode, method: str, *parameters: object) -> str:
+    request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters})
+    answer = node.host.run("curl -s --noproxy '*' -H 'Content-Type: application/json' -d @- http://127.0.0.1:8545", request)
+    return json.loads(answer)["error"]["message"]
+
+
+def allowlist(network: Network) -> None:
+    network.write("genesis.json", genesis(1, SIGNER, chainId=4242, terminalTotalDifficulty=2**63 - 1))
+    sites, listed_key = [Site(network) for _ in range(3)], f"{network.folder}/listed.key"
+    public_key = starling(network, "key", "generate", listed_key).split()[2]
+    stranger = sites[2].host.node("stranger", "--nodiscover")
+    urls = [f"enode://{public_key}@{sites[1].v4}:30303", stranger.at(sites[2].v4)]
+    original = f'# Our network\nnodes-allowlist=["{urls[0]}"]\naccounts-allowlist=[]\n'
+    file = Path(network.write("permissions_config.toml", original))
+    options = ["--nodiscover", "--allowlist", str(file), "--http.api", "eth,admin,starling,perm", "--record", "run", "--record-keys"]
+    node = sites[0].host.node("node", *options, "--miner.key", network.write("signer.key", SIGNER.key.hex()))
+    target = wait_for(lambda: node.block("0x2"), "the node seals blocks")["hash"]
+    if network.geth:
+        listed = start_geth(network, sites[1], "--nodekey", listed_key, "--synctarget", target)
+    else:
+        listed = sites[1].host.node("listed", "--nodiscover", "--nodekey", listed_key)
+    for other in (listed, stranger):
+        other.call("admin_addPeer", node.at(sites[0].v4))
+    wait_for(lambda: listed.height >= 2, f"{listed.name} syncs", 60)
+    assert wait_for(lambda: refusal(node, stranger), "the stranger is refused", 20) == "it is not on the allowlist"
+    assert not any(int(str(one["bytesReceived"]), 0) for one in stranger.call("starling_capabilities"))
+    assert "it is not on the allowlist" in node.host.run(f"{network.starling} peers")
+    network.ok(f"{listed.call('web3_clientVersion')} is listed and syncs; a stranger gets no capability message")
+
+    file.write_text(original.replace('"]', '",\n"enode://12"]'))
+    assert "permissions_config.toml:3" in node.says("keeping the previous allowlist")
+    assert "permissions_config.toml:3" in error_of(node, "perm_addNodesToAllowlist", [urls[1]])
+    assert node.call("perm_getNodesAllowlist") == urls[:1] and node.peer(listed)
+    network.ok("a damaged file is reported with its line, and the previous list stays")
+
+    file.write_text(original)
+    node.call("admin_addPeer", urls[1])
+    assert node.call("perm_addNodesToAllowlist", [urls[1]]) == "Success"
+    wait_for(lambda: stranger.height > 0, "the former stranger syncs", 20)
+    assert urls[1] in file.read_text() and file.read_text().startswith("# Our network")
+    assert error_of(node, "perm_addNodesToAllowlist", [urls[1]]) == "Cannot add an existing node to allowlist"
+    assert node.call("perm_removeNodesFromAllowlist", [urls[1]]) == "Success"
+    wait_for(lambda: not node.peer(stranger), "the removed node is disconnected", 5)
+    file.write_text("nodes-allowlist=[]\n")
+    wait_for(lambda: node.peer_count() == 0, "an edit of the file disconnects the last peer", 5)
+    assert node.call("starling_peerBans") == []
+    network.ok("perm methods and edits of the file take effect at once")
+
+    node.stop()
+    assert "recording has stopped" not in node.text()
+    starling(network, "replay", f"{node.folder}/run")
+    network.ok("the recording replays")
+
+
+def sentries(network: Network) -> None:
+    manifest, folder = Path(network.folder, "cluster.json"), f"{network.folder}/cluster"
+    command = ["cluster", "--topology", "sentries", "--consensus", "qbft", "--datadir", folder, "--json", str(manifest)]
+    network.programs.append(subprocess.Popen([network.starling, *command], stdout=subprocess.DEVNULL))
+    members = json.loads(wait_for(lambda: manifest.exists() and manifest.read_text(), "the cluster starts", 90))["nodes"]
+    nodes = [Node(member["name"], network.folder) for member in members]
+    for node, member in zip(nodes, members):
+        node.http = int(member["rpc"].rsplit(":", 1)[1])
+    validators, public = nodes[:4], nodes[4:]
+    wait_for(lambda: all(one.peer_count() == 8 for one in public) and validators[0].height > 0, "the network forms", 90)
+    assert [one.peer_count() for one in validators] == [2] * 4
+
+    for version in ("discv4", "discv5"):
+        found = Path(network.folder, f"{version}.json")
+        starling(network, version, "crawl", "--bootnodes", members[4]["enr"], str(found))
+        seen = [one.call("admin_nodeInfo")["id"] in found.read_text() for one in nodes]
+        assert seen == [False] * 4 + [True] * 8, seen
+    network.ok("crawlers of discv4 and discv5 find all 8 sentries, and no validator")
+
+    for sentry in public[::2]:
+        starling(network, "cluster", "disrupt", "kill", sentry.name, "--cluster", folder)
+    first = validators[0].height + 2
+    wait_for(lambda: all(one.height >= first + 8 for one in validators), "the chain continues", 90)
+    proposers = [validators[0].block(hex(number))["miner"] for number in range(first, first + 8)]
+    assert len(set(proposers)) == 4 and proposers[:4] == proposers[4:], proposers
+    network.ok("with one sentry each, all 4 validators propose in turn")
+
+
+PARTS = {part.__name__: part for part in (allowlist, sentries)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("what", choices=["permissioning"])
+    parser.add_argument("--starling", required=True, type=os.path.abspath)
+    parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
+    parser.add_argument("--only", default=",".join(PARTS), metavar="PART,…")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if not set(options.only.split(",")) <= set(PARTS):
+        parser.error(f"the parts are {', '.join(PARTS)}")
+    if not options.inside:
+        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
+    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
+    for part in options.only.split(","):
+        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling, options.geth) as network:
+            PARTS[part](network)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)
