@@ -23,22 +23,24 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/tutorials").glob("*.md"))]
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 if os.getuid() != 0:
     UNSHARE += ["--map-current-user", "--keep-caps"]
+else:
+    PAGES.append(ROOT / "docs/guides/permissioned-network.md")
 
 SIOCSIFFLAGS = 0x8914
 IFF_UP = 1
 
 
 def isolate() -> None:
-    """Prepares the new namespaces: enables loopback, and hides the control sockets of the user's other clusters."""
+    """Prepares the new namespaces: enables loopback, and hides the user's other clusters and named network namespaces."""
     if os.getpid() != 1:
         sys.exit("docs: --isolated is for internal use")
     # A background job ignores SIGINT, and the commands would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     with socket.socket() as handle:
         fcntl.ioctl(handle, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
-    sockets = Path(f"/tmp/starling-{os.getuid()}")
-    sockets.mkdir(mode=0o700, exist_ok=True)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", sockets], check=True)
+    for directory in [Path(f"/tmp/starling-{os.getuid()}"), *([Path("/run/netns")] if os.getuid() == 0 else [])]:
+        directory.mkdir(mode=0o700, exist_ok=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", directory], check=True)
 
 
 def read(page: Path) -> list[Step]:
