@@ -17,6 +17,7 @@ import Primitives
 import RLP
 import RLPx
 import Reach
+import StarlingAdmission
 import Storage
 import TestChains
 import Testing
@@ -149,6 +150,13 @@ struct FieldTests {
         node.reputation = try ReputationTable(text: "merit firstBlock 33")
         node.reach = ReachOptions()
         node.reach?.relays = true
+        let version2 = Array(node.recorded.dropLast(3))
+        #expect(try NodeConfiguration(recorded: version2, key: Self.key).reach == node.reach)
+        var rules = AdmissionRules()
+        (rules.founders, rules.sponsorSlots, rules.stakePerSlot) = ([Address()], 7, 9)
+        rules.networks = [try #require(AddressRange("10.0.0.0/8"))]
+        node.admission = AdmissionOptions(policy: rules, network: Self.hash, credential: .custom([1]))
+        (node.timeoutScale, node.privatePeers) = (15, [Self.key.publicKey])
         var read = try NodeConfiguration(recorded: node.recorded, key: Self.key)
         #expect(read.reputation == node.reputation && read.bootnodes == node.bootnodes)
         // Its dictionaries have no fixed order.
@@ -176,8 +184,10 @@ struct FieldTests {
         let node = NodeConfiguration(key: Self.key, clientID: "", udpPort: 0, tcpPort: 0)
         let consensus = try #require(Clique(Genesis.devnet().config))
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
+        let rules = AdmissionRules()
         let counts: [(Any, Int)] = [
-            (node, 17), (ReachOptions(), 2), (node.addresses, 3), (node.peerSources, 2), (chain, 15), (chain.pool, 17),
+            (node, 20), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2), (node.addresses, 3),
+            (node.peerSources, 2), (chain, 15), (chain.pool, 17),
             (chain.pool.unchecked, 5),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

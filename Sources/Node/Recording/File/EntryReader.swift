@@ -14,7 +14,9 @@ struct EntryReader {
         self.path = path
         do throws(InputError) { file = try FileReader(path, .record) } catch { throw .unreadable("\(error)") }
         guard try read(RecordFormat.magic.count) == RecordFormat.magic else { throw .noRecord(path: path) }
-        guard try read(1) == [RecordFormat.version] else { throw .otherFormat(path: path) }
+        guard try read(1).contains(where: RecordFormat.readableVersions.contains) else {
+            throw .otherFormat(path: path)
+        }
         isClosed = try read(1) != [0]
     }
 

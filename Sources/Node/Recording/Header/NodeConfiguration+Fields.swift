@@ -34,7 +34,7 @@ extension NodeConfiguration {
         (maxPeers, uploadLimits, maxServing) = try (fields.take(), fields.take(), fields.take())
         (reputation, minNodeIDWork) = try (fields.take(), fields.take())
         reach = try fields.take(ReachOptions?.self)
-        // Earlier recordings end here.
+        // Version 2 ends here.
         guard !fields.isAtEnd else { return }
         (timeoutScale, privatePeers, admission) = try (
             fields.take(), fields.take(), fields.take(AdmissionOptions?.self)
