@@ -77,7 +77,7 @@ public struct AdmissionRules: AdmissionPolicy, Hashable {
 }
 
 extension Credential {
-    /// The reason that the credential is invalid for the requesting node, whoever signed it, as the end of a sentence.
+    /// The reason that the credential is invalid for the requesting node, regardless of its signer, as the end of a sentence.
     package func problem(for request: AdmissionRequest) -> String? {
         let (network, holder, expiry): (Hash32, Address, UInt64)
         switch self {

@@ -1,4 +1,4 @@
-/// What the node knows about a peer from its own configuration and from opening the connection.
+/// Facts about a peer, from the node's own configuration and from opening the connection.
 package struct PeerTraits: Sendable {
     /// Whether the peer was a static or trusted node when it connected.
     package var isConfigured: Bool = false
