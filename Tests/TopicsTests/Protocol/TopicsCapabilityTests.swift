@@ -55,6 +55,20 @@ struct TopicsCapabilityTests {
         #expect(topics.map(\.topic) == [votes] && topics.map(\.number) == [0])
     }
 
+    /// The peer subscribes when the mesh is full, so it is outside.
+    @Test(arguments: [false, true]) func onlyAPrivatePeerGetsMessagesOutsideTheMesh(isPrivate: Bool) throws {
+        var (rounds, outsider) = (rounds(), makePeer(8))
+        outsider.traits.isPrivate = isPrivate
+        for peer in (10..<30).map({ makePeer($0) }) + [outsider] {
+            rounds.join(peer)
+            rounds.receive(.subscribe([.init(number: 9, topic: votes)]), from: peer)
+        }
+        rounds.receive(.publish(topic: 9, [1, 2, 3]), from: peers[0])
+        let message = try #require(handed(&rounds))
+        rounds.call { $0.judge(message.id, .accept, owner: 4, &$1) }
+        #expect(rounds.words().contains("8: publish 3 on 0") == isPrivate)
+    }
+
     @Test func aMessageGoesOnAfterItsOwnersVerdict() throws {
         var rounds = rounds()
         _ = rounds.words()
