@@ -73,6 +73,11 @@ struct ExportTests {
         #expect(lines[0].contains { $0.hasPrefix("--sentries=") } && !lines.joined().joined().contains("@node1:"))
         let option = "--private-peers=" + network.nodes[0].key.publicKey.hex
         #expect(lines.indices.filter { lines[$0].contains(option) } == [4, 5])
+        for conflict in ["--maxpeers=20", "--lan"] {
+            let error = try #require(
+                #expect(throws: (any Error).self) { try RootCommand.parse(lines[0] + [conflict], environment: [:]) })
+            #expect(RootCommand.message(for: error).hasPrefix(conflict.prefix { $0 != "=" } + " can't be used with"))
+        }
     }
 
     @Test func textStaysText() throws {

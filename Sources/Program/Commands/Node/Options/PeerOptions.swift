@@ -47,7 +47,7 @@ struct PeerOptions: ParsableArguments {
     var nodekeyhex: String?
 
     @Option(help: ArgumentHelp("Maximum number of peers.", valueName: "count"))
-    var maxpeers = 50
+    var maxpeers = Self.defaultMaxPeers
 
     @Option(
         name: .customLong("max-upload"),
@@ -106,6 +106,8 @@ struct PeerOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("Custom node name, which becomes part of the client ID.", valueName: "name"))
     var identity: String?
+
+    static let defaultMaxPeers: Int = 50
 
     /// The limits of `--max-upload` and `--max-upload-per-day`.
     func uploadLimits() throws -> [UploadLimit] {

@@ -29,6 +29,7 @@ struct SentryFlags: ParsableArguments {
             "--trustednodes": node.peers.trustednodes != nil, "--dns": !node.hearsay.dns.isEmpty,
             "--lan": node.hearsay.lan, "--nat": node.reach.nat != "none", "--relay": node.reach.relay,
             "--private-peers": privatePeers != nil,
+            "--maxpeers": ![0, PeerOptions.defaultMaxPeers].contains(node.peers.maxpeers),
         ]
         guard let option = conflicts.first(where: \.value)?.key else { return }
         throw ValidationError("\(option) can't be used with --sentries: the node connects only to its sentries")
