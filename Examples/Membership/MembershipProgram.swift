@@ -31,10 +31,9 @@ struct MembershipProgram: AsyncParsableCommand {
             settings.onEvent = { if let line = $0.event(of: Forum.self) { Terminal.show(line) } }
             let forum: Forum = Forum(key: key, members: members.map(\.publicKey))
             try await P2PNode.run("members", settings: settings, capabilities: [forum]) { node in
-                let interrupt: SignalTrap = SignalTrap()
-                Terminal.show("listening on port \(own.tcpPort)")
-                Task { for await line in Terminal.lines() { try await node.service.send(line, to: Forum.self) } }
-                await interrupt.wait()
+                await Terminal.interact("listening on port \(own.tcpPort)") { line in
+                    try await node.service.send(line, to: Forum.self)
+                }
             }
         }
     }

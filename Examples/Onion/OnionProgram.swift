@@ -31,18 +31,12 @@ struct OnionProgram: AsyncParsableCommand {
             }
         }
         try await P2PNode.run("mixnet", settings: settings, capabilities: [Mix(key: key, directory: mixes)]) { node in
-            let interrupt: SignalTrap = SignalTrap()
-            Terminal.show("listening on port \(own.tcpPort)")
-            Task {
-                for await line in Terminal.lines() {
-                    guard let bytes = [UInt8](hex: line), !bytes.isEmpty else {
-                        Terminal.show("type a signed transaction in hex")
-                        continue
-                    }
-                    try await node.service.send(bytes, to: Mix.self)
+            await Terminal.interact("listening on port \(own.tcpPort)") { line in
+                guard let bytes = [UInt8](hex: line), !bytes.isEmpty else {
+                    throw ValidationError("type a signed transaction in hex")
                 }
+                try await node.service.send(bytes, to: Mix.self)
             }
-            await interrupt.wait()
         }
     }
 }

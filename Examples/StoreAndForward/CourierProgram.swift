@@ -32,18 +32,12 @@ struct CourierProgram: AsyncParsableCommand {
             }
         }
         try await P2PNode.run("carrier", settings: settings, capabilities: [Courier(number: UInt64(port))]) { node in
-            let interrupt: SignalTrap = SignalTrap()
-            Terminal.show("\(try await node.enode)")
-            Task {
-                for await line in Terminal.lines() {
-                    guard let bytes = [UInt8](hex: line), !bytes.isEmpty else {
-                        Terminal.show("type a signed transaction in hex")
-                        continue
-                    }
-                    try await node.service.send(bytes, to: Courier.self)
+            await Terminal.interact("\(try await node.enode)") { line in
+                guard let bytes = [UInt8](hex: line), !bytes.isEmpty else {
+                    throw ValidationError("type a signed transaction in hex")
                 }
+                try await node.service.send(bytes, to: Courier.self)
             }
-            await interrupt.wait()
         }
     }
 }

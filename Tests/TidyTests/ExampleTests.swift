@@ -13,10 +13,10 @@ struct ExampleTests {
         "Calculator": (25, "the first request/response protocol"),
         "HotStuff": (240, "two kinds of votes with their proofs, and timers that bring validators into one round"),
         "Stake": (165, "a chain that grows without a quorum, and finality on top of it"),
-        "Onion": (250, "a packet format, a mix and their program"),
+        "Onion": (245, "a packet format, a mix and their program"),
         "Membership": (265, "a ring signature, a forum, an RLN verifier and their program"),
         "Cheques": (285, "a ledger, a credit protocol, a test chain and their program"),
-        "StoreAndForward": (285, "a bundle format, a bounded store on disk and their program"),
+        "StoreAndForward": (280, "a bundle format, a bounded store on disk and their program"),
     ]
 
     static let package = Checkout.text("Package.swift") ?? ""

@@ -16,9 +16,23 @@ public enum Terminal {
     /// immediately.
     ///
     /// Call it once per process. Unread lines are buffered in memory.
-    public static func lines() -> AsyncStream<String> {
+    public static func lines() -> AsyncStream<String> { lines(until: SignalTrap()) }
+
+    /// Shows a greeting, and handles each line of standard input until Ctrl-C or SIGTERM. It keeps waiting after end of
+    /// file, so the program can run in the background.
+    ///
+    /// An error of `handle` is shown, and the next line is read. Call this once per process, instead of `lines()`.
+    public static func interact(_ greeting: String, _ handle: (String) async throws -> Void) async {
+        let signals: SignalTrap = SignalTrap()
+        show(greeting)
+        for await line in lines(until: signals) {
+            do { try await handle(line) } catch { show("error: \(error)") }
+        }
+        await signals.wait()
+    }
+
+    private static func lines(until signals: SignalTrap) -> AsyncStream<String> {
         let (lines, typed) = AsyncStream.makeStream(of: String.self)
-        let signals = SignalTrap()
         Task {
             await signals.wait()
             typed.finish()
