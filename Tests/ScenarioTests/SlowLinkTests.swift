@@ -11,6 +11,30 @@ import Simulator
 import Storage
 import Testing
 
+/// Publishes and receives large messages, which travel over `st.piece/1`.
+private struct Snapshots: Capability {
+    typealias Message = NoMessages
+    typealias Command = [UInt8]
+
+    static let name = CapabilityName("snapshots", version: 1)
+
+    let publisher: NodeID
+    var received = 0
+
+    mutating func started(_ node: inout CapabilityContext<Self>) {
+        node.subscribe(to: Topic("snapshots", publishers: [publisher]))
+    }
+
+    mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        received += 1
+        return .accept
+    }
+
+    mutating func commandReceived(_ bytes: [UInt8], _ node: inout CapabilityContext<Self>) {
+        node.publish(bytes, on: Topic("snapshots"))
+    }
+}
+
 @Suite("Slow links")
 struct SlowLinkTests {
     private let network = Network(nodes: 10, signers: 3, period: 30, isPublic: true)
@@ -66,6 +90,24 @@ struct SlowLinkTests {
         let (near, far) = (simulation.nodes[0], simulation.nodes[8])
         #expect(near.core.peerStatuses.count { $0.peer.timeout(.seconds(1)) > .seconds(1) } == 1)
         #expect(far.peerIDs.count == 8 && far.height == near.height)
+        #expect(simulation.nodes.allSatisfy { $0.offenceCount == 0 })
+    }
+
+    /// The message is too large for `topics/1`, so nothing replaces a transfer that expires.
+    @Test func aLargeMessageCrossesSeveralSlowLinks() throws {
+        let network = Network(nodes: 24, signers: 1, period: 600, isPublic: true)
+        let links = LinkModel(minimumDelay: .seconds(5), maximumDelay: .seconds(5))
+        let simulation = Simulation(seed: 3, crypto: .plain, links: links)
+        for index in 0..<24 {
+            var node = try network.configuration(index, maxPeers: 6).node
+            node.timeoutScale = 15
+            try simulation.add(node, hosts: [CapabilityConfiguration(Snapshots(publisher: network.contact(0).id))])
+        }
+        simulation.run(for: .seconds(900))
+        simulation.handle(.command(Snapshots.name, [UInt8](repeating: 1, count: 2 << 20)), at: simulation.nodes[0])
+        simulation.run(for: .seconds(300))
+        let received = simulation.nodes.map { $0.core.host(CapabilityHost<Snapshots>.self)?.capability.received }
+        #expect(received == [0] + Array(repeating: 1, count: 23))
         #expect(simulation.nodes.allSatisfy { $0.offenceCount == 0 })
     }
 

@@ -10,7 +10,7 @@ struct HostTable: HostGroup {
     private(set) var registered: [any CapabilityHosting] = []
     /// Every node has `topics` and `st.piece`. They follow the registered ones.
     var topics: CapabilityHost<TopicsCapability>
-    var pieces: CapabilityHost<PiecesCapability> = CapabilityHost(PiecesCapability())
+    var pieces: CapabilityHost<PiecesCapability>
     /// The last capability; nil for a node that admits everyone.
     var gate: CapabilityHost<AdmissionGate>?
     private(set) var members: [HostMember<HostTable>] = [
@@ -26,6 +26,7 @@ struct HostTable: HostGroup {
 
     init(_ configuration: NodeConfiguration) {
         topics = CapabilityHost(TopicsCapability(limits: TopicLimits().scaled(by: configuration.timeoutScale)))
+        pieces = CapabilityHost(PiecesCapability(timeoutScale: configuration.timeoutScale))
         if let options = configuration.admission {
             gate = CapabilityHost(AdmissionGate(options))
             members.append(HostMember<HostTable>({ $0 }) { $0.withGate($1) })

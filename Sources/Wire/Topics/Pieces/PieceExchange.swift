@@ -18,9 +18,9 @@ package struct PieceExchange: Sendable {
 
     /// Changes of the peers are batched for this long before stripes are reassigned.
     private static let reassignmentDelay: Duration = .seconds(2)
-    /// The round-trip time assumed for a peer that hasn't responded to a probe, and the highest that is recorded.
-    private static let maxRoundTrip: Duration = .seconds(1)
 
+    /// The round-trip time assumed for a peer that hasn't responded to a probe, and the highest that is recorded.
+    private let maxRoundTrip: Duration
     private var channels: [PieceChannel] = []
     private var peers: [ConnectionID: PeerState] = [:]
     /// The oldest first.
@@ -28,7 +28,7 @@ package struct PieceExchange: Sendable {
     private var reassignment: Instant?
     private var actions: [PieceAction] = []
 
-    package init() {}
+    package init(timeoutScale: Int = 1) { maxRoundTrip = .seconds(timeoutScale) }
 
     /// Removes and returns the pending actions, in order.
     package mutating func takeActions() -> [PieceAction] {
@@ -94,7 +94,7 @@ package struct PieceExchange: Sendable {
 
     package mutating func receivedPong(_ nonce: UInt64, from peer: ConnectionID, now: Instant) {
         guard let sample = peers[peer]?.probe.end(nonce, now: now) else { return }
-        guard sample < peers[peer]?.roundTrip ?? Self.maxRoundTrip else { return }
+        guard sample < peers[peer]?.roundTrip ?? maxRoundTrip else { return }
         peers[peer]?.roundTrip = sample
         scheduleReassignment(now: now)
     }
@@ -118,7 +118,7 @@ package struct PieceExchange: Sendable {
 
     private func member(_ peer: ConnectionID, of channel: PieceChannel) -> PieceTransfer.Member? {
         guard let state = peers[peer], let stripes = state.subscriptions[channel] else { return nil }
-        let roundTrip: Duration = state.roundTrip ?? Self.maxRoundTrip
+        let roundTrip: Duration = state.roundTrip ?? maxRoundTrip
         return PieceTransfer.Member(connection: peer, roundTrip: roundTrip.nanoseconds, stripes: stripes)
     }
 

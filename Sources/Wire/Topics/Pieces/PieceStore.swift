@@ -25,6 +25,11 @@ struct PieceStore: Sendable {
     /// Enough to fetch the largest payload at about 1 Mbit/s.
     static let lifetime: Duration = .seconds(30)
 
+    /// `NodeConfiguration.timeoutScale`.
+    private let timeoutScale: Int
+
+    init(timeoutScale: Int = 1) { self.timeoutScale = timeoutScale }
+
     /// The oldest first.
     private(set) var entries: [Entry] = []
     private var rates: [Address: TokenBucket] = [:]
@@ -40,7 +45,8 @@ struct PieceStore: Sendable {
             burst: Double(Self.maxPublisherBytes), perSecond: Self.publisherBytesPerSecond, now: now)
         guard rates[publisher, default: fresh].take(Double(Self.charge(manifest)), now: now) else { return false }
         let pieces: [[UInt8]] = Array(repeating: [], count: manifest.layout.count)
-        entries.append(Entry(manifest: manifest, publisher: publisher, expiry: now + Self.lifetime, pieces: pieces))
+        let expiry: Instant = now + Self.lifetime * timeoutScale
+        entries.append(Entry(manifest: manifest, publisher: publisher, expiry: expiry, pieces: pieces))
         return true
     }
 

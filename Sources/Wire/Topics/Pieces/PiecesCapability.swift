@@ -29,8 +29,8 @@ package struct PiecesCapability: Capability {
     /// The maximum difference between a manifest's timestamp and the local clock, in seconds.
     private static let maxClockDifference: UInt64 = 60
 
-    private var exchange: PieceExchange = PieceExchange()
-    private var store: PieceStore = PieceStore()
+    private var exchange: PieceExchange
+    private var store: PieceStore
     private var subscriptions: [PieceChannel: Subscription] = [:]
     private var peers: [ConnectionID: PeerState] = [:]
     /// Accepted manifests, for longer than their timestamps are valid.
@@ -39,7 +39,9 @@ package struct PiecesCapability: Capability {
     private var failedCount: UInt64 = 0
     private var refusedCount: UInt64 = 0
 
-    package init() {}
+    package init(timeoutScale: Int = 1) {
+        (exchange, store) = (PieceExchange(timeoutScale: timeoutScale), PieceStore(timeoutScale: timeoutScale))
+    }
 
     /// Empty until the node has seen a manifest.
     package var namedMetrics: [NamedMetric] {
