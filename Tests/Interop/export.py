@@ -1,6 +1,6 @@
 """What `starling cluster export` writes passes the engines' checkers, and its command lines make a chain.
 
-    ./Tools/interop export [--to ENGINE] [--consensus qbft] [--topology ring]
+    ./Tools/interop export [--to ENGINE] [--consensus qbft] [--topology ring|sentries]
 
 It needs `docker-compose` and `systemd-analyze`, and no engine: each node runs in namespaces of its own, with the name, files and
 variables that the exported files ask for. No packet leaves these namespaces.
@@ -22,8 +22,8 @@ from pathlib import Path
 
 import yaml
 
-# One more than a node's bootnodes and itself, so that some must be discovered.
-ADDRESSES = [f"10.99.0.{number}" for number in range(1, 6)]
+# Four validators and two other nodes. That is more than a node's bootnodes and itself, so some must be discovered.
+ADDRESSES = [f"10.99.0.{number}" for number in range(1, 7)]
 
 
 @dataclass
@@ -176,7 +176,8 @@ def check(engine: str, starling: str, options: list[str], folder: Path) -> None:
 
         wait_for(is_healthy, "all probes succeed", folder)
         if "--nodiscover" not in nodes[ADDRESSES[0]].arguments:
-            wait_for(lambda: all(ask(each, "net_peerCount") == "0x4" for each in ADDRESSES), "all have found each other", folder)
+            counts = [2 if any(word.startswith("--sentries") for word in node.arguments) else len(nodes) - 1 for node in nodes.values()]
+            wait_for(lambda: [ask(each, "net_peerCount") for each in nodes] == list(map(hex, counts)), f"peer counts are {counts}", folder)
         processes[-1].kill()
         last = ADDRESSES[-1]
         url = f"http://{'127.0.0.1' if engine == 'systemd' else nodes[last].name}:8545"

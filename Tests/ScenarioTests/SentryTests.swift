@@ -23,7 +23,8 @@ struct SentryTests {
 
     /// Runs four QBFT validators. The other nodes take part in discovery, and support hole punching and relaying.
     private func start(
-        nodes count: Int, _ change: (Int, Network, inout NodeConfiguration) -> Void = { _, _, _ in }
+        nodes count: Int, history: UInt64? = nil,
+        _ change: (Int, Network, inout NodeConfiguration) -> Void = { _, _, _ in }
     ) throws -> SentryPlan {
         let (network, plan) = (
             Network(nodes: count, signers: 4, isPublic: true), try SentryPlan(nodes: count, validators: 4)
@@ -33,6 +34,7 @@ struct SentryTests {
         for index in 0..<count {
             var configuration = try network.configuration(index, maxPeers: 50)
             configuration.chain.genesis = genesis
+            if let history { (configuration.chain.history, configuration.chain.sync) = (history, .snap) }
             configuration.chain.consensus = try #require(
                 QBFT(genesis: genesis, key: index < 4 ? network.keys[index] : nil))
             configuration.node.bootnodes = (4..<7).filter { $0 != index }.map { .contact(network.contact($0)) }
@@ -136,6 +138,21 @@ struct SentryTests {
             simulation.setSide(0, of: validator)
             #expect(simulation.run(until: { _ in validator.peerIDs.count == 2 }, limit: .seconds(21)))
         }
+    }
+
+    @Test func aValidatorCatchesUpFromSentriesThatHavePrunedTheirHistory() throws {
+        _ = try start(nodes: 12, history: 128)
+        simulation.run(for: .seconds(30))
+        let (validator, sentry) = (simulation.nodes[0], simulation.nodes[4])
+        let stopped = validator.height
+        simulation.crash(validator)
+        try #require(
+            simulation.run(until: { _ in sentry.chain.servedRange.earliest > stopped + 50 }, limit: .seconds(3600)))
+        try simulation.restart(validator)
+        let (store, address) = (ChainStore(sentry.store), validator.configuration.key.publicKey.address)
+        let proposes = { (_: Simulation) in (try? store.head())?.header.beneficiary == address }
+        #expect(simulation.run(until: proposes, limit: .seconds(180)))
+        #expect(validator.peerIDs.count == 2 && simulation.nodes.allSatisfy { $0.offenceCount == 0 })
     }
 
     @Test func aFullSentryKeepsASlotForItsValidator() throws {
