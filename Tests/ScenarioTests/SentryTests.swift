@@ -4,6 +4,7 @@ import DevP2P
 import Discovery
 import EthCrypto
 import EthNode
+import EthWire
 import Foundation
 import Links
 import NodeCore

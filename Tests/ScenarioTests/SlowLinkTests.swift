@@ -4,6 +4,7 @@ import Discovery
 import EthNode
 import Links
 import NodeCore
+import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
