@@ -28,6 +28,9 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "handshake", "auth and ack, at both ends", maxBytes: 2500, seeds: Seeds.handshake, run: fuzzHandshake),
         FuzzTarget("frames", "RLPx frames, raw and authentic", maxBytes: 8192, seeds: Seeds.frames, run: fuzzFrames),
+        FuzzTarget(
+            "quic", "the key proof and frames of a QUIC stream", maxBytes: 2048, seeds: Seeds.keyProof,
+            run: fuzzKeyProof),
         FuzzTarget("hello", "the first message of a session", maxBytes: 2500, seeds: Seeds.hello, run: fuzzHello),
         FuzzTarget(
             "connection", "a session after Hello: codes, snappy, time", maxBytes: 8192, seeds: Seeds.connection,

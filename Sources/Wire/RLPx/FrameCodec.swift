@@ -19,8 +19,9 @@ public struct FrameCodec: ~Copyable, Sendable {
     /// The maximum content accepted from the peer, in bytes.
     public var maxContentBytes: Int
 
-    /// Nil if frames are not encrypted and their MACs are zeros: only in a simulation (`HandshakeSecrets.isPlain`).
+    /// Nil if frames are not encrypted (`HandshakeSecrets.isPlain`). Any MACs are zeros then.
     private var cipher: FrameCipher?
+    private let isCompact: Bool
 
     /// Received bytes; those before `consumed` have been processed.
     private var input: [UInt8] = []
@@ -35,6 +36,7 @@ public struct FrameCodec: ~Copyable, Sendable {
     public init(_ secrets: HandshakeSecrets, maxContentBytes: Int = FrameCodec.largestContentBytes) {
         self.maxContentBytes = maxContentBytes
         cipher = secrets.isPlain ? nil : FrameCipher(secrets)
+        isCompact = secrets.isCompact
     }
 
     // MARK: Sending
@@ -49,6 +51,7 @@ public struct FrameCodec: ~Copyable, Sendable {
         guard content <= Self.largestContentBytes else {
             throw .frameTooLarge(bytes: content, limit: Self.largestContentBytes)
         }
+        if isCompact { return try CompactFrame.append(code: code, payload: payload, to: &output) }
         let count = FrameLayout.frameCount(content: content)
         output.append(addingCapacity: count) { span in
             span.withUnsafeMutableBufferPointer { buffer, initialized in
@@ -112,6 +115,7 @@ public struct FrameCodec: ~Copyable, Sendable {
     mutating func openNext(_ body: (_ code: UInt64, _ payload: Span<UInt8>) -> Void) throws(RLPxError) {
         if let failure { throw failure }
         do {
+            if isCompact { return try openCompact(body) }
             if let content = try openHeader() { try openBody(content: content, body) }
         } catch {
             failure = error
@@ -167,6 +171,16 @@ public struct FrameCodec: ~Copyable, Sendable {
             return nil
         }
         if let failure { throw failure }
+    }
+
+    private mutating func openCompact(_ body: (_ code: UInt64, _ payload: Span<UInt8>) -> Void) throws(RLPxError) {
+        guard let (code, count) = CompactFrame.header(of: input[consumed...]) else { return compact() }
+        // The limit includes one byte for the code, as in RLPx.
+        guard count < maxContentBytes else { throw .frameTooLarge(bytes: count + 1, limit: maxContentBytes) }
+        let start: Int = consumed + CompactFrame.headerBytes
+        guard input.count >= start + count else { return compact() }
+        consumed = start + count
+        body(code, input.span.extracting(start..<start + count))
     }
 
     /// Removes the processed bytes. A buffer that one large frame needed is freed once small ones follow; while large

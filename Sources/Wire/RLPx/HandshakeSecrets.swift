@@ -11,8 +11,10 @@ public struct HandshakeSecrets: Sendable {
     public let egress: Keccak256
     /// The initial state of the running hash for the MACs of received frames.
     public let ingress: Keccak256
-    /// Whether there are no secrets, and frames are not encrypted: only in a simulation.
+    /// Whether there are no secrets, and frames are not encrypted: in a simulation, or on an encrypted stream.
     let isPlain: Bool
+    /// Whether frames are `CompactFrame`s.
+    let isCompact: Bool
 
     /// Known secrets, for instance of a test vector.
     public init(aes: Hash32, mac: Hash32, egress: Keccak256, ingress: Keccak256) {
@@ -20,19 +22,21 @@ public struct HandshakeSecrets: Sendable {
         self.mac = mac
         self.egress = egress
         self.ingress = ingress
-        isPlain = false
+        (isPlain, isCompact) = (false, false)
     }
 
-    private init() {
+    private init(isCompact: Bool) {
         aes = Hash32()
         mac = Hash32()
         egress = Keccak256()
         ingress = Keccak256()
-        isPlain = true
+        (isPlain, self.isCompact) = (true, isCompact)
     }
 
     /// No secrets, for simulations.
-    static let plain = HandshakeSecrets()
+    static let plain = HandshakeSecrets(isCompact: false)
+    /// No secrets, after a `KeyProof`.
+    static let compact: HandshakeSecrets = HandshakeSecrets(isCompact: true)
 }
 
 extension HandshakeSecrets {

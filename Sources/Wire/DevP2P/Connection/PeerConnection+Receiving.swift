@@ -25,10 +25,7 @@ extension PeerConnection {
     private mutating func receiveHandshake(_ bytes: ArraySlice<UInt8>, _ now: Instant) {
         guard case .handshake(var handshake) = phase else { return }
         do {
-            let completed = try handshake.receive(bytes)
-            phase = .handshake(handshake)
-            guard let completed else { return }
-            let answer = handshake.takeOutput()
+            guard let (completed, answer) = try handshake.receive(bytes) else { return phase = .handshake(handshake) }
             output += answer
             controlBytes += answer.count
             beginHello(completed, now)

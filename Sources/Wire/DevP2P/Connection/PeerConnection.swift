@@ -29,7 +29,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     }
 
     enum Phase: Sendable {
-        case handshake(Handshake)
+        case handshake(Authentication)
         case hello
         case ready(MessageCodes)
         case ended
@@ -75,10 +75,8 @@ public struct PeerConnection: ~Copyable, Sendable {
             phase: .ended, remoteKey: remoteKey, publicKey: identity.publicKey, hello: hello, now: now, limits: limits)
         do {
             var handshake = try Handshake(initiatorTo: remoteKey, identity: identity, random: random)
-            output = handshake.takeOutput()
-            controlBytes = output.count
-            timers.outputBegan(now)
-            phase = .handshake(handshake)
+            begin(with: handshake.takeOutput(), now: now)
+            phase = .handshake(.rlpx(handshake))
         } catch {
             ending = .finished
             events.append(.closed(.protocolError(.handshake(error))))
@@ -91,7 +89,7 @@ public struct PeerConnection: ~Copyable, Sendable {
         limits: ConnectionLimits = .standard
     ) {
         self.init(
-            phase: .handshake(Handshake(recipient: identity, random: random)), remoteKey: nil,
+            phase: .handshake(.rlpx(Handshake(recipient: identity, random: random))), remoteKey: nil,
             publicKey: identity.publicKey, hello: hello, now: now, limits: limits)
     }
 
@@ -105,11 +103,30 @@ public struct PeerConnection: ~Copyable, Sendable {
         var handshake = Handshake(plainWith: remoteKey, identity: identity, random: random)
         let first = handshake.takeOutput()
         self.init(
-            phase: .handshake(handshake), remoteKey: remoteKey, publicKey: identity.publicKey, hello: hello, now: now,
+            phase: .handshake(.rlpx(handshake)), remoteKey: remoteKey, publicKey: identity.publicKey, hello: hello,
+            now: now,
             limits: limits)
-        output = first
-        controlBytes = first.count
-        if !first.isEmpty { timers.outputBegan(now) }
+        begin(with: first, now: now)
+    }
+
+    /// Creates an end on a stream that encrypts by itself, and has exported `binding` (`KeyProof`).
+    ///
+    /// - Parameter remoteKey: the key of the dialed peer; nil at the recipient.
+    package init(
+        boundTo binding: Hash32, remoteKey: PublicKey?, identity: PrivateKey, hello: LocalHello, now: Instant,
+        limits: ConnectionLimits = .standard
+    ) {
+        var proof: KeyProof = KeyProof(binding: binding, identity: identity, expecting: remoteKey)
+        let first: [UInt8] = proof.takeOutput()
+        self.init(
+            phase: .handshake(.proof(proof)), remoteKey: remoteKey, publicKey: identity.publicKey, hello: hello,
+            now: now, limits: limits)
+        begin(with: first, now: now)
+    }
+
+    private mutating func begin(with bytes: [UInt8], now: Instant) {
+        (output, controlBytes) = (bytes, bytes.count)
+        if !bytes.isEmpty { timers.outputBegan(now) }
     }
 
     private init(
