@@ -70,11 +70,11 @@ struct Rounds {
     }
 
     /// Accepts a connection and brings it to a session.
-    mutating func accept(_ node: Node, isBehind: Bool = false) -> (
+    mutating func accept(_ node: Node, isBehind: Bool = false, isBrowser: Bool = false) -> (
         connection: ConnectionID, refusal: InboundRefusal?, reason: DisconnectReason?
     ) {
         defer { collect() }
-        let connection = nextConnection()
+        let connection = isBrowser ? nextConnection().offTCP(isBrowser: true) : nextConnection()
         if let refusal = book.admitInbound(connection, from: Endpoint(ip: node.contact.ip, port: 50_000), now: now) {
             return (connection, refusal, nil)
         }

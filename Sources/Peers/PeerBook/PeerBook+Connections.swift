@@ -49,7 +49,8 @@ extension PeerBook {
     package mutating func greeted(_ connection: ConnectionID, now: Instant) -> DisconnectReason? {
         guard let link = connections[connection], let id = link.node else { return .requested }
         guard link.phase == .identified else { return nil }
-        if link.isInbound, !isOperatorPeer(id), makeRoom(for: link.endpoint.ip, in: .session, now: now) != nil {
+        let needsRoom: Bool = link.isInbound && !link.isBrowser && !isOperatorPeer(id)
+        if needsRoom, makeRoom(for: link.endpoint.ip, in: .session, now: now) != nil {
             return refuse(connection, id, .tooManyPendingSessions, now: now)
         }
         connections.greet(connection, now: now)

@@ -21,7 +21,7 @@ extension PeerBook {
 
     /// A connection is closed. Ignored if the book has closed it itself.
     package mutating func disconnected(_ connection: ConnectionID, _ cause: CloseCause, now: Instant) {
-        if let link = connections[connection], let offence = cause.offence, !link.isRelayed,
+        if let link = connections[connection], let offence = cause.offence, !link.isRelayed, !link.isBrowser,
             !isOfFormerNetwork(link, now: now)
         {
             // A key exchange proves no identity, since it can be replayed. A frame does.

@@ -16,10 +16,9 @@ extension PeerBook {
         rotation.expireIdledSubnets(now: now)
         var link = ConnectionTable.Link(connection: connection, endpoint: endpoint, isInbound: true, since: now)
         link.isPunched = isPunched
-        if let refusal = inboundRefusal(of: endpoint.ip, now: now)
-            ?? makeRoom(for: endpoint.ip, in: .handshake, now: now)
-        {
-            link.deferral = deferRefusal(refusal, from: endpoint.ip, now: now)
+        let stage: ConnectionTable.Link.Stage = link.isBrowser ? .browser : .handshake
+        if let refusal = inboundRefusal(of: link, now: now) ?? makeRoom(for: endpoint.ip, in: stage, now: now) {
+            link.deferral = deferRefusal(refusal, of: link, now: now)
             guard link.deferral != nil else {
                 emit(.inboundRefused(endpoint, refusal))
                 return refusal
@@ -30,9 +29,9 @@ extension PeerBook {
     }
 
     /// Why an address may not connect now, however much room there is.
-    private func inboundRefusal(of ip: IPAddress, now: Instant) -> InboundRefusal? {
-        if standings.isBanned(ip, table, now: now) { return .addressBanned }
-        return connections.isThrottled(ip) ? .throttled : nil
+    private func inboundRefusal(of link: ConnectionTable.Link, now: Instant) -> InboundRefusal? {
+        if standings.isBanned(link.endpoint.ip, table, now: now) { return .addressBanned }
+        return !link.isBrowser && connections.isThrottled(link.endpoint.ip) ? .throttled : nil
     }
 
     /// Evicts a pending connection for a newcomer if that is necessary: silent connections must not keep anybody out.
@@ -45,7 +44,7 @@ extension PeerBook {
         case .free: break
         case .none(let refusal): return refusal
         case .replacing(let victim, let refusal):
-            if victim.node == nil, let deferral = deferRefusal(refusal, from: victim.endpoint.ip, now: now) {
+            if victim.node == nil, let deferral = deferRefusal(refusal, of: victim, now: now) {
                 connections.makeProvisional(victim.connection, deferral)
             } else {
                 evict(victim, for: refusal, now: now)
@@ -56,10 +55,12 @@ extension PeerBook {
 
     /// Reserves a place for a connection that may be from a trusted or static node; nil if it is to be closed now.
     private mutating func deferRefusal(
-        _ refusal: InboundRefusal, from ip: IPAddress, now: Instant
+        _ refusal: InboundRefusal, of link: ConnectionTable.Link, now: Instant
     ) -> ProvisionalAdmission.Deferral? {
         let count: Int = trusted.count + candidates.statics.count + namedStatics.count
-        guard count > 0, let deferral = provisional.deferral(of: refusal, from: ip, now: now) else { return nil }
+        guard count > 0, !link.isBrowser,
+            let deferral = provisional.deferral(of: refusal, from: link.endpoint.ip, now: now)
+        else { return nil }
         let capacity: Int = ProvisionalAdmission.queueCapacity(operatorPeers: count)
         if let victim = PendingRoom.provisionalVictim(isExpected: deferral.isExpected, connections, capacity: capacity)
         {

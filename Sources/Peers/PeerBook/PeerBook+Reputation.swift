@@ -41,12 +41,12 @@ extension PeerBook {
         }
         if table.isLapse(offence) {
             guard connections.addLapse(offence, to: connection, table, now: now), !trusted.contains(id),
-                removalQuota.claim(offence, id, at: link.endpoint.ip, peerCount: connections.peerCount, now: now)
+                link.isBrowser || removalQuota.claim(offence, id, at: link.endpoint.ip, peerCount: peerCount, now: now)
             else { return .excused }
             close(connection, .timeout, now: now)
             return .excused
         }
-        let verdict = judge(offence, by: id, at: link.endpoint.ip, now: now)
+        let verdict = judge(offence, by: id, at: link.blamedAddress, now: now)
         if case .disconnect(let reason) = verdict { end(connection, .local(reason), now: now) }
         return verdict
     }
@@ -108,7 +108,7 @@ extension PeerBook {
     /// peers: on a bad line all of them are late.
     private func leavesPeersHeard(_ id: NodeID, now: Instant) -> Bool {
         guard standings[id]?.decisiveJudgement(for: .ignoreAt, table, now: now) != nil else { return true }
-        let peers = connections.ready.compactMap(\.node)
+        let peers = connections.ready.compactMap { $0.isBrowser ? nil : $0.node }
         let ignored = peers.count { isIgnored($0, now: now) }
         return ignored <= max(1, peers.count * table[.ignorePercent] / 100)
     }

@@ -11,10 +11,10 @@ extension PeerBook {
         return max(session, contacts.contribution(of: id))
     }
 
-    /// The peers, ordered by connection.
+    /// The peers other than browser tabs, ordered by connection.
     func slotHolders(now: Instant) -> [SlotHolder] {
         connections.ready.compactMap { link in
-            guard let id = link.node else { return nil }
+            guard let id = link.node, !link.isBrowser else { return nil }
             return SlotHolder(
                 connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
                 since: link.since, isExempt: isOperatorPeer(id), isIgnored: isIgnored(id, now: now),
@@ -56,7 +56,7 @@ extension PeerBook {
 
     /// Whether a peer would give way to a node that has dialed this one.
     func hasReplacement(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
-        guard link.isInbound else { return false }
+        guard link.isInbound, !link.isBrowser else { return false }
         let newcomer = newcomer(link, as: id, isBehind: isBehind, now: now)
         return rotation.replacement(for: newcomer, among: slotHolders(now: now), now: now) != nil
     }
@@ -65,7 +65,7 @@ extension PeerBook {
     ///
     /// - Returns: false if no peer gives way.
     mutating func replacePeer(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
-        guard link.isInbound else { return false }
+        guard link.isInbound, !link.isBrowser else { return false }
         let peers = slotHolders(now: now)
         let newcomer = newcomer(link, as: id, isBehind: isBehind, now: now)
         guard let peer = rotation.takeReplacement(for: newcomer, among: peers, now: now) else { return false }

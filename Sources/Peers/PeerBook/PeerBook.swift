@@ -95,6 +95,9 @@ package struct PeerBook: Sendable {
     /// Whether the operator wants the node as a peer.
     package func isStatic(_ id: NodeID) -> Bool { candidates[id]?.isStatic == true || namedStatics.contains(id) }
 
+    /// What is known of a candidate's address.
+    package func contact(of id: NodeID) -> NodeContact? { candidates[id]?.contact }
+
     /// Whether the node is trusted or static, which exempts it from all limits on addresses and subnets.
     package func isOperatorPeer(_ id: NodeID) -> Bool { isTrusted(id) || isStatic(id) }
 

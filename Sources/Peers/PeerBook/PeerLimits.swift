@@ -23,6 +23,12 @@ package struct PeerLimits: Hashable, Sendable {
     /// go-ethereum's table has the same limit in each bucket.
     package var maxDialedPerSubnet = 2
 
+    /// The number of slots for browser tabs, which count towards none of the limits above.
+    package var maxBrowsers: Int = 0
+
+    /// The maximum number of tabs in one `Subnet` outside local networks, pending ones included.
+    package var maxBrowsersPerSubnet: Int { max(4, maxBrowsers / 10) }
+
     // MARK: Pending inbound connections
 
     /// Maximum number of accepted connections whose handshake isn't done. Beyond it, the oldest one of the most crowded

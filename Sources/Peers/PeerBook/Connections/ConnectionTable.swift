@@ -33,6 +33,8 @@ struct ConnectionTable: Sendable {
             case session
             /// The key exchange of a connection that stays only if it is from a trusted or static node.
             case provisional(isExpected: Bool)
+            /// Everything until a browser tab's session is open.
+            case browser
         }
 
         let connection: ConnectionID
@@ -63,9 +65,17 @@ struct ConnectionTable: Sendable {
         /// Whether it goes through a relay. Then it has no address, and the relay can delay, change or end it.
         var isRelayed: Bool { endpoint.ip.isUnspecified }
 
+        /// Whether it counts only towards the limits for browser tabs.
+        var isBrowser: Bool { connection.isBrowser }
+
+        /// The address to penalize for the peer's offences. Any web page can make a visitor's browser misbehave, so a tab
+        /// has none.
+        var blamedAddress: IPAddress { isBrowser ? .unspecified : endpoint.ip }
+
         /// Nil for a peer.
         var stage: Stage? {
-            switch phase {
+            if isBrowser, phase != .ready { return .browser }
+            return switch phase {
             case .opening, .identified: deferral.map { .provisional(isExpected: $0.isExpected) } ?? .handshake
             case .greeted: .session
             case .ready: nil
@@ -87,13 +97,16 @@ struct ConnectionTable: Sendable {
     /// Hosts that have connected lately.
     private var recentHosts: RecentSet<IPAddress>
 
-    /// All connections by subnet, except provisional ones.
+    /// All connections by subnet, except provisional ones and browser tabs.
     private(set) var subnets = PrefixCounter<Subnet>()
+    private(set) var browserSubnets: PrefixCounter<Subnet> = PrefixCounter()
     /// Dialed connections by subnet.
     private(set) var dialedSubnets = PrefixCounter<Subnet>()
 
     private(set) var inboundCount = 0
     private(set) var dialedCount = 0
+    /// The browser tabs that hold a slot. They aren't part of `inboundCount` or `peerCount`.
+    private(set) var browserCount: Int = 0
     /// Dialed connections that aren't peers yet.
     private(set) var dialingCount = 0
     private var pendingByStage: [Link.Stage: Int] = [:]
@@ -121,7 +134,10 @@ struct ConnectionTable: Sendable {
     /// Why there is no slot for a connection to the node; nil if there is one.
     func slotRefusal(of id: NodeID, _ link: Link, isStatic: Bool, _ limits: PeerLimits) -> PeerRefusal? {
         // A duplicate that this connection replaces frees its slot.
-        let freed: [Link] = links(of: id).filter { $0.connection != link.connection && $0.phase == .ready }
+        let freed: [Link] = links(of: id).filter {
+            $0.connection != link.connection && $0.phase == .ready && $0.isBrowser == link.isBrowser
+        }
+        if link.isBrowser { return browserCount - freed.count >= limits.maxBrowsers ? .tooManyPeers : nil }
         if peerCount - freed.count >= limits.maxPeers { return .tooManyPeers }
         let isInboundFull: Bool = inboundCount - freed.count(where: \.isInbound) >= limits.maxInbound
         return link.isInbound && !isStatic && isInboundFull ? .inboundSlotsFull : nil
@@ -172,7 +188,8 @@ struct ConnectionTable: Sendable {
         let ip = link.endpoint.ip
         if let node = link.node { byNode[node, default: []].append(link.connection) }
         if link.isInbound {
-            let startsThrottle: Bool = !ip.isLAN && !link.isRelayed && !link.isPunched && link.deferral == nil
+            let startsThrottle: Bool =
+                !ip.isLAN && !link.isRelayed && !link.isPunched && !link.isBrowser && link.deferral == nil
             if startsThrottle { recentHosts.insert(ip.host, now: link.opened) }
         } else {
             dialedSubnets.add(ip)
@@ -234,10 +251,13 @@ struct ConnectionTable: Sendable {
     }
 
     private mutating func count(_ link: Link, _ change: Int) {
-        if link.deferral == nil {
+        if link.isBrowser {
+            if change > 0 { browserSubnets.add(link.endpoint.ip) } else { browserSubnets.remove(link.endpoint.ip) }
+        } else if link.deferral == nil {
             if change > 0 { subnets.add(link.endpoint.ip) } else { subnets.remove(link.endpoint.ip) }
         }
         switch (link.stage, link.isInbound) {
+        case (nil, true) where link.isBrowser: browserCount += change
         case (nil, true): inboundCount += change
         case (nil, false): dialedCount += change
         case (let stage?, true):

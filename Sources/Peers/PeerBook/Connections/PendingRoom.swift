@@ -19,16 +19,25 @@ enum PendingRoom {
         now: Instant, isExempt: (NodeID) -> Bool
     ) {
         func evictable(_ matches: (ConnectionTable.Link) -> Bool) -> [ConnectionTable.Link] {
-            connections.pendingInbound { $0.deferral == nil && matches($0) && $0.node.map(isExempt) != true }
+            connections.pendingInbound {
+                $0.deferral == nil && $0.isBrowser == (stage == .browser) && matches($0)
+                    && $0.node.map(isExempt) != true
+            }
         }
         let refusal: InboundRefusal
         let crowd: [ConnectionTable.Link]
-        let limit: Int = stage == .handshake ? limits.maxPendingInbound : limits.maxPendingSessions
+        let limit: Int = stage == .session ? limits.maxPendingSessions : limits.maxPendingInbound
+        let isSubnetFull: Bool =
+            switch stage {
+            case .handshake: connections.subnets.count(of: ip) >= limits.maxPeersPerSubnet
+            case .browser: connections.browserSubnets.count(of: ip) >= limits.maxBrowsersPerSubnet
+            // After Hello, the newcomer itself is already counted in its subnet.
+            case .session, .provisional: false
+            }
         if connections.pendingInboundCount(in: stage, from: ip) >= limits.maxPendingInboundPerAddress {
             refusal = .tooManyPendingFromAddress
             crowd = evictable { $0.stage == stage && $0.endpoint.ip == ip }
-        } else if stage == .handshake, !ip.isLAN, connections.subnets.count(of: ip) >= limits.maxPeersPerSubnet {
-            // After Hello, the newcomer itself is already counted in its subnet.
+        } else if isSubnetFull, !ip.isLAN {
             refusal = .subnetFull
             crowd = evictable { Subnet($0.endpoint.ip) == Subnet(ip) }
         } else if connections.pendingInboundCount(in: stage) >= limit {

@@ -1,4 +1,4 @@
-/// The id of one TCP connection. The node assigns it and never reuses it while it runs.
+/// The id of one connection. The node assigns it and never reuses it while it runs.
 public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The number of the connection, counted from the start of the node.
     public let rawValue: UInt64
@@ -9,4 +9,19 @@ public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConverti
     public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
     public var description: String { "#\(rawValue)" }
+}
+
+// High bits of an accepted connection's id say how it arrived, so that inputs and recordings need no further field.
+// Bit 63 marks a relayed connection.
+extension ConnectionID {
+    /// Whether the peer is a browser tab.
+    package var isBrowser: Bool { rawValue & 1 << 62 != 0 }
+
+    /// Whether the connection was accepted on another transport than TCP.
+    package var isOffTCP: Bool { rawValue & 1 << 61 != 0 }
+
+    /// Returns the id, marked as accepted on another transport than TCP.
+    package func offTCP(isBrowser: Bool) -> ConnectionID {
+        ConnectionID(rawValue: rawValue | 1 << 61 | (isBrowser ? 1 << 62 : 0))
+    }
 }

@@ -1,0 +1,71 @@
+import DevP2P
+import NodeRecord
+import PeerBook
+import Primitives
+import SansIO
+import Testing
+
+@Suite("Slots for browser tabs")
+struct BrowserSlotTests {
+    private static func rounds(maxPeers: Int = 3, maxBrowsers: Int = 20) -> Rounds {
+        var limits = PeerLimits(maxPeers: maxPeers)
+        limits.maxBrowsers = maxBrowsers
+        return Rounds(limits)
+    }
+
+    @Test func tabsAndNodesNeverTakeEachOthersSlots() {
+        var rounds = Self.rounds()
+        for number in UInt64(1)...20 { #expect(rounds.accept(Node(number), isBrowser: true).reason == nil) }
+        #expect(rounds.book.peerCount == 0 && rounds.book.lacksDialedPeers)
+        for number in UInt64(31)...32 { #expect(rounds.accept(Node(number)).reason == nil) }
+        // Idle peers give way to newcomers, but not to those of the other kind.
+        rounds.now = rounds.now + .seconds(3600)
+        #expect(rounds.accept(Node(21), isBehind: true, isBrowser: true).reason == .tooManyPeers)
+        #expect(rounds.disconnects.isEmpty)
+        for number in UInt64(33)...40 { _ = rounds.accept(Node(number), isBehind: true) }
+        #expect(!rounds.disconnects.isEmpty && !rounds.disconnects.contains { $0.0.isBrowser })
+    }
+
+    @Test func aNodeWithoutBrowserSlotsRefusesTabs() {
+        var rounds = Rounds()
+        #expect(rounds.accept(Node(1), isBrowser: true).reason == .tooManyPeers)
+    }
+
+    @Test func aSubnetHasAShareThatDoesNotLimitItsNodes() {
+        var rounds = Self.rounds(maxPeers: 50, maxBrowsers: 100)
+        let refusals = (UInt64(1)...11).map { rounds.accept(Node($0, ip: "34.1.0.1"), isBrowser: true).refusal }
+        #expect(refusals == Array(repeating: nil, count: 10) + [.subnetFull])
+        let node = rounds.accept(Node(12, ip: "34.1.0.1"))
+        #expect(node.refusal == nil && node.reason == nil)
+    }
+
+    @Test func silentTabsAreBoundedAndEvictNoPendingNode() {
+        var rounds = Self.rounds()
+        func admit(_ number: UInt64, isBrowser: Bool) -> InboundRefusal? {
+            let id = isBrowser ? rounds.nextConnection().offTCP(isBrowser: true) : rounds.nextConnection()
+            defer { rounds.collect() }
+            return rounds.book.admitInbound(id, from: Node(number).contact.tcpEndpoint, now: rounds.now)
+        }
+        for number in UInt64(1)...49 { #expect(admit(number, isBrowser: false) == nil) }
+        for number in UInt64(1)...200 { #expect(admit(number, isBrowser: true) == nil) }
+        #expect(admit(250, isBrowser: false) == nil)
+        #expect(rounds.disconnects.count == 150 && rounds.disconnects.allSatisfy { $0.0.isBrowser })
+    }
+
+    /// Any web page can make the browser of a node's operator send anything.
+    @Test func aTabsOffencesNeverCountAgainstItsAddress() {
+        var rounds = Self.rounds()
+        _ = rounds.fill(2)
+        let ip = Node(1).contact.ip
+        for number in UInt64(1)...30 {
+            let tab = rounds.accept(Node(number, ip: "\(ip)"), isBrowser: true)
+            #expect(tab.refusal == nil && tab.reason == nil)
+            if number.isMultiple(of: 2) {
+                #expect(rounds.book.report(.malformedMessage, by: tab.connection, now: rounds.now) != .excused)
+            }
+            rounds.book.disconnected(tab.connection, .protocolError(.corruptCompression), now: rounds.now)
+        }
+        #expect(rounds.book.subnetScore(of: ip, now: rounds.now) == 0)
+        #expect(rounds.accept(Node(99, ip: "\(ip)")).refusal == nil)
+    }
+}
