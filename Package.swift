@@ -272,6 +272,7 @@ let rpc = layer(
             """
             Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
             """),
+        module("StarlingBrowserPeers", "Primitives StarlingAssets StarlingRuntime StarlingHTTP NIOCore NIOHTTP1"),
         module(
             "StarlingJSONRPC",
             """
@@ -362,7 +363,8 @@ let program = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution Applications NodeRecord DevP2P EthWire \
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
-            StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging
+            StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging \
+            StarlingBrowserPeers
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(
@@ -377,7 +379,7 @@ let program = layer(
             Chain Storage Execution Applications EthWire Consensus Gossip EthNode RocksStore Networks NodeNIO \
             EthService StarlingP2P
             """),
-        module("StarlingRPC", "NodeRPC StarlingChain"),
+        module("StarlingRPC", "NodeRPC StarlingBrowserPeers StarlingChain"),
         module("StarlingTesting", "Links Simulator Trials Scenarios StarlingP2P"),
         module("Starling", "Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
         module(
@@ -402,6 +404,7 @@ let examples = [
     example("Rotation", "Starling"),
     example("Stake", "Starling"),
     example("StoreAndForward", "StarlingP2P ArgumentParser"),
+    example("UnixSocket", "StarlingP2P NIOCore NIOPosix"),
 ]
 
 /// Packages that depend on this one by URL don't get these, because SwiftPM would prefer them to their own executables of the same name.
@@ -421,6 +424,7 @@ let exampleProducts: [Product] = [
     .executable(name: "starling-group-chat", targets: ["StarlingExampleGroupChat"]),
     .executable(name: "starling-membership", targets: ["StarlingExampleMembership"]),
     .executable(name: "starling-onion", targets: ["StarlingExampleOnion"]),
+    .executable(name: "starling-unix-socket", targets: ["StarlingExampleUnixSocket"]),
 ]
 
 let allTests = [
@@ -445,7 +449,7 @@ let allTests = [
         "ExamplesTests",
         """
         StarlingExampleCalculator StarlingExampleCrawler StarlingExampleKeyValue StarlingExampleLottery StarlingServices \
-        CoreMetrics MetricsTestKit InMemoryTracing
+        StarlingExampleUnixSocket CoreMetrics MetricsTestKit InMemoryTracing
         """,
         publicOnly: true
     ),

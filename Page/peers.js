@@ -17,6 +17,7 @@ const offences = (peer) => (peer.reputation?.offences ?? []).map((part) => `${pa
 function standing(peer) {
   const way = { "hole-punching": "hole-punched", relay: "relayed" }[peer.way];
   const words = [way ?? (peer.network.inbound ? "inbound" : "outbound")];
+  if (!["tcp", "relay", undefined].includes(peer.network.transport)) words.push(peer.network.transport);
   if (peer.network.trusted) words.push("trusted");
   if (peer.network.static) words.push("static");
   if (peer.reputation?.ignored) words.push("ignored");

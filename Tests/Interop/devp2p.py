@@ -57,10 +57,12 @@ def sealed(plain: bytes, remote: bytes) -> bytes:
 class Peer:
     """A session with a node. It claims to have the node's chain."""
 
-    def __init__(self, enode: str, has_txids: bool = False) -> None:
+    def __init__(self, enode: str, has_txids: bool = False, stream=None) -> None:
+        """`stream` replaces the TCP socket."""
         url, key = urlsplit(enode), coincurve.PrivateKey()
-        self.socket = socket.create_connection((url.hostname, url.port), timeout=60)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.socket = stream or socket.create_connection((url.hostname, url.port), timeout=60)
+        if not stream:
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.received_bytes = 0
         self.exchange_keys(key, bytes.fromhex(url.username))
         self.is_compressed = False

@@ -6,14 +6,23 @@ import PeerBook
 import Primitives
 import Reach
 import SansIO
+import Topics
 
 // Creates the kernel's components from the settings.
 extension NodeConfiguration {
     private var privateIDs: Set<NodeID> { Set(privatePeers.map(\.nodeID)) }
 
+    /// Topics ignore peers beyond their table's capacity, so tabs must leave room there for nodes, including trusted ones.
+    package static let maxPeersWithBrowsers: Int = TopicMesh.maxPeers - 12
+
     func check() throws(NodeError) {
-        guard !Self.timeoutScales.contains(timeoutScale) else { return }
-        throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
+        guard Self.timeoutScales.contains(timeoutScale) else {
+            throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
+        }
+        guard let slots = browsers?.maxPeers, slots < 1 || slots > Self.maxPeersWithBrowsers - maxPeers else { return }
+        throw .record(
+            "browsers.maxPeers is \(slots); it must be at least 1, and at most \(Self.maxPeersWithBrowsers) together with maxPeers"
+        )
     }
 
     func makeReach(hello: LocalHello, random: inout NodeRandom, now: Instant) -> Reach? {
@@ -28,7 +37,7 @@ extension NodeConfiguration {
         var limits: PeerLimits = PeerLimits(maxPeers: maxPeers)
         (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = reach != nil
-        limits.minNodeIDWork = minNodeIDWork
+        (limits.minNodeIDWork, limits.maxBrowsers) = (minNodeIDWork, browsers?.maxPeers ?? 0)
         limits.scaleTimeouts(by: timeoutScale)
         return PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)
     }

@@ -51,6 +51,8 @@ public struct NodeConfiguration: Sendable {
     public var trustedPeers: [PublicKey] = []
     /// The maximum number of peers.
     public var maxPeers = 50
+    /// The slots and topics for browser tabs, which connect through a `BrowserTransport`. Nil admits no tab.
+    public var browsers: BrowserOptions?
     /// The upload bandwidth limits, all of which are enforced. Empty by default.
     public var uploadLimits: [UploadLimit] = []
     /// The maximum number of responses to peers that are built at the same time. Each takes a worker thread.

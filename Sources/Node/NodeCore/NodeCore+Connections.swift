@@ -10,7 +10,7 @@ import StarlingAdmission
 // The life of a connection: TCP, RLPx handshake, Hello, session, end.
 extension NodeCore {
     mutating func accepted(_ id: ConnectionID, from endpoint: Endpoint) {
-        if !id.isRelayed, tellReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
+        if !id.isRelayed, !id.isOffTCP, tellReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
             return append(.disconnect(id, .requested))
         }
         let isPunched = reach?.isPunching(endpoint) ?? false

@@ -77,6 +77,7 @@ public struct NodeCore: Sendable {
         time = NodeTime(now: now, timeoutScale: configuration.timeoutScale)
         self.random = random
         if configuration.reach != nil { register(ReachCapability()) }
+        if let browsers = configuration.browsers { register(TopicRelay(topics: browsers.topics)) }
     }
 
     /// Registers a capability. Call this before the first `handle`.
@@ -125,6 +126,8 @@ public struct NodeCore: Sendable {
         case .command(ReachCapability.name, let input as ReachInput): handle(input)
         case .command(TrustedAddresses.name, let node as TrustedAddresses):
             for ip in node.addresses { peers.expect(node.id, at: ip) }
+        case .command(RecordEntry.name, let entry as RecordEntry):
+            try? discovery.setEntry(entry.key, rlp: entry.rlp.isEmpty ? nil : entry.rlp)
         case .command(let name, let command): self.command(command, to: name)
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.note(control: bytes, now: now)

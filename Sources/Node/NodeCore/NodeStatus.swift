@@ -2,13 +2,13 @@ public import DevP2P
 package import Discovery
 public import NodeRecord
 public import PeerBook
-import Primitives
+package import Primitives
 public import SansIO
 import Topics
 
 /// A summary of a node's state that is cheap to read, for callers that poll many nodes, such as simulations.
 public struct NodeStatus: Sendable {
-    /// The number of peers. Each has a slot.
+    /// The number of peers, not counting browser tabs. Each has a slot.
     public let peerCount: Int
     /// The Unix time at which the node started.
     public let startedAt: Instant
@@ -105,6 +105,9 @@ extension NodeCore {
 
     /// The number of trusted nodes, which may connect in addition to `NodeConfiguration.maxPeers`.
     package var trustedCount: Int { peers.trusted.count }
+
+    /// The address and record of a node that is being dialed.
+    package func contact(of id: NodeID) -> NodeContact? { peers.contact(of: id) }
 
     /// The table of discovery; nil if discovery is off.
     package var discoveryTable: KademliaTable? { configuration.discoveryEnabled ? discovery.table : nil }

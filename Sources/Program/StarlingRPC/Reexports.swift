@@ -1,2 +1,3 @@
 @_exported public import NodeRPC
+@_exported public import StarlingBrowserPeers
 @_exported public import StarlingChain

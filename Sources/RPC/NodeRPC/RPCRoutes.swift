@@ -29,11 +29,12 @@ final class RPCRoutes: Sendable {
     func plan(for request: HTTPRequest) -> HTTPPlan {
         if let refusal = tokens?.refusal(of: request) ?? hosts.refusal(of: request) { return .refuse(refusal) }
         let headers = origins.headers(for: request)
-        switch request.method == .OPTIONS ? .refuse(HTTPResponse(.noContent)) : route(request) {
+        let plan: HTTPPlan = request.method == .OPTIONS ? .refuse(HTTPResponse(.noContent)) : route(request)
+        switch plan {
         case .refuse(let response): return .refuse(response.adding(headers))
         case .answerOnLoop(let answer):
             return .answerOnLoop { await answer($0).adding(headers) }
-        case .upgrade: return .upgrade
+        case .upgrade, .handOver: return plan
         }
     }
 

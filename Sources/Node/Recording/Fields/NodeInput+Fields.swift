@@ -15,7 +15,7 @@ extension NodeInput {
         let kind: Any.Type = type(of: command)
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
             || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
-            || kind == AdmissionGate.Command.self
+            || kind == AdmissionGate.Command.self || kind == RecordEntry.self
         {
             return nil
         }
@@ -46,6 +46,7 @@ extension NodeInput {
         case .command(_, let input as ReachInput): out.byte(21).put(input)
         case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
         case .command(_, let command as AdmissionGate.Command): out.byte(34).put(command)
+        case .command(_, let entry as RecordEntry): out.byte(35).put(entry.key).bytes(entry.rlp)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -82,6 +83,7 @@ extension NodeInput {
         case 32: try .command(TrustedAddresses.name, TrustedAddresses(fields.take(), fields.take()))
         case 33: try .command(fields.take(), fields.take(CheckedSubmission.self))
         case 34: try .command(AdmissionGate.name, fields.take(AdmissionGate.Command.self))
+        case 35: try .command(RecordEntry.name, RecordEntry(fields.take(), rlp: fields.bytes()))
         default: throw MalformedField()
         }
     }

@@ -1,3 +1,4 @@
+import DevP2P
 import Discovery
 import EthCrypto
 import NodeCore
@@ -18,7 +19,7 @@ extension NodeConfiguration {
         out.put(bootnodes).put(staticPeers).put(trustedPeers)
         out.put(maxPeers).put(uploadLimits).put(maxServing)
         out.put(reputation).put(minNodeIDWork).put(reach)
-        out.put(timeoutScale).put(privatePeers).put(admission)
+        out.put(timeoutScale).put(privatePeers).put(admission).put(browsers)
         return withExtendedLifetime(out) { Array(out.written) }
     }
 
@@ -39,10 +40,18 @@ extension NodeConfiguration {
         (timeoutScale, privatePeers, admission) = try (
             fields.take(), fields.take(), fields.take(AdmissionOptions?.self)
         )
+        if !fields.isAtEnd { browsers = try fields.take(BrowserOptions?.self) }
     }
 }
 
 extension DiscoveryVersions: Field {}
+
+extension BrowserOptions: Field {
+    func write(to out: FieldWriter) { out.put(maxPeers).put(topics) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try Self(maxPeers: fields.take(), topics: fields.take())
+    }
+}
 
 extension NodeListURL: Field {
     func write(to out: FieldWriter) { out.put(publicKey).put(domain) }

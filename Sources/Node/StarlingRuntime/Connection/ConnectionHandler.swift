@@ -4,7 +4,7 @@ import NIOCore
 import Primitives
 import SansIO
 
-/// Connects a `PeerConnection` to a socket: one per TCP connection, on that connection's event loop.
+/// Connects a `PeerConnection` to a socket: one per connection, on that connection's event loop.
 ///
 ///     unconnected --channelActive--> open --goodbye written--> draining --> closed
 ///
@@ -57,6 +57,10 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     private(set) var flow = Flow()
     /// This end of the socket; nil before it is open.
     private(set) var localEndpoint: Endpoint?
+    /// The name of the transport.
+    private(set) var transport: String = "tcp"
+    /// `TransportStream.channelBinding`.
+    private var binding: Hash32?
     /// Why the dial failed.
     private(set) var failure: (any Error)?
 
@@ -127,6 +131,15 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         if let context { channelActive(context: context) }
     }
 
+    /// Takes over a stream of another transport than TCP.
+    func begin(on stream: TransportStream) {
+        (transport, binding) = (stream.protocolName ?? transport, stream.channelBinding)
+        // A channel that closes without having become active sends no event.
+        stream.channel.closeFuture.whenComplete { _ in self.finish() }
+        guard (try? stream.channel.pipeline.syncOperations.addHandler(self)) != nil else { return }
+        if stream.channel.isActive, let context { channelActive(context: context) }
+    }
+
     // MARK: For the owner, on any thread
 
     /// Reports that the owner has handled events of this weight.
@@ -156,16 +169,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         stage = .open
         localEndpoint = context.channel.localAddress.flatMap { Endpoint($0) }
         owner.connectionOpened(self)
-        connection =
-            switch role {
-            case .initiator(let remoteKey):
-                PeerConnection(
-                    initiatorTo: remoteKey, identity: setup.identity, hello: setup.hello, random: .system(), now: now,
-                    limits: setup.limits)
-            case .recipient:
-                PeerConnection(
-                    recipient: setup.identity, hello: setup.hello, random: .system(), now: now, limits: setup.limits)
-            }
+        connection = setup.makeConnection(as: role, boundTo: binding, now: now)
         settle()
     }
 

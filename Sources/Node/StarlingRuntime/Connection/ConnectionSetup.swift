@@ -1,6 +1,7 @@
 import DevP2P
 import EthCrypto
 import Logging
+import Primitives
 import SansIO
 
 /// The parameters of all connections of a node.
@@ -22,5 +23,19 @@ struct ConnectionSetup: Sendable {
         self.hello = hello
         self.clock = clock
         self.logger = logger
+    }
+
+    /// - Parameter binding: `TransportStream.channelBinding`; nil for RLPx.
+    func makeConnection(as role: ConnectionHandler.Role, boundTo binding: Hash32?, now: Instant) -> PeerConnection {
+        let remoteKey: PublicKey? = if case .initiator(let key) = role { key } else { nil }
+        if let binding {
+            return PeerConnection(
+                boundTo: binding, remoteKey: remoteKey, identity: identity, hello: hello, now: now, limits: limits)
+        }
+        guard let remoteKey else {
+            return PeerConnection(recipient: identity, hello: hello, random: .system(), now: now, limits: limits)
+        }
+        return PeerConnection(
+            initiatorTo: remoteKey, identity: identity, hello: hello, random: .system(), now: now, limits: limits)
     }
 }

@@ -2,9 +2,33 @@ import DevP2P
 import NIOCore
 import NIOPosix
 import Primitives
+import Reach
 
-/// Opens TCP connections.
+/// Opens connections.
 enum Dialer {
+    /// Connects the handler to the stream of another transport, or over TCP if there is none or its dial fails.
+    ///
+    /// - Parameter listening: the listener's endpoint, if dials may come from its port.
+    static func dial(
+        _ endpoint: Endpoint, preferring stream: EventLoopFuture<TransportStream>?, listening: Endpoint?,
+        for handler: ConnectionHandler
+    ) {
+        guard let stream else {
+            guard let listening, Reach.dialsFromListeningPort(to: endpoint.ip) else {
+                return dial(endpoint, for: handler)
+            }
+            return dial(endpoint, from: listening, for: handler)
+        }
+        stream.whenComplete { result in
+            guard case .success(let stream) = result else {
+                return dial(endpoint, preferring: nil, listening: listening, for: handler)
+            }
+            // This fails only for a closed channel, which `begin` reports.
+            if let faults = handler.setup.faults { try? FaultyLine.add(to: stream.channel, faults, remote: endpoint) }
+            handler.begin(on: stream)
+        }
+    }
+
     /// Connects the handler to an endpoint, on the handler's own event loop. The handler reports the result to its
     /// owner.
     static func dial(_ endpoint: Endpoint, for handler: ConnectionHandler) {

@@ -13,13 +13,18 @@ final class Acceptor: Sendable {
     private let driver = Mutex<NodeDriver?>(nil)
     private let accepted = Atomic<UInt64>(0)
     private let open = Atomic<Int>(0)
+    private let openBrowsers: Atomic<Int> = Atomic(0)
     private let limit: Int
+    private let browserLimit: Int
     private let trusted: Atomic<Int> = Atomic(0)
 
     /// The maximum number of open connections that aren't peers: those in a handshake or about to be closed.
     private static let handshakes = 256
 
-    init(maxPeers: Int) { limit = maxPeers + Self.handshakes }
+    init(_ node: NodeConfiguration) {
+        limit = node.maxPeers + Self.handshakes
+        browserLimit = node.browsers.map { $0.maxPeers + Self.handshakes } ?? 0
+    }
 
     /// Raises the limit by the number of trusted nodes, which don't count towards the maximum number of peers.
     func setTrustedCount(_ count: Int) { trusted.store(count, ordering: .relaxed) }
@@ -30,18 +35,41 @@ final class Acceptor: Sendable {
     /// Reports that the listener pauses for lack of file descriptors.
     func paused() { driver.withLock { $0 }?.lackedDescriptors() }
 
-    /// Makes the handler of a new connection, on its event loop; nil refuses it.
+    /// Makes the handler of a new TCP connection, on its event loop; nil refuses it.
     func accept(_ channel: any Channel, as role: ConnectionHandler.Role = .recipient) -> ConnectionHandler? {
-        guard let driver = driver.withLock({ $0 }), let remote = channel.remoteAddress.flatMap({ Endpoint($0) }) else {
-            return nil
-        }
-        let count = open.add(1, ordering: .relaxed).newValue
+        guard let remote = channel.remoteAddress.flatMap({ Endpoint($0) }), countPeer(channel) else { return nil }
+        return makeHandler(nextID(), role, on: channel.eventLoop, from: remote)
+    }
+
+    /// Takes over a stream of another transport, on its event loop, or closes it.
+    func accept(_ stream: TransportStream, of transport: String) {
+        let channel: any Channel = stream.channel
+        guard stream.isBrowser ? countBrowser(channel) : countPeer(channel),
+            let handler = makeHandler(
+                nextID().offTCP(isBrowser: stream.isBrowser), .recipient, on: channel.eventLoop, from: stream.remote)
+        else { return channel.close(promise: nil) }
+        handler.begin(on: stream.named(transport))
+    }
+
+    /// Counts a connection until it closes. Returns false if that exceeds the limit.
+    private func countPeer(_ channel: any Channel) -> Bool {
         channel.closeFuture.whenComplete { _ in self.open.subtract(1, ordering: .relaxed) }
-        guard count - trusted.load(ordering: .relaxed) <= limit else { return nil }
-        let number = accepted.add(1, ordering: .relaxed).newValue
-        let handler = ConnectionHandler(
-            id: ConnectionID(accepted: number), role: role, on: channel.eventLoop, setup: driver.setup,
-            owner: driver)
+        return open.add(1, ordering: .relaxed).newValue - trusted.load(ordering: .relaxed) <= limit
+    }
+
+    private func countBrowser(_ channel: any Channel) -> Bool {
+        channel.closeFuture.whenComplete { _ in self.openBrowsers.subtract(1, ordering: .relaxed) }
+        return openBrowsers.add(1, ordering: .relaxed).newValue <= browserLimit
+    }
+
+    private func nextID() -> ConnectionID { ConnectionID(accepted: accepted.add(1, ordering: .relaxed).newValue) }
+
+    private func makeHandler(
+        _ id: ConnectionID, _ role: ConnectionHandler.Role, on loop: any EventLoop, from remote: Endpoint
+    ) -> ConnectionHandler? {
+        guard let driver = driver.withLock({ $0 }) else { return nil }
+        let handler: ConnectionHandler = ConnectionHandler(
+            id: id, role: role, on: loop, setup: driver.setup, owner: driver)
         driver.accepted(handler, from: remote)
         return handler
     }

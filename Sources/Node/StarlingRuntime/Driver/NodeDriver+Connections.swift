@@ -13,7 +13,7 @@ extension NodeDriver: ConnectionOwner {
     }
 
     func connectionOpened(_ connection: ConnectionHandler) {
-        post(.opened(local: connection.localEndpoint), of: connection)
+        post(.opened(local: connection.localEndpoint, transport: connection.transport), of: connection)
     }
 
     func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
@@ -46,7 +46,7 @@ extension NodeDriver: ConnectionOwner {
             } else {
                 pass(.accepted(id, from: endpoint))
             }
-        case .opened(let local): links[id]?.localEndpoint = local
+        case .opened(let local, let transport): links[id]?.opened = (local, transport)
         case .events(let events, _):
             if case .closed(let cause) = events.last {
                 links[id]?.hasEnded = true

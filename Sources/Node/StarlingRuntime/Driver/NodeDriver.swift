@@ -34,6 +34,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private var multicast: MulticastSocket?
     /// Nil unless the node has `Reach`. Set before `start`.
     var surroundings: Surroundings?
+    /// Nil if the node uses only TCP. Set before `start`.
+    var transports: TransportSet?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
     var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: nil)
@@ -59,8 +61,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// The home loop's state of a connection.
     struct Link {
         let handler: ConnectionHandler
-        /// The local end of the socket; nil before it is open.
-        var localEndpoint: Endpoint?
+        /// The local end of the socket and the name of the transport; nil before the connection is open.
+        var opened: (local: Endpoint?, transport: String)?
         /// The address that was dialed; nil for an accepted connection.
         var dialed: IPAddress?
         /// Whether the node was told that the connection has ended.
@@ -174,7 +176,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendMulticast(let bytes): multicast?.send(bytes)
         case .run(let id, let job): run(id, job)
         case .reply(let reply): reply()
-        case .event(.capability(ReachCapability.name, let order as ReachOrder)): carryOut(order)
+        case .event(.capability(ReachCapability.name, let order as ReachOrder)):
+            if let surroundings { surroundings.carryOut(order, on: loops.group.next(), core.configuration) }
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):

@@ -35,6 +35,11 @@ package final class FaultBoard: Sendable {
             ?? FaultSheet.Link()
     }
 
+    func isCut(to endpoint: Endpoint) -> Bool {
+        let link: FaultSheet.Link = link(to: endpoint)
+        return link.outbound.isCut || link.inbound.isCut
+    }
+
     /// The time of day on the faulty clock, in nanoseconds since the Unix epoch.
     var wallTime: Int64 {
         let now = NodeClock.systemTime()

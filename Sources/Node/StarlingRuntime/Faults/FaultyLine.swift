@@ -31,7 +31,7 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
 
     private init(_ board: FaultBoard, to remote: Endpoint) { (self.board, self.remote) = (board, remote) }
 
-    /// Adds a line to a channel that isn't connected yet, on its event loop.
+    /// Adds a line to a channel that has delivered no bytes yet, on its event loop.
     static func add(to channel: any Channel, _ board: FaultBoard, remote: Endpoint) throws {
         // The peer's FIN must not overtake its bytes.
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)

@@ -17,7 +17,9 @@ extension NodeService {
             guard let driver else { throw .notRunning }
             var sockets = SocketSnapshot()
             sockets.listening = listening
-            sockets.localEndpoints = driver.links.compactMapValues(\.localEndpoint)
+            sockets.localEndpoints = driver.links.compactMapValues { $0.opened?.local }
+            sockets.transports = driver.links.compactMapValues { $0.opened?.transport }
+            sockets.failedTransportDials = driver.transports?.failedDialCount ?? 0
             sockets.traffic = driver.measuredTraffic
             sockets.localCauses = driver.diagnostics.localCauses
             var snapshot = driver.core.snapshot(now: driver.now)

@@ -36,6 +36,8 @@ public actor NodeService {
     private var attachments: [any RelayAttachment] = []
     private var state = State.idle
     let acceptor: Acceptor
+    /// The transports besides TCP, once they have started.
+    private var transports: TransportSet?
 
     private enum State {
         case idle
@@ -69,7 +71,7 @@ public actor NodeService {
         self.hosts = hosts
         names = Set(hosts.flatMap(\.capabilities)).union(configuration.builtInCapabilities)
         self.store = store
-        acceptor = Acceptor(maxPeers: configuration.node.maxPeers)
+        acceptor = Acceptor(configuration.node)
         loops = EventLoops(count: configuration.threads)
         home = loops.group.next()
         executor = home.executor
@@ -121,18 +123,19 @@ public actor NodeService {
         state = .starting
         do throws(NodeServiceError) {
             let (listener, socket) = try await bind(acceptor)
+            var multicast: MulticastSocket?
             do throws(NodeServiceError) {
                 // `stop` may have been called in the meantime.
                 guard case .starting = state else { throw .notRunning }
                 let driver = try makeDriver(listener, udpPort: socket?.port)
                 try await openAttachments(driver)
-                let multicast = try await configuration.bindMulticast(on: home)
-                guard case .starting = state else {
-                    multicast?.close()
-                    throw .notRunning
-                }
+                try await startTransports(of: driver, beside: listener)
+                multicast = try await configuration.bindMulticast(on: home)
+                guard case .starting = state else { throw .notRunning }
                 run(Running(driver: driver, listener: listener, socket: socket, multicast: multicast))
             } catch {
+                multicast?.close()
+                await transports?.stop()
                 try? await listener.close().get()
                 try? await socket?.close().get()
                 throw error
@@ -144,6 +147,14 @@ public actor NodeService {
             feed.finish()
             throw error
         }
+    }
+
+    private func startTransports(of driver: NodeDriver, beside listener: Listener) async throws(NodeServiceError) {
+        guard !configuration.transports.isEmpty else { return }
+        let set: TransportSet = TransportSet(configuration.transports, home: home, eventLoop: loops.group.next())
+        try await set.start(
+            configuration, on: listener.endpoint?.ip ?? .loopback, group: loops.group, acceptor: acceptor)
+        (transports, driver.transports) = (set, set)
     }
 
     private func openAttachments(_ driver: NodeDriver) async throws(NodeServiceError) {
@@ -224,11 +235,13 @@ public actor NodeService {
         driver = running.driver
         running.driver.diagnostics = ConnectionDiagnostics(bound: running.listener.endpoint?.ip)
         running.socket?.faults = configuration.faults
-        running.driver.surroundings = surroundings(of: running)
+        running.driver.surroundings = Surroundings(
+            running.driver, configuration, running.listener, udpPort: running.socket?.port, acceptor)
         running.listener.sharesPort = running.driver.surroundings != nil
         acceptor.hand(to: running.driver)
         running.listener.open()
         running.driver.start(socket: running.socket, multicast: running.multicast)
+        transports?.attach(to: running.driver)
         for node in configuration.trustedNodes { running.driver.expect(node) }
         if let text = ConnectionDiagnostics.ownIDWarning(in: running.driver.core) { running.driver.warn(text) }
         acceptor.setTrustedCount(running.driver.core.trustedCount)
@@ -239,20 +252,6 @@ public actor NodeService {
                 "host": "\(configuration.bindHost)", "tcp": "\(running.listener.port)",
                 "udp": "\(running.socket?.port ?? 0)",
             ])
-    }
-
-    private func surroundings(of running: Running) -> Surroundings? {
-        guard configuration.node.reach != nil, let listening = running.listener.endpoint else { return nil }
-        let families: [AddressFamilies] = listening.ip == .v6(0, 0) ? [.v4, .v6] : [AddressFamilies(of: listening.ip)]
-        let ports: Ports = Ports(tcp: listening.port, udp: running.socket?.port ?? 0)
-        let mappers: [PortMapper] = families.compactMap { family in
-            guard let mapping = configuration.portMapping else { return nil }
-            return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: home) {
-                [weak driver = running.driver] in driver?.handle(.reach($0))
-            }
-        }
-        return Surroundings(
-            listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
     }
 
     /// Disconnects all peers, persists the node's state, closes the sockets and waits for running jobs, for at most
@@ -271,6 +270,7 @@ public actor NodeService {
             try? await running.listener.close().get()
             try? await running.driver.stop(within: TimeAmount(configuration.stopTimeout)).get()
             try? await running.socket?.close().get()
+            await transports?.stop()
             await closeAttachments()
             await closeStore()
             state = .stopped

@@ -10,7 +10,7 @@ extension NodeServiceConfiguration {
     /// The capabilities that the node has without registering them.
     var builtInCapabilities: [CapabilityName] {
         NodeCore.builtIn + (node.reach == nil ? [] : [ReachCapability.name])
-            + (node.admission == nil ? [] : [AdmissionGate.name])
+            + (node.admission == nil ? [] : [AdmissionGate.name]) + (node.browsers == nil ? [] : [TopicRelay.name])
     }
 
     func bindMulticast(on loop: any EventLoop) async throws(NodeServiceError) -> MulticastSocket? {

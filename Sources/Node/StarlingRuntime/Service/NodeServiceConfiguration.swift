@@ -19,6 +19,8 @@ public struct NodeServiceConfiguration: Sendable {
     public var portMapping: PortMapping?
     /// The proxy for all outbound TCP connections. Discovery and the listener still reveal this machine's address.
     public var proxy: SOCKSProxy?
+    /// The transports besides TCP, in order of preference for dials. With `proxy` they only accept connections.
+    public var transports: [any Transport] = []
     /// The resolver for the TXT records of DNS node lists.
     public var textResolver = TextResolver.system
     /// The address or host name to listen on. `::` listens on IPv4 and IPv6, and only on IPv4 if the machine has no

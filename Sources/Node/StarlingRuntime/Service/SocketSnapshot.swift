@@ -8,12 +8,19 @@ public struct SocketSnapshot: Sendable {
     public package(set) var listening: Endpoint?
     /// The local endpoint of each open connection.
     public package(set) var localEndpoints: [ConnectionID: Endpoint] = [:]
+    /// The transport of each open connection: `tcp`, or a `Transport`'s name. Relayed connections have none.
+    public package(set) var transports: [ConnectionID: String] = [:]
+    /// The number of dials that failed on a `Transport`, and continued on the next one or on TCP.
+    package var failedTransportDials: Int = 0
     /// The traffic counters since the node started.
     public package(set) var traffic = Traffic()
     /// The causes on this node's side that may explain why it has no peers, each with its remedy.
     package var localCauses: [String] = []
 
     package init() {}
+
+    /// The name of a peer's transport, as users see it.
+    package func transport(of peer: Peer) -> String { transports[peer.connection] ?? "relay" }
 }
 
 extension NodeSnapshot {

@@ -32,7 +32,7 @@ public enum BindError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The Unix socket can't be created or bound.
     case pathFailed(String, reason: String)
 
-    init(_ error: any Error, _ transport: ListeningProtocol, host: String, port: UInt16) {
+    package init(_ error: any Error, _ transport: ListeningProtocol, host: String, port: UInt16) {
         switch (error as? IOError)?.errnoCode {
         case EADDRINUSE: self = .portInUse(transport, host: host, port: port)
         case EACCES, EPERM: self = .notPermitted(transport, host: host, port: port)

@@ -1,9 +1,9 @@
-import NIOCore
-import Primitives
+package import NIOCore
+package import Primitives
 
 extension Endpoint {
     /// The address and port of a socket address, with the zone of a link-local one; nil for a Unix domain socket.
-    init?(_ address: SocketAddress) {
+    package init?(_ address: SocketAddress) {
         // The offsets in the system's structures: family and port, then the IPv4 address; before the IPv6 address there
         // are four bytes of flow information, and behind it there is the zone.
         let start: Int
@@ -28,7 +28,7 @@ extension Endpoint {
 extension SocketAddress {
     fileprivate static let zoneOffset = 24
 
-    init(_ endpoint: Endpoint) {
+    package init(_ endpoint: Endpoint) {
         self.init(ip: endpoint.ip.bytes, port: endpoint.port)
         setZone(endpoint.ip.zone)
     }

@@ -23,6 +23,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Consensus client (Engine API)") var engine: EngineOptions
     @OptionGroup(title: "External plugins") var programs: ProgramOptions
     @OptionGroup(title: "Peers") var peers: PeerOptions
+    @OptionGroup(title: "Transports") var transports: TransportFlags
     @OptionGroup(title: "Admission") var admission: AdmissionFlags
     @OptionGroup(title: "Sentries") var sentry: SentryFlags
     @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
@@ -63,6 +64,7 @@ struct NodeCommand: AsyncParsableCommand {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try recording.validate(self)
         try sentry.validate(self)
+        try transports.validate(self)
         guard http.isEnabled || !metrics.metrics || metrics.ownPort != nil else {
             throw ValidationError("--metrics needs the JSON-RPC server; remove --no-http, or add --metrics.port")
         }
@@ -77,6 +79,7 @@ struct NodeCommand: AsyncParsableCommand {
             let option = peers.discoveryPort == nil ? "--port" : "--discovery.port"
             ports.append(ChosenPort(option: option, port: peers.discoveryPort ?? peers.port, isUDP: true))
         }
+        if let port = transports.browserPort { ports.append(ChosenPort(option: "--browser.port", port: port)) }
         if http.isEnabled { ports.append(ChosenPort(option: "--http.port", port: http.port)) }
         if let port = engine.port { ports.append(ChosenPort(option: "--engine-port", port: port)) }
         if let port = metrics.ownPort?.port { ports.append(ChosenPort(option: "--metrics.port", port: port)) }

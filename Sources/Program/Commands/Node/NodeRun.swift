@@ -23,6 +23,7 @@ struct NodeRun {
     private let setup: NodeSetup
     private let http: HTTPOptions
     private let engine: EngineOptions
+    private let transports: TransportFlags
     /// Nil outside a cluster.
     private let faults: FaultReceiver?
     private let metrics: MetricsOptions
@@ -36,7 +37,7 @@ struct NodeRun {
     init(_ command: NodeCommand) async throws {
         setup = try NodeSetup(command)
         http = command.http
-        engine = command.engine
+        (engine, transports) = (command.engine, command.transports)
         faults = command.clusterMember.flatMap { FaultReceiver(place: $0, datadir: command.network.folder) }
         metrics = command.metrics
         recording = command.recording
@@ -57,6 +58,8 @@ struct NodeRun {
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         _ = try states.apply(to: ChainStore(store))
+        let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store))
+        configuration.transports = transports.all
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)
         let validators: Task<Void, Never> = watchValidators(of: service, store)
@@ -75,6 +78,7 @@ struct NodeRun {
             let metrics = try await startMetrics(service, node)
             log.started(
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
+            transports.log(to: log.logger)
             if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }

@@ -104,7 +104,7 @@ struct NodeSetup {
         (node.maxPeers, node.minNodeIDWork, node.timeoutScale) = (
             peers.maxpeers, peers.minNodeIDWork, peers.timeoutScale
         )
-        node.uploadLimits = try peers.uploadLimits()
+        (node.uploadLimits, node.browsers) = try (peers.uploadLimits(), command.transports.browserOptions())
         guard key.publicKey.nodeID.work >= peers.minNodeIDWork else {
             throw SetupError(
                 "this node's ID has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "

@@ -42,14 +42,16 @@ package final class OpenConnections: Sendable {
             return (state.nextID, leaving.flatMap { state.channels[$0] }, isReported)
         }
         if isReported { onFull() }
-        channel.closeFuture.whenComplete { _ in
-            self.state.withLock { state in
-                state.crowd.leave(id)
-                state.channels[id] = nil
-            }
-        }
+        channel.closeFuture.whenComplete { _ in self.leave(id) }
         close(leaving)
         return id
+    }
+
+    func leave(_ id: ConnectionCrowd.ID) {
+        state.withLock { state in
+            state.crowd.leave(id)
+            state.channels[id] = nil
+        }
     }
 
     func update(_ id: ConnectionCrowd.ID, _ use: ConnectionUse) {

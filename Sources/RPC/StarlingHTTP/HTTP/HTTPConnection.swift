@@ -30,7 +30,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         /// The response is being computed.
         case answering(Task<Void, Never>)
         /// The rest of the request for a WebSocket is arriving.
-        case upgrading(HTTPRequestHead)
+        case upgrading(HTTPRequestHead, HTTPPlan)
         /// The socket hasn't accepted the whole response.
         case responding
         /// The server has closed its side.
@@ -73,7 +73,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
                 body += bytes.readableBytesView
             }
         case (.end, .receiving(let answer)): compute(answer, body, context)
-        case (.end, .upgrading(let head)): upgrade(head, context)
+        case (.end, .upgrading(let head, let plan)): upgrade(head, plan, context)
         case (.head, _), (.body, _), (.end, _): break
         }
     }
@@ -87,9 +87,10 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         }
         // After a request for another protocol the decoder reads no more.
         if !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "Upgrade") { isLast = true }
-        switch service.plan(HTTPRequest(head, from: client, to: context.localAddress)) {
+        let plan: HTTPPlan = service.plan(HTTPRequest(head, from: client, to: context.localAddress))
+        switch plan {
         case .refuse(let response): refuse(with: response, context)
-        case .upgrade: state = .upgrading(head)
+        case .upgrade, .handOver: state = .upgrading(head, plan)
         case .answerOnLoop(let answer):
             if let length = head.headers.first(name: "Content-Length").flatMap({ Int($0) }),
                 length > service.maxBodyBytes
@@ -105,11 +106,17 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     /// In a later turn, because the decoder that calls this is removed too.
-    private func upgrade(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
+    private func upgrade(_ head: HTTPRequestHead, _ plan: HTTPPlan, _ context: ChannelHandlerContext) {
         state = .ended
         context.eventLoop.assumeIsolated().execute {
-            guard let context = self.context, let streams = self.service.streams else { return }
-            WebSocketUpgrade.perform(head, from: self.client, streams, context)
+            guard let context = self.context else { return }
+            WebSocketUpgrade.perform(head, context) { channel, watch in
+                if case .handOver(let maxBytes, let owner) = plan {
+                    try WebSocketUpgrade.handOver(channel, watch, maxMessageBytes: maxBytes, to: owner)
+                } else if let streams = self.service.streams {
+                    try WebSocketUpgrade.serve(channel, watch, for: self.client, streams)
+                }
+            }
         }
     }
 

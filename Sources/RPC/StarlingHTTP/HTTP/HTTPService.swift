@@ -1,4 +1,5 @@
 import Foundation
+package import NIOCore
 import NIOHTTP1
 package import SansIO
 
@@ -11,8 +12,10 @@ package enum HTTPPlan: Sendable {
     case refuse(HTTPResponse)
     /// The task starts on the connection's event loop, which it must not block: see `ServerLoop.leave`.
     case answerOnLoop(Answer)
-    /// The connection becomes a WebSocket.
+    /// The connection becomes a WebSocket for the service's `streams`.
     case upgrade
+    /// The connection becomes a `WebSocketByteStream`, and passes to a new owner, which must limit and close it.
+    case handOver(maxMessageBytes: Int, to: @Sendable (any Channel) -> Void)
 
     /// Computes the response on Swift's cooperative pool.
     package static func answer(_ answer: @escaping Answer) -> HTTPPlan {

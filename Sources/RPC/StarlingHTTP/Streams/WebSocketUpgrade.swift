@@ -1,7 +1,7 @@
-package import NIOCore
-package import NIOHTTP1
+import NIOCore
+import NIOHTTP1
 import NIOWebSocket
-package import Primitives
+import Primitives
 
 /// Makes a WebSocket of an HTTP connection (RFC 6455, section 4.2).
 package enum WebSocketUpgrade {
@@ -23,8 +23,11 @@ package enum WebSocketUpgrade {
     }
 
     /// Replaces the handlers of HTTP when the whole request has arrived. `HTTPConnection` has its last turn here.
-    package static func perform(
-        _ head: HTTPRequestHead, from client: IPAddress, _ service: StreamService, _ context: ChannelHandlerContext
+    ///
+    /// - Parameter begin: adds the handlers of the WebSocket.
+    static func perform(
+        _ head: HTTPRequestHead, _ context: ChannelHandlerContext,
+        begin: @escaping (any Channel, RequestWatch) throws -> Void
     ) {
         let channel = context.channel
         let handshake = NIOWebSocketServerUpgrader(
@@ -35,13 +38,15 @@ package enum WebSocketUpgrade {
                 guard let headers = try? result.get(), let watch = try? handler(RequestWatch.self, channel) else {
                     return channel.close(promise: nil)
                 }
-                let load = StreamLoad(channel, watch.id, in: watch.connections)
                 let response = HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: headers)
                 // Only when it is flushed, the client may send frames.
                 context.write(HTTPConnection.wrapOutboundOut(.head(response)), promise: nil)
                 do {
                     try removeHTTP(from: channel).assumeIsolated().whenSuccess {
-                        begin(channel, for: client, service, load)
+                        do { try begin(channel, watch) } catch { return channel.close(promise: nil) }
+                        channel.flush()
+                        // The handlers of HTTP have held reads back.
+                        channel.read()
                     }
                 } catch {
                     channel.close(promise: nil)
@@ -49,22 +54,26 @@ package enum WebSocketUpgrade {
             }
     }
 
-    private static func begin(
-        _ channel: any Channel, for client: IPAddress, _ service: StreamService, _ load: StreamLoad
-    ) {
-        do {
-            let pipeline = channel.pipeline.syncOperations
-            try pipeline.addHandler(ArrivalCount(load))
-            let decoder = WebSocketFrameDecoder(maxFrameSize: min(service.maxMessageBytes, Int(UInt32.max)))
-            try pipeline.addHandler(ByteToMessageHandler(decoder))
-            try pipeline.addHandler(WebSocketConnection(maxMessageBytes: service.maxMessageBytes, load))
-            try pipeline.addHandler(CallStream(service, for: client, load))
-            channel.flush()
-            // The handlers of HTTP have held reads back.
-            channel.read()
-        } catch {
-            channel.close(promise: nil)
-        }
+    /// Adds the handlers for calls and subscriptions.
+    static func serve(_ channel: any Channel, _ watch: RequestWatch, for client: IPAddress, _ service: StreamService)
+        throws
+    {
+        let load: StreamLoad = StreamLoad(channel, watch.id, in: watch.connections)
+        let pipeline = channel.pipeline.syncOperations
+        try pipeline.addHandler(ArrivalCount(load))
+        let decoder = WebSocketFrameDecoder(maxFrameSize: min(service.maxMessageBytes, Int(UInt32.max)))
+        try pipeline.addHandler(ByteToMessageHandler(decoder))
+        try pipeline.addHandler(WebSocketConnection(maxMessageBytes: service.maxMessageBytes, load))
+        try pipeline.addHandler(CallStream(service, for: client, load))
+    }
+
+    /// Adds the handlers for a byte stream. The server then no longer counts or closes the connection.
+    static func handOver(
+        _ channel: any Channel, _ watch: RequestWatch, maxMessageBytes: Int, to owner: (any Channel) -> Void
+    ) throws {
+        try WebSocketByteStream.add(to: channel, maxMessageBytes: maxMessageBytes)
+        watch.connections.leave(watch.id)
+        owner(channel)
     }
 
     private static func handler<Handler: ChannelHandler>(

@@ -25,7 +25,7 @@ extension RPCMethod {
                 node.peers.map { status in
                     let connection = status.peer.connection
                     return .peer(
-                        status, chain.peers[connection], local: node.sockets.localEndpoints[connection],
+                        status, chain.peers[connection], sockets: node.sockets,
                         way: node.reach?.ways[connection])
                 })
         },

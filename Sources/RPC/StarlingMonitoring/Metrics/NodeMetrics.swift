@@ -72,6 +72,15 @@ struct NodeMetrics: Sendable {
                 .init(inbound, [("direction", "inbound")]),
                 .init(node.peers.count - inbound, [("direction", "outbound")]),
             ])
+        let transports: [String] = node.peers.map { node.sockets.transport(of: $0.peer) }
+        text.add(
+            .gauge, "starling_transport_peers", "Connected peers, by transport.",
+            Set(transports + ["tcp"]).sorted().map { name in
+                .init(transports.count { $0 == name }, [("transport", name)])
+            })
+        text.add(
+            .counter, "starling_transport_fallbacks_total", "Dials that failed on another transport than TCP.",
+            [.init(node.sockets.failedTransportDials)])
         text.add(
             .counter, "starling_peer_decisions_total",
             "Decisions about peers by kind and reason: dials, refusals, disconnects, bans, offences.",

@@ -67,9 +67,10 @@ extension JSON {
     ///
     /// - Parameters:
     ///   - chain: what is known of the peer's chain; nil if it has no session of one.
-    ///   - local: this end of the connection.
+    ///   - sockets: has this end of the connection, and its transport.
     ///   - way: how it came about, if neither node could dial.
-    static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, local: Endpoint?, way: Way? = nil) -> JSON {
+    static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, sockets: SocketSnapshot, way: Way? = nil) -> JSON
+    {
         let peer = status.peer
         // As in go-ethereum: the port of the connection, even if the peer has dialed.
         let enode = EnodeURL(publicKey: peer.publicKey, host: .address(peer.endpoint.ip), tcpPort: peer.endpoint.port)
@@ -81,9 +82,10 @@ extension JSON {
             Member(
                 "network",
                 [
-                    "localAddress": .string(local?.description ?? ""),
+                    "localAddress": .string(sockets.localEndpoints[peer.connection]?.description ?? ""),
                     "remoteAddress": .string(peer.endpoint.description), "inbound": .bool(peer.isInbound),
                     "trusted": .bool(status.isTrusted), "static": .bool(status.isStatic),
+                    "transport": .string(sockets.transport(of: peer)),
                 ]), Member("protocols", eth.isEmpty ? [:] : ["eth": .object(eth)]),
         ]
         if let way { members.append("way", .string(way.rawValue)) }

@@ -28,7 +28,7 @@ struct SentryFlags: ParsableArguments {
             "--bootnodes": node.peers.bootnodes != nil, "--staticnodes": node.peers.staticnodes != nil,
             "--trustednodes": node.peers.trustednodes != nil, "--dns": !node.hearsay.dns.isEmpty,
             "--lan": node.hearsay.lan, "--nat": node.reach.nat != "none", "--relay": node.reach.relay,
-            "--private-peers": privatePeers != nil,
+            "--private-peers": privatePeers != nil, "--browser.port": node.transports.browserPort != nil,
             "--maxpeers": ![0, PeerOptions.defaultMaxPeers].contains(node.peers.maxpeers),
         ]
         guard let option = conflicts.first(where: \.value)?.key else { return }

@@ -1,0 +1,50 @@
+package import DevP2P
+import SansIO
+
+/// Forwards the messages of browser tabs' topics without interpreting them.
+///
+/// Nothing can validate these messages, so their size and each peer's rate are limited instead. Exceeding a limit is no
+/// offence, because another node may only have forwarded the messages.
+package struct TopicRelay: Capability {
+    package typealias Message = NoMessages
+
+    package static let name: CapabilityName = CapabilityName("st.relay", version: 1)
+    static let maxMessageBytes: Int = 16 << 10
+    /// Messages per second from one tab, and from one node, which forwards those of many tabs.
+    static let (tabRate, nodeRate): (Double, Double) = (10, 200)
+
+    private let topics: [Topic]
+    private var budgets: [ConnectionID: TokenBucket] = [:]
+    private var droppedCount: UInt64 = 0
+
+    init(topics: [Topic]) { self.topics = topics }
+
+    package var namedMetrics: [NamedMetric] {
+        [
+            .counter(
+                "browser_messages_dropped_total", "Messages on tabs' topics above a size or rate limit.", droppedCount)
+        ]
+    }
+
+    package mutating func started(_ node: inout CapabilityContext<Self>) {
+        for topic in topics { node.subscribe(to: topic) }
+    }
+
+    package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        let (source, now): (ConnectionID, Instant) = (message.peer.connection, node.now)
+        // Tabs don't share this capability, so nothing reports that one has left.
+        if node.deadline == nil { node.deadline = now + .seconds(60) }
+        let rate: Double = source.isBrowser ? Self.tabRate : Self.nodeRate
+        guard message.bytes.count <= Self.maxMessageBytes,
+            budgets[source, default: TokenBucket(burst: 5 * rate, perSecond: rate, now: now)].take(now: now)
+        else {
+            droppedCount += 1
+            return .ignore
+        }
+        return .accept
+    }
+
+    package mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
+        (budgets, node.deadline) = ([:], nil)
+    }
+}

@@ -1,0 +1,56 @@
+import Files
+import NIOCore
+import NIOPosix
+import NodeCore
+import Primitives
+import Reach
+
+/// What the driver of a node with `Reach` has besides.
+struct Surroundings {
+    /// Where the listener is bound.
+    let listening: Endpoint
+    let acceptor: Acceptor
+    var watch: NetworkWatch
+    /// One for each address family; empty without port mapping.
+    let mappers: [PortMapper]
+
+    /// Opens the connection of a hole punch or a dial-back.
+    func carryOut(_ order: ReachOrder, on loop: any EventLoop, _ node: NodeConfiguration) {
+        guard FileDescriptors.areSpare else { return }
+        let timeout: Duration = Reach.punchTime * node.timeoutScale
+        switch order {
+        case .dialBack(let endpoint):
+            Dialer.bootstrap(on: loop, from: Endpoint(ip: listening.ip, port: 0), to: endpoint, timeout: timeout)
+                .connect(to: SocketAddress(endpoint)).whenSuccess { $0.close(promise: nil) }
+        case .punch(let endpoint, let key):
+            loop.execute { [listening, acceptor] in
+                Dialer.bootstrap(on: loop, from: listening, to: endpoint, timeout: timeout)
+                    .connect(to: SocketAddress(endpoint)).whenSuccess { channel in
+                        guard let handler = acceptor.accept(channel, as: .initiator(to: key)) else {
+                            return channel.close(promise: nil)
+                        }
+                        do { try handler.begin(on: channel) } catch { handler.connectionFailed(error) }
+                    }
+            }
+        }
+    }
+}
+
+extension Surroundings {
+    /// Returns nil for a node without `Reach`.
+    init?(
+        _ driver: NodeDriver, _ configuration: NodeServiceConfiguration, _ listener: Listener, udpPort: UInt16?,
+        _ acceptor: Acceptor
+    ) {
+        guard configuration.node.reach != nil, let listening = listener.endpoint else { return nil }
+        let families: [AddressFamilies] = listening.ip == .v6(0, 0) ? [.v4, .v6] : [AddressFamilies(of: listening.ip)]
+        let ports: Ports = Ports(tcp: listening.port, udp: udpPort ?? 0)
+        let mappers: [PortMapper] = families.compactMap { family in
+            guard let mapping = configuration.portMapping else { return nil }
+            return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: driver.home) {
+                [weak driver] in driver?.handle(.reach($0))
+            }
+        }
+        self.init(listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
+    }
+}

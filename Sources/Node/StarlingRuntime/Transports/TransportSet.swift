@@ -1,0 +1,101 @@
+import DevP2P
+import Logging
+import NIOCore
+import NodeCore
+import NodeRecord
+import Primitives
+
+/// The transports of one node besides TCP: starts and stops them, and dials through them.
+///
+/// It is `@unchecked Sendable`: all variables are only used on `home`.
+final class TransportSet: @unchecked Sendable {
+    /// The timeout of one transport's dial. It is short, because TCP is tried only afterwards.
+    private static let dialTimeout: Duration = .seconds(3)
+
+    private let transports: [any Transport]
+    private let home: any EventLoop
+    /// The event loop of dialed streams.
+    private let eventLoop: any EventLoop
+    private weak var driver: NodeDriver?
+    /// Entries that wait for the node to start.
+    private var entries: [String: [UInt8]?] = [:]
+    /// The number of dials that failed on a transport, and continued on the next one or on TCP.
+    private(set) var failedDialCount: Int = 0
+
+    init(_ transports: [any Transport], home: any EventLoop, eventLoop: any EventLoop) {
+        (self.transports, self.home, self.eventLoop) = (transports, home, eventLoop)
+    }
+
+    // MARK: Lifetime
+
+    /// Starts the transports in order. If one fails, those before it are stopped again.
+    func start(
+        _ configuration: NodeServiceConfiguration, on address: IPAddress, group: any EventLoopGroup, acceptor: Acceptor
+    ) async throws(NodeServiceError) {
+        for (index, transport) in transports.enumerated() {
+            let context: TransportContext = TransportContext(
+                eventLoop: eventLoop, group: group, bindAddress: address,
+                dialTimeout: Self.dialTimeout * configuration.node.timeoutScale, logger: configuration.logger,
+                accept: { [name = transport.name] in acceptor.accept($0, of: name) },
+                advertise: { [weak self, home] entries in home.execute { [self] in self?.advertise(entries) } })
+            do {
+                try await transport.start(context)
+            } catch {
+                for started in transports.prefix(index) { await started.stop() }
+                throw (error as? BindError).map { .bind($0) }
+                    ?? .node(.record("the \(transport.name) transport can't start: \(error)"))
+            }
+        }
+    }
+
+    /// Call this when the node has started.
+    func attach(to driver: NodeDriver) {
+        self.driver = driver
+        advertise([:])
+    }
+
+    func stop() async {
+        for transport in transports { await transport.stop() }
+    }
+
+    private func advertise(_ changes: [String: [UInt8]?]) {
+        entries.merge(changes) { $1 }
+        guard let driver, !driver.isStopping else { return }
+        for (key, value) in entries.sorted(by: { $0.key < $1.key }) {
+            driver.handle(.command(RecordEntry.name, RecordEntry(key, rlp: value ?? [])))
+            guard driver.core.status.record.value(of: key).map(Array.init) != value else { continue }
+            driver.warn("the node record has no room for the entry '\(key)', so other nodes may dial this one over TCP")
+        }
+        entries = [:]
+    }
+
+    // MARK: Dialing
+
+    /// Dials through each transport that can reach the node, until one succeeds.
+    ///
+    /// - Returns: nil if none can reach the node. The stream is delivered on `eventLoop`.
+    func dial(_ contact: NodeContact) -> EventLoopFuture<TransportStream>? { dial(contact, startingAt: 0) }
+
+    private func dial(_ contact: NodeContact, startingAt first: Int) -> EventLoopFuture<TransportStream>? {
+        for (index, transport) in transports.enumerated().dropFirst(first) {
+            guard let attempt = transport.dial(contact) else { continue }
+            return attempt.map { $0.named(transport.name) }.hop(to: home).flatMapError { error in
+                self.failedDialCount += 1
+                self.driver?.setup.logger.debug(
+                    "a dial failed; trying the next transport",
+                    metadata: ["transport": "\(transport.name)", "node": "\(contact.id.short)", "error": "\(error)"])
+                return self.dial(contact, startingAt: index + 1) ?? self.home.makeFailedFuture(error)
+            }.hop(to: eventLoop)
+        }
+        return nil
+    }
+}
+
+extension TransportStream {
+    /// Returns the stream with its transport's name, unless it already has a name.
+    func named(_ name: String) -> TransportStream {
+        var stream: TransportStream = self
+        stream.protocolName = protocolName ?? name
+        return stream
+    }
+}

@@ -1,0 +1,56 @@
+import ArgumentParser
+import DevP2P
+import NodeCore
+
+/// The options of `starling node` for transports besides TCP (docs/guides/transports.md).
+struct TransportFlags: ParsableArguments {
+    @Option(
+        name: .customLong("browser.port"),
+        help: ArgumentHelp(
+            "Accept browser tabs as peers over WebSocket on this TCP port, which also serves a demo page. Default: off.",
+            valueName: "port"))
+    var browserPort: UInt16?
+
+    @Option(
+        name: .customLong("browser.maxpeers"),
+        help: ArgumentHelp(
+            "Maximum number of browser tabs, in addition to --maxpeers. Default: 100.", valueName: "count"))
+    var maxBrowsers: Int?
+
+    @Option(
+        name: .customLong("browser.topics"),
+        help: ArgumentHelp(
+            "Comma-separated topics that the node relays for browser tabs. Default: browser/chat,browser/signal.",
+            valueName: "topic,…"))
+    var browserTopics: String?
+
+    /// The most topics to relay, which leaves the other half of a node's subscriptions to its capabilities.
+    private static let maxTopics: Int = Topic.maxCount / 2
+
+    func validate(_ node: NodeCommand) throws {
+        guard let browsers = try browserOptions() else {
+            guard
+                let option = maxBrowsers != nil ? "--browser.maxpeers" : browserTopics.map({ _ in "--browser.topics" })
+            else { return }
+            throw ValidationError("\(option) needs --browser.port")
+        }
+        let most: Int = NodeConfiguration.maxPeersWithBrowsers
+        guard browsers.maxPeers >= 1, browsers.maxPeers <= most - node.peers.maxpeers else {
+            throw ValidationError("--browser.maxpeers must be at least 1, and at most \(most) together with --maxpeers")
+        }
+    }
+
+    /// Nil without `--browser.port`.
+    func browserOptions() throws -> BrowserOptions? {
+        guard browserPort != nil else { return nil }
+        var options: BrowserOptions = BrowserOptions()
+        options.maxPeers = maxBrowsers ?? options.maxPeers
+        guard let names = browserTopics.map(HTTPOptions.list) else { return options }
+        options.topics = names.compactMap { Topic(bytes: $0.utf8) }
+        guard options.topics.count == names.count, names.count <= Self.maxTopics else {
+            throw ValidationError(
+                "--browser.topics: use at most \(Self.maxTopics) names of 1 to \(Topic.maxBytes) bytes")
+        }
+        return options
+    }
+}
