@@ -1,0 +1,16 @@
+/// The counters of a `QUICTransport`. All but the first are totals since its start.
+package struct QUICStatistics: Hashable, Sendable {
+    /// Includes connections that are in their handshake, or are delivering their last bytes.
+    package var openConnections: Int = 0
+    /// Completed handshakes, inbound and outbound.
+    package var handshakes: Int = 0
+    package var retriesSent: Int = 0
+    /// Datagrams that belong to no connection, and start none.
+    package var droppedDatagrams: Int = 0
+    /// Inbound connections that exceeded a limit.
+    package var refusedConnections: Int = 0
+    /// Validated changes of a peer's address.
+    package var migrations: Int = 0
+
+    package init() {}
+}

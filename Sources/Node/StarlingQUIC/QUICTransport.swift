@@ -1,0 +1,81 @@
+import CQUIC
+public import NIOCore
+public import NodeRecord
+package import Primitives
+public import StarlingRuntime
+import Synchronization
+
+/// QUIC as in go-ethereum's draft (pull request 35535), and WebTransport for browsers, on one UDP port. Experimental.
+///
+/// It loads libngtcp2 and GnuTLS at run time. Check `unavailability` before adding it to a node.
+public final class QUICTransport: Transport {
+    /// Why QUIC can't be used on this system, with the remedy; nil if the libraries are loaded.
+    public static var unavailability: String? { loadFailure }
+
+    private static let loadFailure: String? = quic_load().map { String(cString: $0) }
+
+    public let name: String = "quic"
+
+    private let requestedPort: UInt16
+    private let acceptsBrowsers: Bool
+    private let limits: QUICLimits
+    private let resetKey: Hash32
+    private let status: SharedStatus = SharedStatus()
+    private let endpoint: Mutex<QUICEndpoint?> = Mutex(nil)
+
+    /// Creates a transport, which binds its port when the node starts.
+    ///
+    /// - Parameters:
+    ///   - port: the UDP port, which must differ from that of discovery; 0 for an ephemeral one.
+    ///   - acceptsBrowsers: whether to accept WebTransport sessions too.
+    public convenience init(port: UInt16, acceptsBrowsers: Bool = false) {
+        self.init(port: port, acceptsBrowsers: acceptsBrowsers, resetKey: nil)
+    }
+
+    /// - Parameter resetKey: the secret of stateless resets; nil for a random one. If it is the same after a restart,
+    ///   peers learn with their next packet that their connection is gone, instead of waiting for a timeout.
+    package init(port: UInt16, acceptsBrowsers: Bool, resetKey: Hash32?, limits: QUICLimits = QUICLimits()) {
+        requestedPort = port
+        self.acceptsBrowsers = acceptsBrowsers
+        self.limits = limits
+        self.resetKey = resetKey ?? Hash32 { for index in $0.indices { $0[index] = .random(in: .min ... .max) } }
+    }
+
+    /// The bound port; 0 before `start`.
+    package var port: UInt16 { status.update { $0.port } }
+
+    /// The SHA-256 hashes of the current certificate and, shortly before a rotation, of the next one.
+    package var certificateHashes: [Hash32] { status.update { $0.certificateHashes } }
+
+    package var statistics: QUICStatistics { status.update { $0.statistics } }
+
+    public func start(_ context: TransportContext) async throws {
+        if let reason = Self.unavailability { throw QUICError.unavailable(reason) }
+        let local: Endpoint = Endpoint(ip: context.bindAddress, port: requestedPort)
+        let socket: QUICSocket = try await QUICSocket.bind(local, resetKey: resetKey, on: context.eventLoop)
+        let started: EventLoopFuture<QUICEndpoint> = context.eventLoop.submit { [self] in
+            let endpoint: QUICEndpoint = try QUICEndpoint(
+                socket, context: context, acceptsBrowsers: acceptsBrowsers, limits: limits, status: status)
+            try endpoint.start()
+            return endpoint
+        }
+        do {
+            let running: QUICEndpoint = try await started.get()
+            endpoint.withLock { $0 = running }
+        } catch {
+            try? await socket.close().get()
+            throw error
+        }
+    }
+
+    public func dial(_ contact: NodeContact) -> EventLoopFuture<TransportStream>? {
+        guard let entries = contact.record.flatMap(RecordEntries.init) else { return nil }
+        let remote: Endpoint = Endpoint(ip: contact.ip, port: entries.port)
+        return endpoint.withLock { $0 }?.dial(remote, certificateHashes: entries.certificateHashes)
+    }
+
+    public func stop() async {
+        guard let running = endpoint.withLock({ $0.take() }) else { return }
+        try? await running.context.eventLoop.flatSubmit { running.stop() }.get()
+    }
+}

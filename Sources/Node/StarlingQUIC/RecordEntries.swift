@@ -1,0 +1,33 @@
+import NodeRecord
+import Primitives
+import RLP
+
+/// The entries `quic` and `qh` of a node record.
+struct RecordEntries {
+    let port: UInt16
+    /// One or two SHA-256 hashes, concatenated.
+    let certificateHashes: [UInt8]
+
+    init(port: UInt16, certificateHashes: [Hash32]) {
+        self.port = port
+        self.certificateHashes = certificateHashes.flatMap { hash in hash.withUnsafeBytes { Array($0) } }
+    }
+
+    /// Returns nil if an entry is missing or malformed.
+    init?(_ record: NodeRecord) {
+        guard let value = record.value(of: "quic"), let hashes = record.bytes(of: "qh") else { return nil }
+        var reader: RLPReader = RLPReader(value)
+        guard let port = try? reader.read(UInt16.self), port != 0, [32, 64].contains(hashes.count) else { return nil }
+        self.port = port
+        certificateHashes = Array(hashes)
+    }
+
+    /// The RLP values by key.
+    var encoded: [String: [UInt8]?] {
+        var portWriter: RLPWriter = RLPWriter()
+        portWriter.write(port)
+        var hashWriter: RLPWriter = RLPWriter()
+        hashWriter.write(certificateHashes)
+        return ["quic": portWriter.bytes, "qh": hashWriter.bytes]
+    }
+}
