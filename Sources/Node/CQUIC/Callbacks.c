@@ -89,7 +89,7 @@ static int path_validated(
     // After a migration the former path is probed too.
     const ngtcp2_addr *current = &quic_lib.ngtcp2_conn_get_path(conn)->remote;
     bool is_current = path->remote.addrlen == current->addrlen && memcmp(path->remote.addr, current->addr, current->addrlen) == 0;
-    if (outcome == NGTCP2_PATH_VALIDATION_RESULT_SUCCESS && is_current) ((quic_connection *)user)->status.migrations++;
+    if (outcome == NGTCP2_PATH_VALIDATION_RESULT_SUCCESS && is_current) ((quic_connection *)user)->status.validations++;
     return 0;
 }
 

@@ -123,8 +123,10 @@ quic_connection *quic_connection_accept(quic_socket *socket, const quic_options 
     return NULL;
 }
 
+static void delete_conn(quic_call *call) { quic_lib.ngtcp2_conn_del(call->connection->conn); }
+
 void quic_connection_free(quic_connection *connection) {
-    if (connection->conn) quic_lib.ngtcp2_conn_del(connection->conn);
+    if (connection->conn) quic_guarded(delete_conn, &(quic_call){.connection = connection});
     quic_session_free(connection);
     for (size_t index = 0; index < QUIC_MAX_QUEUES; index++) quic_queue_free(&connection->queues[index]);
     free(connection);
@@ -141,17 +143,22 @@ quic_address quic_connection_remote(const quic_connection *connection) {
 
 void quic_connection_limit_heap(quic_connection *connection, size_t limit) { connection->options.heap_limit = limit; }
 
-void quic_connection_receive(quic_connection *connection, const quic_packet *packet, uint64_t now) {
-    if (quic_has_ended(connection)) return;
+static void read_packet(quic_call *call) {
+    quic_connection *connection = call->connection;
+    const quic_packet *packet = call->packet;
     ngtcp2_path path = quic_path_view(&packet->path);
-    int error = quic_lib.ngtcp2_conn_read_pkt(connection->conn, &path, NULL, packet->bytes, packet->length, now);
+    int error = quic_lib.ngtcp2_conn_read_pkt(connection->conn, &path, NULL, packet->bytes, packet->length, call->now);
     if (error != 0) {
-        quic_connection_fail(connection, error, now);
+        quic_connection_fail(connection, error, call->now);
     } else if (connection->session && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
         // Key updates don't need the TLS session, which is a large part of an idle connection's memory.
         quic_lib.ngtcp2_conn_set_tls_native_handle(connection->conn, NULL);
         quic_session_free(connection);
     }
+}
+
+void quic_connection_receive(quic_connection *connection, const quic_packet *packet, uint64_t now) {
+    if (!quic_has_ended(connection)) quic_guarded(read_packet, &(quic_call){.connection = connection, .packet = packet, .now = now});
 }
 
 #endif

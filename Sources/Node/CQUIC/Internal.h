@@ -73,6 +73,21 @@ struct quic_connection {
     quic_queue queues[QUIC_MAX_QUEUES];
 };
 
+// Assertions.c
+
+// The arguments and the result of a guarded call.
+typedef struct {
+    quic_connection *connection;
+    const quic_packet *packet;
+    uint64_t now, expiry;
+    bool is_refusal;
+} quic_call;
+
+// Redirects the assertions of the loaded library that contains a function.
+bool quic_redirect_assertions(void *function);
+// Runs `body`. If an assertion of libngtcp2 fails, it is cut short, and the connection has failed.
+void quic_guarded(void (*body)(quic_call *), quic_call *call);
+
 // Socket.c
 
 // Sends packets of `segment` bytes each; the last may be shorter. Errors count as packet loss.

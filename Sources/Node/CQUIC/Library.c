@@ -1,9 +1,8 @@
-#include "Library.h"
+#include "Internal.h"
 
 #ifdef QUIC_IS_BUILT
 
 #include <dlfcn.h>
-#include <stdlib.h>
 
 #define PACKAGES "libngtcp2-" QUIC_CORE_VERSION " and libngtcp2-crypto-gnutls" QUIC_HELPER_VERSION
 
@@ -31,6 +30,9 @@ const char *quic_load(void) {
     // A release of 1.x knows the structures of earlier releases, but not those of later ones.
     int installed = quic_lib.ngtcp2_version(0)->version_num >> 8, built = NGTCP2_VERSION_NUM >> 8;
     if (QUIC_IS_VERSION_1 ? installed < built : installed != built) return mismatch;
+    if (!quic_redirect_assertions(quic_lib.ngtcp2_accept) || !quic_redirect_assertions(quic_lib.ngtcp2_crypto_encrypt_cb)) {
+        return "libngtcp2's assertions can't be intercepted, so a peer could stop the process. Allow it to call mprotect.";
+    }
     if (quic_lib.gnutls_priority_init(&quic_lib.priorities, PRIORITIES, NULL) != 0) {
         return "GnuTLS doesn't offer the cipher suites of QUIC. Enable TLS 1.3 in its system-wide configuration.";
     }

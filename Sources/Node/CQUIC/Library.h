@@ -5,7 +5,7 @@
 
 #include "CQUIC.h"
 
-#if defined(__linux__) && __has_include(<ngtcp2/ngtcp2_crypto_gnutls.h>) && __has_include(<gnutls/gnutls.h>)
+#if defined(__linux__) && defined(__LP64__) && __has_include(<ngtcp2/ngtcp2_crypto_gnutls.h>) && __has_include(<gnutls/gnutls.h>)
 #include <ngtcp2/version.h>
 #if NGTCP2_VERSION_NUM >> 8 == 0x000c || NGTCP2_VERSION_NUM >> 16 == 1
 #define QUIC_IS_BUILT

@@ -32,14 +32,19 @@ static void send_close(quic_connection *connection, ngtcp2_ccerr reason, uint64_
 static ngtcp2_ccerr transport_error(uint64_t code) { return (ngtcp2_ccerr){.type = NGTCP2_CCERR_TYPE_TRANSPORT, .error_code = code}; }
 
 // There is no closing period: if the packet is lost, the peer's next packet gets a stateless reset.
-void quic_connection_close(quic_connection *connection, bool is_refusal, uint64_t now) {
-    if (quic_has_ended(connection)) return;
-    ngtcp2_ccerr reason = transport_error(is_refusal ? NGTCP2_CONNECTION_REFUSED : NGTCP2_NO_ERROR);
-    if (!is_refusal && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
+static void close_orderly(quic_call *call) {
+    quic_connection *connection = call->connection;
+    ngtcp2_ccerr reason = transport_error(call->is_refusal ? NGTCP2_CONNECTION_REFUSED : NGTCP2_NO_ERROR);
+    if (!call->is_refusal && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
         reason = (ngtcp2_ccerr){.type = NGTCP2_CCERR_TYPE_APPLICATION, .error_code = connection->is_browser ? H3_NO_ERROR : 0};
     }
-    send_close(connection, reason, now);
+    send_close(connection, reason, call->now);
     connection->status.phase = QUIC_PHASE_CLOSED;
+}
+
+void quic_connection_close(quic_connection *connection, bool is_refusal, uint64_t now) {
+    if (quic_has_ended(connection)) return;
+    quic_guarded(close_orderly, &(quic_call){.connection = connection, .now = now, .is_refusal = is_refusal});
 }
 
 void quic_connection_fail(quic_connection *connection, int error, uint64_t now) {
@@ -126,8 +131,8 @@ static int send_batch(quic_connection *connection, uint64_t now) {
     return length > 0 ? 1 : (int)length;
 }
 
-uint64_t quic_connection_send(quic_connection *connection, uint64_t now) {
-    if (quic_has_ended(connection)) return UINT64_MAX;
+// Returns the time of the next call.
+static uint64_t send_batches(quic_connection *connection, uint64_t now) {
     ngtcp2_conn *conn = connection->conn;
     bool is_established = connection->status.phase == QUIC_PHASE_ESTABLISHED;
     int outcome = quic_lib.ngtcp2_conn_get_expiry(conn) <= now ? quic_lib.ngtcp2_conn_handle_expiry(conn, now) : 0;
@@ -148,6 +153,14 @@ uint64_t quic_connection_send(quic_connection *connection, uint64_t now) {
     }
     // This also keeps a timer that libngtcp2 can't serve yet from spinning the event loop.
     return expiry < now + TIMER_SLACK ? now + TIMER_SLACK : expiry;
+}
+
+static void send_output(quic_call *call) { call->expiry = send_batches(call->connection, call->now); }
+
+uint64_t quic_connection_send(quic_connection *connection, uint64_t now) {
+    quic_call call = {.connection = connection, .now = now, .expiry = UINT64_MAX};
+    if (!quic_has_ended(connection)) quic_guarded(send_output, &call);
+    return call.expiry;
 }
 
 #endif

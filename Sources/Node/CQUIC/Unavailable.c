@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 const char *quic_load(void) {
-    return "this program was built without libngtcp2 (0.12 or 1.x, on Linux). Install the packages libngtcp2-dev, "
+    return "this program was built without libngtcp2 (0.12 or 1.x, on 64-bit Linux). Install the packages libngtcp2-dev, "
            "libngtcp2-crypto-gnutls-dev and libgnutls28-dev, and make a clean build.";
 }
 

@@ -40,14 +40,17 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
     private var webTransport: WebTransportParser?
     private var owesResponse: Bool = false
     private var isStreamRequested: Bool = false
-    private var migrations: UInt32 = 0
+    /// The peer's latest proven address, and the number of path validations so far.
+    private var validated: (address: Endpoint, count: UInt32)
     private var isScheduled: Bool = false
     /// The end of the current stage.
     private var deadline: NIODeadline = .distantFuture
     private var timer: (callback: NIOScheduledCallback, firesAt: NIODeadline)?
     let input: StreamInput = StreamInput()
 
-    init(_ endpoint: QUICEndpoint, remote: Endpoint) { (self.endpoint, self.remote) = (endpoint, remote) }
+    init(_ endpoint: QUICEndpoint, remote: Endpoint) {
+        (self.endpoint, self.remote, validated) = (endpoint, remote, (remote, 0))
+    }
 
     private var limits: QUICLimits { endpoint.limits }
     private var isBrowser: Bool { webTransport != nil }
@@ -198,13 +201,11 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
     }
 
     private func noteMigrations(_ handle: OpaquePointer) {
-        let count: UInt32 = quic_connection_status(handle).pointee.migrations
-        guard count != migrations else { return }
-        endpoint.status.update { $0.statistics.migrations += Int(count &- migrations) }
-        migrations = count
-        if case .open(let channel) = stage, let address = Endpoint(quic_connection_remote(handle)) {
-            channel.peerMoved(to: address)
-        }
+        let count: UInt32 = quic_connection_status(handle).pointee.validations
+        guard count != validated.count, let address = Endpoint(quic_connection_remote(handle)) else { return }
+        if address != validated.address { endpoint.status.update { $0.statistics.migrations += 1 } }
+        validated = (address, count)
+        if case .open(let channel) = stage { channel.peerMoved(to: address) }
     }
 
     /// Exchanges the connection's slot for one of another pool. Returns false if that is full.
@@ -301,7 +302,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         } catch {
             return false
         }
-        switch event ?? .payload(offset: 0) {
+        switch event ?? (id == stream ? .payload(offset: 0) : .consumed) {
         case .consumed: break
         case .requestCompleted: owesResponse = true
         case .payload(let offset):

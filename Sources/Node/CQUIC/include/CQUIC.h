@@ -112,8 +112,8 @@ typedef QUIC_ENUM {
 
 typedef struct {
     quic_phase phase;
-    // How often the peer has proved a new address.
-    uint32_t migrations;
+    // How often the peer has proved its current address. A migration can take several validations.
+    uint32_t validations;
     // The keying material exported from TLS, once the connection is established.
     uint8_t binding[32];
 } quic_status;
