@@ -1,0 +1,295 @@
+#!/usr/bin/env python3
+"""aioquic dials a node and is dialed by it, as in go-ethereum's draft of devp2p over QUIC (pull request 35535).
+
+quic.py PATH-OF-STARLING
+"""
+
+import base64
+import datetime
+import hashlib
+import select
+import socket
+import ssl
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import coincurve
+import cramjam
+from aioquic import tls
+from aioquic.buffer import Buffer
+from aioquic.quic.configuration import QuicConfiguration
+from aioquic.quic.connection import QuicConnection
+from aioquic.quic.events import (
+    ConnectionTerminated,
+    HandshakeCompleted,
+    StreamDataReceived,
+)
+from aioquic.quic.packet import QuicFrameType, pull_quic_header
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from coding import content, encode, keccak, split
+from nodes import Network, Node, free_port, wait_for
+
+GENESIS = str(Path(__file__).resolve().parents[2] / "Genesis" / "devnet" / "genesis.json")
+LABEL = b"ENR key binding v1"
+HELLO, DISCONNECT, PING, PONG, STATUS = 0, 1, 2, 3, 16
+TIMEOUT = 30
+
+
+def keep_exporter_secrets() -> None:
+    """aioquic has no exporter. Its secret is derived from the same transcript as the traffic secrets (RFC 8446, section 7.1)."""
+    derive = tls.KeySchedule.derive_secret
+
+    def derive_and_keep(schedule: tls.KeySchedule, label: bytes) -> bytes:
+        if label == b"s ap traffic":
+            schedule.exporter_secret = derive(schedule, b"exp master")
+        return derive(schedule, label)
+
+    tls.KeySchedule.derive_secret = derive_and_keep
+
+
+def exported_key(connection: QuicConnection) -> bytes:
+    """RFC 8446, section 7.5, without a context."""
+    schedule = connection.tls.key_schedule
+    empty = hashlib.new(schedule.algorithm.name).digest()
+    secret = tls.hkdf_expand_label(schedule.algorithm, schedule.exporter_secret, LABEL, empty, len(empty))
+    return tls.hkdf_expand_label(schedule.algorithm, secret, b"exporter", empty, 32)
+
+
+def certificate_hash(certificate: x509.Certificate) -> bytes:
+    return hashlib.sha256(certificate.public_bytes(serialization.Encoding.DER)).digest()
+
+
+def configuration(is_client: bool) -> QuicConfiguration:
+    """With a new self-signed certificate. The peer's is checked by its hash."""
+    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
+    name, day = x509.Name.from_rfc4514_string("CN=aioquic"), datetime.timedelta(days=1)
+    certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day).sign(key, hashes.SHA256())
+    return QuicConfiguration(
+        is_client=is_client, alpn_protocols=["devp2p"], verify_mode=ssl.CERT_NONE, certificate=certificate, private_key=key
+    )
+
+
+def bound_socket(host: str = "127.0.0.1") -> socket.socket:
+    udp = socket.socket(type=socket.SOCK_DGRAM)
+    udp.bind((host, 0))
+    udp.settimeout(TIMEOUT)
+    return udp
+
+
+def record_entries(node: Node) -> dict[bytes, bytes]:
+    text = node.call("admin_nodeInfo")["enr"].removeprefix("enr:")
+    items = [content(item) for item in split(base64.urlsafe_b64decode(text + "=" * (-len(text) % 4)))]
+    return dict(zip(items[2::2], items[3::2], strict=True))
+
+
+def quic_port(node: Node) -> int:
+    return int.from_bytes(record_entries(node)[b"quic"], "big")
+
+
+def signed_record(key: coincurve.PrivateKey, entries: dict[bytes, bytes | int]) -> str:
+    entries = {b"id": b"v4", b"secp256k1": key.public_key.format(), **entries}
+    items = [1, *(part for pair in sorted(entries.items()) for part in pair)]
+    signature = key.sign_recoverable(keccak(encode(items)), hasher=None)[:64]
+    return "enr:" + base64.urlsafe_b64encode(encode([signature, *items])).decode().rstrip("=")
+
+
+class Stream:
+    """Stream 0 of a QUIC connection, with blocking calls."""
+
+    def __init__(self, connection: QuicConnection, udp: socket.socket) -> None:
+        self.connection, self.socket = connection, udp
+        self.is_established = False
+        self.received = bytearray()
+
+    @classmethod
+    def dial(cls, port: int) -> "Stream":
+        stream = cls(QuicConnection(configuration=configuration(is_client=True)), bound_socket())
+        stream.connection.connect(("127.0.0.1", port), time.monotonic())
+        stream.run_until(lambda: stream.is_established)
+        return stream
+
+    @classmethod
+    def accept(cls, udp: socket.socket, settings: QuicConfiguration) -> "Stream":
+        """Like go-ethereum, it asks for the dialer's certificate. aioquic offers that only through private names."""
+        data, address = udp.recvfrom(65536)
+        original = pull_quic_header(Buffer(data=data), settings.connection_id_length).destination_cid
+        connection = QuicConnection(configuration=settings, original_destination_connection_id=original)
+        initialize = connection._initialize
+
+        def initialize_and_ask(peer_id: bytes) -> None:
+            initialize(peer_id)
+            connection.tls._request_client_certificate = True
+
+        connection._initialize = initialize_and_ask
+        connection.receive_datagram(data, address, time.monotonic())
+        stream = cls(connection, udp)
+        stream.run_until(lambda: stream.is_established)
+        return stream
+
+    @property
+    def peer_certificate_hash(self) -> bytes:
+        return certificate_hash(self.connection.tls._peer_certificate)
+
+    def flush(self) -> None:
+        for data, address in self.connection.datagrams_to_send(time.monotonic()):
+            self.socket.sendto(data, address)
+
+    def run_until(self, condition: Callable[[], object]) -> None:
+        end = time.monotonic() + TIMEOUT
+        while True:
+            self.flush()
+            while event := self.connection.next_event():
+                assert not isinstance(event, ConnectionTerminated), f"the connection has ended: {event}"
+                self.is_established |= isinstance(event, HandshakeCompleted)
+                if isinstance(event, StreamDataReceived):
+                    self.received += event.data
+            if condition():
+                return
+            assert time.monotonic() < end, f"no response within {TIMEOUT} s"
+            timer = min(self.connection.get_timer() or end, end)
+            if select.select([self.socket], [], [], max(0, timer - time.monotonic()))[0]:
+                self.connection.receive_datagram(*self.socket.recvfrom(65536), time.monotonic())
+            else:
+                self.connection.handle_timer(time.monotonic())
+
+    def write(self, data: bytes) -> None:
+        self.connection.send_stream_data(0, data)
+        self.flush()
+
+    def read(self, count: int) -> bytes:
+        self.run_until(lambda: len(self.received) >= count)
+        data = bytes(self.received[:count])
+        del self.received[:count]
+        return data
+
+    def move(self, host: str, changes_id: bool) -> None:
+        """Continues from a new address. A migration also changes the connection ID; a NAT rebinding doesn't."""
+        former, self.socket = self.socket, bound_socket(host)
+        former.close()
+        if changes_id:
+            self.connection.change_connection_id()
+
+    def close(self) -> None:
+        self.connection.close()
+        self.flush()
+        self.socket.close()
+
+
+class Peer:
+    """A devp2p session over a stream. It claims to have the node's chain."""
+
+    def __init__(self, stream: Stream, key: coincurve.PrivateKey, node: Node) -> None:
+        self.stream, self.is_compressed = stream, False
+        entries, binding = record_entries(node), exported_key(stream.connection)
+        assert stream.peer_certificate_hash == entries[b"qh"], "the certificate doesn't match the node's record"
+        own_proof, is_dialer = LABEL + key.sign_recoverable(binding, hasher=None), stream.connection.configuration.is_client
+        if is_dialer:
+            stream.write(own_proof)
+        proof = stream.read(len(own_proof))
+        signer = coincurve.PublicKey.from_signature_and_message(proof[len(LABEL) :], binding, hasher=None)
+        assert proof.startswith(LABEL) and signer.format() == entries[b"secp256k1"], "the proof isn't the node's"
+        if not is_dialer:
+            stream.write(own_proof)
+        self.send(HELLO, encode([5, b"aioquic", [[b"eth", 69]], 0, key.public_key.format(False)[1:]]))
+        assert content(split(self.expect(HELLO))[4]) == signer.format(False)[1:], "Hello has another key than the proof"
+        self.is_compressed = True
+        self.send(STATUS, self.expect(STATUS))
+
+    def send(self, code: int, payload: bytes) -> None:
+        data = bytes(cramjam.snappy.compress_raw(payload)) if self.is_compressed else payload
+        self.stream.write(code.to_bytes(2, "big") + len(data).to_bytes(3, "big") + data)
+
+    def expect(self, wanted: int) -> bytes:
+        """The next message with this code. Pings are answered, and other messages are dropped."""
+        while True:
+            header = self.stream.read(5)
+            code, data = int.from_bytes(header[:2], "big"), self.stream.read(int.from_bytes(header[2:], "big"))
+            if code == wanted:
+                return bytes(cramjam.snappy.decompress_raw(data)) if self.is_compressed else data
+            assert code != DISCONNECT, f"the node has disconnected: {data.hex()}"
+            assert code != HELLO, "the node has sent a second Hello"
+            if code == PING:
+                self.send(PONG, b"\xc0")
+
+    def ping(self) -> None:
+        self.send(PING, b"\xc0")
+        self.expect(PONG)
+
+
+def check_only_peer(node: Node, is_inbound: bool) -> None:
+    peers = wait_for(lambda: node.call("admin_peers"), "the node lists its peer", TIMEOUT, 0.05)
+    found = [(peer["name"], peer["network"]["transport"], peer["network"]["inbound"]) for peer in peers]
+    assert found == [("aioquic", "quic", is_inbound)], peers
+
+
+def dial_node(network: Network, node: Node) -> None:
+    stream = Stream.dial(quic_port(node))
+    peer = Peer(stream, coincurve.PrivateKey(), node)
+    peer.ping()
+    check_only_peer(node, is_inbound=True)
+    network.ok("aioquic dials the node: certificate hash, proofs, Hello and ping")
+
+    for host, changes_id in [("127.0.0.2", True), ("127.0.0.2", False), ("127.0.0.3", False)]:
+        stream.move(host, changes_id)
+        peer.ping()
+        peer.ping()
+        check_only_peer(node, is_inbound=True)
+    network.ok("the peer survives a migration and two NAT rebindings without a new Hello")
+
+    stream.close()
+    # Well below the idle timeout and the ping interval.
+    wait_for(lambda: node.peer_count() == 0, "the node notices CONNECTION_CLOSE", 10, 0.05)
+
+
+def repeat_retired_id(network: Network, node: Node) -> None:
+    """Announces a connection ID twice after its retirement. That fails an assertion in libngtcp2 0.12.1."""
+    stream = Stream.dial(quic_port(node))
+
+    def write_frames(builder, *_arguments, **_options) -> None:
+        for number, retire_before in [(20, 10), (9, 0), (9, 0)]:
+            frame = builder.start_frame(QuicFrameType.NEW_CONNECTION_ID, capacity=28)
+            # An ID of 8 bytes, and its reset token.
+            frame.push_bytes(bytes([number, retire_before, 8]) + bytes([number]) * 24)
+
+    stream.connection._write_ping_frame = write_frames
+    stream.connection.send_ping(0)
+    stream.flush()
+    stream.close()
+    Stream.dial(quic_port(node)).close()
+    network.ok("the node survives frames that libngtcp2 doesn't expect")
+
+
+def accept_node(network: Network, node: Node) -> None:
+    udp, settings, key = bound_socket(), configuration(is_client=False), coincurve.PrivateKey()
+    # Nothing listens on the TCP port, so a fallback can't pass the test.
+    entries = {b"ip": socket.inet_aton("127.0.0.1"), b"tcp": free_port(), b"quic": udp.getsockname()[1]}
+    node.call("admin_addPeer", signed_record(key, {**entries, b"qh": certificate_hash(settings.certificate)}))
+    peer = Peer(Stream.accept(udp, settings), key, node)
+    peer.ping()
+    check_only_peer(node, is_inbound=False)
+    network.ok("the node dials aioquic: certificates of both ends, proofs, Hello and ping")
+
+    node.process.terminate()
+    peer.expect(DISCONNECT)
+    peer.stream.close()
+    network.ok("a stopping node delivers its Disconnect message")
+
+
+def main(program: str) -> None:
+    keep_exporter_secrets()
+    with tempfile.TemporaryDirectory() as folder, Network(folder, program) as network:
+        node = network.start_starling("node", GENESIS, "--nodiscover", "--quic.port", "0")
+        wait_for(lambda: b"quic" in record_entries(node), "the node record has QUIC entries", TIMEOUT, 0.05)
+        dial_node(network, node)
+        repeat_retired_id(network, node)
+        accept_node(network, node)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

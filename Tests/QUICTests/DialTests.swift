@@ -1,0 +1,121 @@
+import NIOCore
+import NodeRecord
+import Primitives
+import StarlingQUIC
+import StarlingRuntime
+import Synchronization
+import Testing
+
+@Suite("Dials, addresses and lost peers", .enabled(if: QUICTransport.unavailability == nil))
+struct DialTests {
+    @Test func recordsWithoutUsableEntriesAreDeclined() async throws {
+        try await withNodes(TestNode(), TestNode()) { client, server in
+            let contacts = try [
+                server.contact { $0.set("quic", rlp: nil) },
+                server.contact { $0.set("quic", integer: 0) },
+                server.contact { $0.set("quic", integer: 65_536) },
+                server.contact { $0.set("qh", rlp: nil) },
+                server.contact { $0.set("qh", bytes: [UInt8](repeating: 1, count: 33)) },
+                // The client's socket is IPv4 only.
+                server.contact(at: .v6(0, 1)),
+            ]
+            for contact in contacts { #expect(try await client.startDial(contact).get() == nil) }
+        }
+    }
+
+    @Test func theCertificateMustHaveOneOfTheHashes() async throws {
+        try await withNodes(TestNode(), TestNode()) { client, server in
+            let wrong = [UInt8](repeating: 1, count: 32)
+            await #expect(throws: QUICError.wrongCertificate) {
+                try await client.dial(server.contact { $0.set("qh", bytes: wrong) })
+            }
+            let right = server.transport.certificateHashes[0].withUnsafeBytes { Array($0) }
+            _ = try await client.connect(to: server, server.contact { $0.set("qh", bytes: wrong + right) })
+            #expect(server.statistics.handshakes == 1)
+        }
+    }
+
+    @Test func anUnansweredDialTimesOut() async throws {
+        try await withNodes(TestNode(dialTimeout: .milliseconds(100)), TestNode()) { client, server in
+            let forwarder = try await Forwarder(to: server.transport.port)
+            defer { forwarder.close() }
+            forwarder.state.withLock { $0.forwardsRequests = false }
+            let dial = client.startDial(try server.contact(through: forwarder))
+            let start = ContinuousClock.now
+            await #expect(throws: QUICError.timedOut) { try await dial.get() }
+            #expect(ContinuousClock.now - start < .seconds(10))
+        }
+    }
+
+    @Test func aPortInUseIsReported() async throws {
+        let node = try await TestNode()
+        await #expect(throws: BindError.portInUse(.udp, host: "127.0.0.1", port: node.transport.port)) {
+            try await TestNode(port: node.transport.port)
+        }
+        await node.transport.stop()
+    }
+
+    /// The kernel would respond from 127.0.0.1, which the client ignores.
+    @Test(arguments: [IPAddress.unspecified] + (System.hasIPv6 ? [.v6(0, 0)] : []))
+    func aWildcardSocketRespondsFromTheDialedAddress(wildcard: IPAddress) async throws {
+        try await withNodes(TestNode(on: wildcard), TestNode(on: wildcard)) { client, server in
+            let (dialed, accepted) = try await client.connect(to: server, server.contact(at: .v4(0x7f00_0005)))
+            try await dialed.exchange(100_000, with: accepted)
+            #expect(accepted.stream.remote.ip == .loopback)
+        }
+    }
+
+    @Test func aStreamSurvivesChangesOfTheDialersAddress() async throws {
+        try await withNodes(TestNode(), TestNode()) { client, server in
+            let forwarder = try await Forwarder(to: server.transport.port)
+            defer { forwarder.close() }
+            let (dialed, accepted) = try await client.connect(to: server, server.contact(through: forwarder))
+            try await dialed.exchange(1000, with: accepted)
+            for host in ["127.0.0.1", "127.0.0.2", "127.0.0.3"] {
+                try await forwarder.rebind(to: host)
+                try await dialed.exchange(100_000, with: accepted)
+                try await eventually { accepted.channel.remoteAddress == forwarder.outerAddress }
+            }
+            #expect(server.statistics.migrations == 3)
+            #expect(server.statistics.handshakes == 1)
+        }
+    }
+
+    @Test func keepAlivesHoldASilentConnectionUntilThePeerIsGone() async throws {
+        let client = try await TestNode { ($0.keepAlive, $0.idleTimeout) = (.milliseconds(50), .seconds(1)) }
+        try await withNodes(client, TestNode()) { client, server in
+            let forwarder = try await Forwarder(to: server.transport.port)
+            defer { forwarder.close() }
+            let (dialed, accepted) = try await client.connect(to: server, server.contact(through: forwarder))
+            try await eventually { forwarder.state.withLock { $0.requests.count > 35 } }
+            #expect(dialed.channel.isActive)
+            forwarder.state.withLock { ($0.forwardsRequests, $0.forwardsResponses) = (false, false) }
+            try await eventually { dialed.error == .timedOut && !dialed.channel.isActive && !accepted.channel.isActive }
+        }
+    }
+
+    @Test func aPeerThatRestartsWithItsKeyResetsTheConnection() async throws {
+        let key = Hash32([UInt8](repeating: 7, count: 32))
+        try await withNodes(TestNode(), TestNode(resetKey: key)) { client, server in
+            let forwarder = try await Forwarder(to: server.transport.port)
+            defer { forwarder.close() }
+            let (dialed, _) = try await client.connect(to: server, server.contact(through: forwarder))
+            forwarder.state.withLock { ($0.forwardsRequests, $0.forwardsResponses) = (false, false) }
+            await server.transport.stop()
+            let restarted = try await TestNode(port: server.transport.port, resetKey: key)
+            // CONNECTION_CLOSE may still wait in the forwarder's socket.
+            try await forwarder.rebind(to: "127.0.0.1")
+            forwarder.state.withLock { ($0.forwardsRequests, $0.forwardsResponses) = (true, true) }
+            dialed.send(pattern(10))
+            try await eventually { !dialed.channel.isActive }
+            #expect(dialed.error == .reset)
+            await restarted.transport.stop()
+        }
+    }
+}
+
+extension System {
+    fileprivate static var hasIPv6: Bool {
+        (try? enumerateDevices().contains { $0.address?.protocol == .inet6 }) ?? false
+    }
+}
