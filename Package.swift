@@ -242,6 +242,8 @@ let node = layer(
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
             StarlingAdmission CRouters Faults NodeCore Files Logging NIOCore NIOPosix
             """),
+        .target(name: "CQUIC"),
+        module("StarlingQUIC", "CQUIC Primitives RLP NodeRecord StarlingRuntime Logging NIOCore NIOPosix"),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
             "StarlingPlugins",
@@ -364,7 +366,7 @@ let program = layer(
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
             StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging \
-            StarlingBrowserPeers
+            StarlingBrowserPeers StarlingQUIC
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(
@@ -431,7 +433,7 @@ let allTests = [
     fixtures("TestVectors", "JSONText"),
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
-    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP NIOEmbedded"),
+    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC NIOEmbedded"),
     tests("AdmissionTests", "StarlingAdmission"),
     tests("ApplicationsTests", "Applications"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
@@ -465,7 +467,7 @@ let allTests = [
     tests("NetworksTests", "Consensus Networks TestVectors"),
     tests("NodeCoreTests", "NodeCore"),
     tests("NodeListsTests", "NodeLists TestVectors"),
-    tests("NodeNIOTests", "EthService TestVectors NIOEmbedded"),
+    tests("NodeNIOTests", "EthService StarlingQUIC TestVectors NIOEmbedded"),
     tests("NodeRPCTests", "Networks NodeRPC TestVectors"),
     tests("NodeRecordTests", "NodeRecord TestVectors"),
     tests("OwnChainTests", "StarlingExampleOwnChain", publicOnly: true),
@@ -473,6 +475,7 @@ let allTests = [
     tests("PeerBookTests", "PeerBook"),
     tests("PrimitivesTests", "Primitives SansIO"),
     tests("ProgramTests", "EthService Simulator"),
+    tests("QUICTests", "StarlingQUIC"),
     tests("RLPTests", "SansIO RLP TestVectors"),
     tests("RLPxTests", "RLPx TestVectors"),
     tests("ReachTests", "Reach"),
@@ -522,7 +525,7 @@ let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
-        // docs/reference/library.md describes these seven.
+        // docs/reference/library.md describes these eight.
         library("StarlingP2P"),
         library("StarlingChain"),
         library("StarlingRPC"),
@@ -530,6 +533,7 @@ let package = Package(
         library("Starling"),
         library("StarlingServices"),
         library("StarlingCrypto"),
+        library("StarlingQUIC"),
         // The products of earlier releases.
         .library(name: "DevP2P", targets: ["DevP2P"]),
         .library(name: "NodeCore", targets: ["NodeCore"]),

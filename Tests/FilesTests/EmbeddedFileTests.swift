@@ -14,6 +14,7 @@ struct EmbeddedFileTests {
         let playbooks = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Testnet/playbooks")
         let scenarios = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Testnet/scenarios")
         let page = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Page")
+        let browser = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Browser")
         let example =
             ["Examples/OwnChain/main.swift"] + ["Greeting", "Turns"].map { "Tests/OwnChainTests/\($0)Tests.swift" }
         let onDisk =
@@ -21,6 +22,7 @@ struct EmbeddedFileTests {
             + walk.filter { $0.contains("/") }.map { "Genesis/\($0)" }
             + playbooks.map { "Testnet/playbooks/\($0)" }
             + scenarios.map { "Testnet/scenarios/\($0)" } + page.map { "Page/\($0)" }
+            + browser.map { "Browser/\($0)" }
         #expect(EmbeddedFiles.paths == onDisk.sorted())
         for path in EmbeddedFiles.paths {
             let content = FileManager.default.contents(atPath: "\(Self.root.path)/\(path)").map { [UInt8]($0) }

@@ -68,6 +68,9 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("http", "pipelined HTTP requests", maxBytes: 4096, seeds: Seeds.http, run: fuzzHTTP),
         FuzzTarget(
             "websocket", "WebSocket frames and messages", maxBytes: 4096, seeds: Seeds.webSocket, run: fuzzWebSocket),
+        FuzzTarget(
+            "webtransport", "the HTTP/3 streams of a browser", maxBytes: 9000, seeds: Seeds.webTransport,
+            run: fuzzWebTransport),
         FuzzTarget("node", "a whole node and all its inputs", maxBytes: 2048, seeds: Seeds.node, run: fuzzNode),
     ]
 }

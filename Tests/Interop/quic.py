@@ -284,7 +284,7 @@ def accept_node(network: Network, node: Node) -> None:
 def main(program: str) -> None:
     keep_exporter_secrets()
     with tempfile.TemporaryDirectory() as folder, Network(folder, program) as network:
-        node = network.start_starling("node", GENESIS, "--nodiscover", "--quic.port", "0")
+        node = network.start_starling("node", GENESIS, "--nodiscover", "--quic.port", "0", "--http.api", "admin,eth,net")
         wait_for(lambda: b"quic" in record_entries(node), "the node record has QUIC entries", TIMEOUT, 0.05)
         dial_node(network, node)
         repeat_retired_id(network, node)

@@ -14,7 +14,6 @@ struct DialTests {
                 server.contact { $0.set("quic", rlp: nil) },
                 server.contact { $0.set("quic", integer: 0) },
                 server.contact { $0.set("quic", integer: 65_536) },
-                server.contact { $0.set("qh", rlp: nil) },
                 server.contact { $0.set("qh", bytes: [UInt8](repeating: 1, count: 33)) },
                 // The client's socket is IPv4 only.
                 server.contact(at: .v6(0, 1)),
@@ -32,6 +31,14 @@ struct DialTests {
             let right = server.transport.certificateHashes[0].withUnsafeBytes { Array($0) }
             _ = try await client.connect(to: server, server.contact { $0.set("qh", bytes: wrong + right) })
             #expect(server.statistics.handshakes == 1)
+        }
+    }
+
+    /// A cluster writes such records before its nodes have certificates.
+    @Test func aRecordWithoutAHashAcceptsAnyCertificate() async throws {
+        try await withNodes(TestNode(), TestNode()) { client, server in
+            let (dialed, accepted) = try await client.connect(to: server, server.contact { $0.set("qh", rlp: nil) })
+            try await dialed.exchange(1_000, with: accepted)
         }
     }
 

@@ -9,7 +9,7 @@ struct HouseRulesTests {
         "Trials",
         "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
         "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
-        "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring",
+        "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
     ]
 
     static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.module) }

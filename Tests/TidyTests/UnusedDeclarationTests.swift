@@ -20,7 +20,8 @@ struct UnusedDeclarationTests {
         "channelRead", "channelReadComplete", "channelWritabilityChanged", "errorCaught", "handleScheduledCallback",
         "handlerAdded", "handlerRemoved", "userInboundEventTriggered", "flush", "write", "close", "callAsFunction",
         "allKeys", "codingPath", "decodeIfPresent", "encodeIfPresent", "nestedContainer", "nestedUnkeyedContainer",
-        "singleValueContainer", "userInfo",
+        "singleValueContainer", "userInfo", "_channelCore", "write0", "flush0", "read0", "localAddress0",
+        "remoteAddress0", "register0", "bind0", "connect0", "triggerUserOutboundEvent0", "channelRead0", "errorCaught0",
     ]
 
     @Test func eachIsUsedBySources() {

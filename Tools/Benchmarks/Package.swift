@@ -16,6 +16,7 @@ let package = Package(
             dependencies: [
                 "CBench", .product(name: "StarlingRooms", package: "starling"),
                 .product(name: "NodeNIO", package: "starling"), .product(name: "NodeRPC", package: "starling"),
+                .product(name: "StarlingQUIC", package: "starling"),
             ],
             swiftSettings: [
                 .swiftLanguageMode(.v6),

@@ -10,6 +10,90 @@
 #define STARLING_COMMIT ""
 #endif
 
+static const uint8_t browser_aes_js[] = {
+#embed "../../../Browser/aes.js"
+};
+static const uint8_t browser_async_js[] = {
+#embed "../../../Browser/async.js"
+};
+static const uint8_t browser_bytes_js[] = {
+#embed "../../../Browser/bytes.js"
+};
+static const uint8_t browser_chain_js[] = {
+#embed "../../../Browser/chain.js"
+};
+static const uint8_t browser_clique_js[] = {
+#embed "../../../Browser/clique.js"
+};
+static const uint8_t browser_demo_js[] = {
+#embed "../../../Browser/demo.js"
+};
+static const uint8_t browser_eth_js[] = {
+#embed "../../../Browser/eth.js"
+};
+static const uint8_t browser_follower_js[] = {
+#embed "../../../Browser/follower.js"
+};
+static const uint8_t browser_frames_js[] = {
+#embed "../../../Browser/frames.js"
+};
+static const uint8_t browser_handshake_js[] = {
+#embed "../../../Browser/handshake.js"
+};
+static const uint8_t browser_header_js[] = {
+#embed "../../../Browser/header.js"
+};
+static const uint8_t browser_index_html[] = {
+#embed "../../../Browser/index.html"
+};
+static const uint8_t browser_keccak_js[] = {
+#embed "../../../Browser/keccak.js"
+};
+static const uint8_t browser_links_js[] = {
+#embed "../../../Browser/links.js"
+};
+static const uint8_t browser_peer_js[] = {
+#embed "../../../Browser/peer.js"
+};
+static const uint8_t browser_qbft_js[] = {
+#embed "../../../Browser/qbft.js"
+};
+static const uint8_t browser_rlp_js[] = {
+#embed "../../../Browser/rlp.js"
+};
+static const uint8_t browser_secp256k1_js[] = {
+#embed "../../../Browser/secp256k1.js"
+};
+static const uint8_t browser_session_js[] = {
+#embed "../../../Browser/session.js"
+};
+static const uint8_t browser_sha256_js[] = {
+#embed "../../../Browser/sha256.js"
+};
+static const uint8_t browser_signal_js[] = {
+#embed "../../../Browser/signal.js"
+};
+static const uint8_t browser_style_css[] = {
+#embed "../../../Browser/style.css"
+};
+static const uint8_t browser_suite_js[] = {
+#embed "../../../Browser/suite.js"
+};
+static const uint8_t browser_topics_js[] = {
+#embed "../../../Browser/topics.js"
+};
+static const uint8_t browser_transactions_js[] = {
+#embed "../../../Browser/transactions.js"
+};
+static const uint8_t browser_transport_js[] = {
+#embed "../../../Browser/transport.js"
+};
+static const uint8_t browser_trie_js[] = {
+#embed "../../../Browser/trie.js"
+};
+static const uint8_t browser_votes_js[] = {
+#embed "../../../Browser/votes.js"
+};
 static const uint8_t example_own_chain[] = {
 #embed "../../../Examples/OwnChain/main.swift"
 };
@@ -284,6 +368,34 @@ static const uint8_t tests_turns[] = {
 #define FILE_AT(path, content) {path, content, sizeof content}
 
 static const starling_embedded_file files[] = {
+    FILE_AT("Browser/aes.js", browser_aes_js),
+    FILE_AT("Browser/async.js", browser_async_js),
+    FILE_AT("Browser/bytes.js", browser_bytes_js),
+    FILE_AT("Browser/chain.js", browser_chain_js),
+    FILE_AT("Browser/clique.js", browser_clique_js),
+    FILE_AT("Browser/demo.js", browser_demo_js),
+    FILE_AT("Browser/eth.js", browser_eth_js),
+    FILE_AT("Browser/follower.js", browser_follower_js),
+    FILE_AT("Browser/frames.js", browser_frames_js),
+    FILE_AT("Browser/handshake.js", browser_handshake_js),
+    FILE_AT("Browser/header.js", browser_header_js),
+    FILE_AT("Browser/index.html", browser_index_html),
+    FILE_AT("Browser/keccak.js", browser_keccak_js),
+    FILE_AT("Browser/links.js", browser_links_js),
+    FILE_AT("Browser/peer.js", browser_peer_js),
+    FILE_AT("Browser/qbft.js", browser_qbft_js),
+    FILE_AT("Browser/rlp.js", browser_rlp_js),
+    FILE_AT("Browser/secp256k1.js", browser_secp256k1_js),
+    FILE_AT("Browser/session.js", browser_session_js),
+    FILE_AT("Browser/sha256.js", browser_sha256_js),
+    FILE_AT("Browser/signal.js", browser_signal_js),
+    FILE_AT("Browser/style.css", browser_style_css),
+    FILE_AT("Browser/suite.js", browser_suite_js),
+    FILE_AT("Browser/topics.js", browser_topics_js),
+    FILE_AT("Browser/transactions.js", browser_transactions_js),
+    FILE_AT("Browser/transport.js", browser_transport_js),
+    FILE_AT("Browser/trie.js", browser_trie_js),
+    FILE_AT("Browser/votes.js", browser_votes_js),
     FILE_AT("Examples/OwnChain/main.swift", example_own_chain),
     FILE_AT("Genesis/devnet/bootnodes.txt", genesis_devnet_bootnodes_txt),
     FILE_AT("Genesis/devnet/expected.json", genesis_devnet_expected_json),

@@ -71,7 +71,12 @@ public final class QUICTransport: Transport {
     public func dial(_ contact: NodeContact) -> EventLoopFuture<TransportStream>? {
         guard let entries = contact.record.flatMap(RecordEntries.init) else { return nil }
         let remote: Endpoint = Endpoint(ip: contact.ip, port: entries.port)
-        return endpoint.withLock { $0 }?.dial(remote, certificateHashes: entries.certificateHashes)
+        guard let running = endpoint.withLock({ $0 }), running.socket.path(to: remote) != nil else { return nil }
+        let loop: any EventLoop = running.context.eventLoop
+        return loop.flatSubmit {
+            running.dial(remote, certificateHashes: entries.certificateHashes)
+                ?? loop.makeFailedFuture(QUICError.stopped)
+        }
     }
 
     public func stop() async {

@@ -34,7 +34,7 @@ extension SocketAddress {
     }
 
     /// The address for an IPv6 socket: an IPv4 address is mapped to `::ffff:a.b.c.d` (RFC 4291, section 2.5.5.2).
-    init(forIPv6 endpoint: Endpoint) {
+    package init(forIPv6 endpoint: Endpoint) {
         let bytes = endpoint.ip.bytes
         let mapped = [UInt8](repeating: 0, count: 10) + [0xff, 0xff] + bytes
         self.init(ip: bytes.count == 16 ? bytes : mapped, port: endpoint.port)

@@ -16,7 +16,7 @@ public protocol Transport: Sendable {
     /// - Throws: an error whose description states the cause and a remedy. The node then doesn't start.
     func start(_ context: TransportContext) async throws
 
-    /// Opens a stream to a node. Called on the node's event loop, so it must not block.
+    /// Opens a stream to a node. It is called on an event loop, which may not be the context's, so it must not block.
     ///
     /// The stream's channel must be active, and belong to `TransportContext.eventLoop`. The dialer speaks first, so no
     /// byte arrives before the node has added its handler.

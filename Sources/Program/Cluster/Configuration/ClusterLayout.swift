@@ -29,6 +29,8 @@ struct ClusterLayout {
         let sidecars: [(capability: String, socket: String)]
         /// The indices of the nodes that the node is connected to; nil if it chooses its peers by discovery.
         let neighbours: [Int]?
+        /// Whether it accepts QUIC, on the UDP port with the number of its JSON-RPC port.
+        var hasQUIC: Bool = false
 
         var enode: String { enode(port: port) }
 
@@ -36,12 +38,17 @@ struct ClusterLayout {
             EnodeURL(publicKey: key.publicKey, host: .address(ip), tcpPort: port).description
         }
 
-        /// A record for bootnodes. It is older than the one that the node makes when it starts.
+        /// How another node is told to dial this one. An enode URL can't name a QUIC port.
+        var reference: String { hasQUIC ? (try? record())?.description ?? enode : enode }
+
+        /// A record for other nodes' options. It is older than the one that the node makes when it starts, and lacks the
+        /// hash of the QUIC certificate, which the node creates then.
         func record() throws(NodeRecordError) -> NodeRecord {
             var draft = NodeRecordDraft()
             draft.setAddress(ip)
             draft.set(NodeRecord.Key.tcp, integer: UInt64(port))
             draft.set(NodeRecord.Key.udp, integer: UInt64(port))
+            if hasQUIC { draft.set("quic", integer: UInt64(httpPort)) }
             return try draft.signed(seq: 1, by: key)
         }
 
@@ -209,7 +216,7 @@ struct ClusterLayout {
                     log: "\(root)/\(name).log",
                     ip: options.hasPublicAddresses ? Scenario.publicAddress(of: index) : record.address,
                     port: ports.p2p[index], httpPort: ports.rpc[index],
-                    sidecars: sidecars, neighbours: neighbours?[index]))
+                    sidecars: sidecars, neighbours: neighbours?[index], hasQUIC: options.transport.hasQUIC(index)))
         }
         return nodes
     }
@@ -242,6 +249,7 @@ struct ClusterLayout {
         let index = nodes.firstIndex { $0.name == node.name } ?? 0
         let sentries: [Int]? = sentryPlan?.sentries(of: index)
         if sentries == nil { arguments += ["--nat", "extip:\(node.ip)"] }
+        if node.hasQUIC { arguments += ["--quic.port", "\(node.httpPort)"] }
         if node.signerKey != nil { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
         for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
         var own = [("--verbosity", "\(options.verbosity)")]
@@ -250,11 +258,11 @@ struct ClusterLayout {
             arguments += ["--private-peers", hidden.map { nodes[$0].key.publicKey.hex }.joined(separator: ",")]
         }
         if let sentries {
-            arguments += ["--sentries", sentries.map { nodes[$0].enode }.joined(separator: ",")]
+            arguments += ["--sentries", sentries.map { nodes[$0].reference }.joined(separator: ",")]
         } else if let neighbours = node.neighbours {
             // The later node dials the earlier one, which is already running. Both trust each other, and there are no
             // slots for other peers, so there are no other connections.
-            let dialed = neighbours.filter { $0 < index }.map { nodes[$0].enode }
+            let dialed = neighbours.filter { $0 < index }.map { nodes[$0].reference }
             if !dialed.isEmpty { arguments += ["--staticnodes", dialed.joined(separator: ",")] }
             arguments += ["--nodiscover", "--trustednodes", neighbours.map { nodes[$0].enode }.joined(separator: ",")]
             own.append(("--maxpeers", "0"))

@@ -82,6 +82,7 @@ public struct ClusterOptions: Sendable {
     package var takesFaults = false
     /// The delays, jitter and loss between the nodes; nil for none.
     package var links: LinkModel?
+    package var transport: ClusterTransport = .tcp
     /// The executable of a go-ethereum that runs beside the nodes.
     package var geth: String?
     /// Whether it prints nothing while it runs.
@@ -101,7 +102,7 @@ public struct ClusterOptions: Sendable {
         "--genesis", "--network", "--networkid", "--datadir", "--port", "--discovery.port", "--addr", "--http.port",
         "--http.addr", "--no-http", "--http", "--nodekey", "--nodekeyhex", "--nat", "--bootnodes", "--staticnodes",
         "--trustednodes", "--nodiscover", "--mine", "--miner.key", "--until-stdin-closes", "--capability", "--identity",
-        "--fork", "--sentries", "--private-peers",
+        "--fork", "--sentries", "--private-peers", "--quic.port",
     ]
 
     /// The names of the options in `nodeOptions`, without values.

@@ -48,6 +48,9 @@ extension ClusterCommand {
 
         func validate() throws {
             guard parent.laboratory.with == nil else { throw ValidationError("--with can't be exported; remove it") }
+            guard parent.laboratory.transport == .tcp else {
+                throw ValidationError("--transport can't be exported; remove it")
+            }
             if to == .systemd, image != nil {
                 throw ValidationError("--image doesn't apply to systemd; set the binary's path with --executable")
             }

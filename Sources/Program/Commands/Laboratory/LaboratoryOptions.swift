@@ -3,6 +3,7 @@ import Cluster
 import Faults
 import Foundation
 import Links
+import StarlingQUIC
 
 /// The options of a cluster that make it more like a real network.
 struct LaboratoryOptions: ParsableArguments {
@@ -19,9 +20,22 @@ struct LaboratoryOptions: ParsableArguments {
     )
     var with: String?
 
-    func validate() throws { _ = try (links, geth) }
+    @Option(
+        help: ArgumentHelp(
+            "Transport between the nodes. QUIC is experimental; mixed enables it on every second node.",
+            valueName: "name"))
+    var transport: ClusterTransport = .tcp
 
-    func apply(to options: inout ClusterOptions) throws { (options.links, options.geth) = try (links, geth) }
+    func validate() throws {
+        _ = try (links, geth)
+        if transport != .tcp, let reason = QUICTransport.unavailability {
+            throw ValidationError("--transport \(transport.rawValue): \(reason)")
+        }
+    }
+
+    func apply(to options: inout ClusterOptions) throws {
+        (options.links, options.geth, options.transport) = try (links, geth, transport)
+    }
 
     private var links: LinkModel? {
         get throws {
@@ -50,3 +64,5 @@ struct LaboratoryOptions: ParsableArguments {
         }
     }
 }
+
+extension ClusterTransport: ExpressibleByArgument {}

@@ -79,6 +79,7 @@ struct NodeCommand: AsyncParsableCommand {
             let option = peers.discoveryPort == nil ? "--port" : "--discovery.port"
             ports.append(ChosenPort(option: option, port: peers.discoveryPort ?? peers.port, isUDP: true))
         }
+        if let port = transports.quicPort { ports.append(ChosenPort(option: "--quic.port", port: port, isUDP: true)) }
         if let port = transports.browserPort { ports.append(ChosenPort(option: "--browser.port", port: port)) }
         if http.isEnabled { ports.append(ChosenPort(option: "--http.port", port: http.port)) }
         if let port = engine.port { ports.append(ChosenPort(option: "--engine-port", port: port)) }

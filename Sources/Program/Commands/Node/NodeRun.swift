@@ -58,7 +58,7 @@ struct NodeRun {
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         _ = try states.apply(to: ChainStore(store))
-        let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store))
+        let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store), logger: log.logger)
         configuration.transports = transports.all
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)

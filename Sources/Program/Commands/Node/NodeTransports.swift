@@ -8,33 +8,49 @@ import NodeCore
 import NodeRPC
 import Primitives
 import StarlingBrowserPeers
+import StarlingQUIC
 import StarlingRuntime
 import Storage
 
 /// The transports of `starling node` besides TCP.
 struct NodeTransports {
+    private let quic: QUICTransport?
     private let browser: BrowserTransport?
     private let host: String
 
-    var all: [any Transport] { [browser].compactMap(\.self) }
+    var all: [any Transport] { ([quic, browser] as [(any Transport)?]).compactMap(\.self) }
 
-    init(_ flags: TransportFlags, _ setup: NodeSetup, chain: ChainStore) {
-        host = setup.node.bindHost
+    init(_ flags: TransportFlags, _ setup: NodeSetup, chain: ChainStore, logger: Logger) {
         let (node, eth): (NodeConfiguration, EthConfiguration) = (setup.node.node, setup.chain)
+        let quic: QUICTransport? = flags.quicPort.flatMap { port in
+            if let reason = QUICTransport.unavailability {
+                logger.warning("--quic.port has no effect, and the node uses TCP: \(reason)")
+                return nil
+            }
+            // With a key that survives a restart, peers learn at once that their connections are gone.
+            let resetKey: Hash32 = HMACSHA256.authenticate(key: node.key.bytes, Array("QUIC stateless reset".utf8))
+            return QUICTransport(port: port, acceptsBrowsers: flags.browserPort != nil, resetKey: resetKey)
+        }
+        (self.quic, host) = (quic, setup.node.bindHost)
         browser = flags.browserPort.map { port in
-            BrowserTransport(port: port) { Self.nodeInfo(node, eth, genesis: try? chain.canonicalHash(0)).encoded }
+            BrowserTransport(port: port) {
+                Self.nodeInfo(node, eth, genesis: try? chain.canonicalHash(0), quic).encoded
+            }
         }
     }
 
     /// Call this when the node has started.
     func log(to logger: Logger) {
+        if let quic { logger.info("QUIC (experimental) on UDP port \(quic.port)") }
         guard let port = browser?.port else { return }
         let shown: String = IPAddress(host)?.isUnspecified == true ? "localhost" : host
         logger.info("browser peers \(HTTPListener.url(host: shown, port: Int(port)))/")
     }
 
     /// The content of `/node.json` (docs/specs/transports.md).
-    private static func nodeInfo(_ node: NodeConfiguration, _ eth: EthConfiguration, genesis: Hash32?) -> JSON {
+    private static func nodeInfo(
+        _ node: NodeConfiguration, _ eth: EthConfiguration, genesis: Hash32?, _ quic: QUICTransport?
+    ) -> JSON {
         func number(_ value: UInt64) -> JSON { .number("\(value)") }
         let config: ChainConfig = eth.genesis.config
         let consensus: JSON =
@@ -45,11 +61,17 @@ struct NodeTransports {
             } else {
                 ["name": "other"]
             }
+        let webTransport: JSON? = quic.map {
+            [
+                "port": number(UInt64($0.port)),
+                "certificateHashes": .array($0.certificateHashes.map { .string($0.hex) }),
+            ]
+        }
         return [
             "publicKey": .string(node.key.publicKey.hex), "networkId": number(eth.networkID),
-            "chainId": number(config.chainID), "genesisHash": genesis.map { .string("0x" + $0.hex) } ?? nil,
+            "chainId": number(config.chainID), "genesisHash": genesis.map { .string("0x" + $0.hex) } ?? .null,
             "consensus": consensus, "topics": .array((node.browsers?.topics ?? []).map { .string($0.description) }),
-            "webTransport": nil,
+            "webTransport": webTransport ?? .null,
         ]
     }
 }

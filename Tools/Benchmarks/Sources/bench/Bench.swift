@@ -9,7 +9,7 @@ enum Bench {
         ("trie", TrieFigures.all), ("discovery", DiscoveryFigures.all), ("chain", ChainFigures.all),
         ("gossip", GossipFigures.all), ("pool", PoolFigures.all),
         ("serving", ServingFigures.all), ("state", StateFigures.all), ("rpc", RPCFigures.all),
-        ("evm", { try EVMFigures.all() + BlockImport.figures() }),
+        ("evm", { try EVMFigures.all() + BlockImport.figures() }), ("transports", TransportFigures.all),
     ]
 
     /// Parts of groups, for comparisons in turns with another program.

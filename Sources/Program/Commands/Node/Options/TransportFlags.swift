@@ -5,6 +5,13 @@ import NodeCore
 /// The options of `starling node` for transports besides TCP (docs/guides/transports.md).
 struct TransportFlags: ParsableArguments {
     @Option(
+        name: .customLong("quic.port"),
+        help: ArgumentHelp(
+            "Experimental: accept QUIC on this UDP port, and prefer it when dialing nodes that offer it. With --browser.port, "
+                + "the port also accepts WebTransport. Default: off.", valueName: "port"))
+    var quicPort: UInt16?
+
+    @Option(
         name: .customLong("browser.port"),
         help: ArgumentHelp(
             "Accept browser tabs as peers over WebSocket on this TCP port, which also serves a demo page. Default: off.",
@@ -28,6 +35,12 @@ struct TransportFlags: ParsableArguments {
     private static let maxTopics: Int = Topic.maxCount / 2
 
     func validate(_ node: NodeCommand) throws {
+        if let quicPort, quicPort != 0, node.usesDiscovery, quicPort == node.peers.discoveryPort ?? node.peers.port {
+            throw ValidationError("--quic.port \(quicPort) is the UDP port of discovery; choose another one")
+        }
+        if node.reach.proxy != nil, quicPort != nil {
+            throw ValidationError("--quic.port can't be used with --proxy, which carries only TCP")
+        }
         guard let browsers = try browserOptions() else {
             guard
                 let option = maxBrowsers != nil ? "--browser.maxpeers" : browserTopics.map({ _ in "--browser.topics" })
