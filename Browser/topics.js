@@ -7,8 +7,8 @@ import { asBytes, asList, asNumber, decode } from "./rlp.js";
 const [SUBSCRIBE, UNSUBSCRIBE, GRAFT, PRUNE, HAVE, WANT, , PUBLISH] = [0, 1, 2, 3, 4, 5, 6, 7];
 const MAX_TOPICS = 64;
 const MAX_NAME_BYTES = 64;
-/** The limit for published messages. With its topic, a message must fit the 64 KiB that every data channel supports. */
-export const MAX_CONTENT_BYTES = 60 << 10;
+/** The largest message that the node relays. */
+export const MAX_CONTENT_BYTES = 16 << 10;
 const MAX_SEEN_IDS = 8192;
 const MAX_WANTED_IDS = 128;
 const LEAVE_BACKOFF_SECONDS = 10;
