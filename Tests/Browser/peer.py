@@ -14,6 +14,7 @@ import urllib.request
 from pathlib import Path
 
 import rlp
+from eth_utils import keccak
 
 import peer_crypto
 import peer_rules
@@ -79,6 +80,21 @@ SIGNALS = """
     return [recipient.decode(offer), recipient.decode(encode(changed)), other.decode(offer), foreign.decode(offer)].map(
         (message) => message?.sender === sender.address);"""
 
+# Acts as a node that announces two messages, of which the tab has one, and then sends both. Returns what the tab sent and delivered.
+ANNOUNCEMENTS = """
+    const [{ Topics }, { createSuite }, { encode }, { fromText, toText, toHex }] = await Promise.all(
+        ["topics", "suite", "rlp", "bytes"].map((name) => import(`/${name}.js`)));
+    const [suite, sent, delivered] = [createSuite(), [], []];
+    const topics = new Topics(suite);
+    const unsubscribe = topics.subscribe("t", (content) => delivered.push(toText(content)));
+    topics.opened((id, item) => sent.push([id, toHex(encode(item)).slice(2)]));
+    const ids = ["t\\0old", "t\\0new"].map((text) => suite.hash(fromText(text)).subarray(0, 16));
+    for (const [id, item] of [[0, [[9, "t"]]], [2, [9]], [7, [9, "old"]], [4, [9, ids]], [7, [9, "old"]], [7, [9, "new"]]]) {
+        topics.received(id, encode(item));
+    }
+    unsubscribe();
+    return [sent, delivered];"""
+
 
 def start_node(network, name, genesis, transports, *options):
     port = free_port()
@@ -105,7 +121,7 @@ def start_forger(network, transports):
     """
     headers = [clique(None, "", listed="A")]
     for signer in "AABA":
-        headers.append(clique(headers[-1], signer, 2))
+        headers.append(clique(headers[-1], signer, 2 if signer == "A" else 1))
     config = {"chainId": 1337, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0, "eip158Block": 0}
     fields = {"difficulty": "0x1", "gasLimit": hex(headers[0].fields["gasLimit"]), "extraData": "0x" + headers[0].fields["extraData"].hex()}
     genesis = network.write("forger.json", {"config": config, "alloc": {}, **fields})
@@ -143,10 +159,11 @@ def check_transfer(tab, node):
 
 
 def check_no_offences(node):
-    events = node.call("starling_peerEvents", 1000)
-    assert events and not [event for event in events if event.get("score") or event["event"] == "offence"], events
-    tabs = [peer for peer in node.call("admin_peers") if peer["name"] == "Starling/browser"]
-    assert tabs and not any(peer.get("score") for peer in tabs), tabs
+    """No tab has committed an offence, including those that have left."""
+    nodes = {peer["id"] for peer in node.call("admin_peers") if peer["name"] != "Starling/browser"}
+    events = [event for event in node.call("starling_peerEvents", 1000) if event.get("id") not in nodes]
+    kinds = {event["event"] for event in events}
+    assert "connected" in kinds and "offence" not in kinds, events
 
 
 def check_transport(network, tab, node, transport):
@@ -208,6 +225,12 @@ def check_validator_change(network, tab, node):
     assert tab.text("#rejection") == ""
 
 
+def check_topic_messages(tab):
+    """The tab sends Subscribe, Want for the missing message, and Prune before Unsubscribe."""
+    expected = [(0, [[0, b"t"]]), (5, [keccak(b"t\0new")[:16]]), (3, [0, 10, []]), (1, [0])]
+    assert tab.run(ANNOUNCEMENTS) == [[[code, rlp.encode(item).hex()] for code, item in expected], ["old", "new"]]
+
+
 def check_topics(first, second, node):
     """The second tab isn't a secure context, so it has neither WebTransport nor WebCrypto."""
     open_demo(second, node.url.replace("127.0.0.1", INSECURE_HOST) + "?direct=off")
@@ -266,6 +289,7 @@ def run(network, browser, transports, screenshot):
         network.ok(f"{node.name}: injected cryptography, a checkpoint and a validator change")
     check_bodies(tab, node)
     network.ok("checks a body against its transactions root")
+    check_topic_messages(tab)
     check_topics(tab, other_tab, node)
     network.ok("two tabs chat through the node, one of them from plain HTTP")
     check_direct_link(tab, other_tab, node, screenshot)

@@ -16,7 +16,7 @@ ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 
 # Calls a function with each list of byte arrays. Returns the results in hexadecimal, and null for an exception.
 APPLY = """
-    const names = ["aes", "bytes", "handshake", "rlp", "secp256k1", "sha256", "suite", "transactions", "trie"];
+    const names = ["aes", "bytes", "frames", "handshake", "rlp", "secp256k1", "sha256", "suite", "transactions", "trie"];
     const m = Object.assign({}, ...(await Promise.all(names.map((name) => import(`/${name}.js`)))));
     const suite = m.createSuite();
     const results = [];
@@ -97,6 +97,18 @@ def check_handshake(tab):
     check(tab, derive, [(*inputs, *case) for case in cases])
 
 
+def check_frames(tab):
+    """A frame with a changed byte is refused, in its header, its body and either MAC. The sessions with nodes check valid frames."""
+    round_trip = """async (content, mask) => {
+        const [aesSecret, macSecret, { create }] = [suite.hash(content), suite.hash(), suite.keccak256];
+        const codec = new m.FrameCodec({ aesSecret, macSecret, egressMac: create(), ingressMac: create() });
+        const frame = m.xor(await codec.encode(content), mask);
+        let offset = 0;
+        return codec.read({ read: async (count) => frame.subarray(offset, (offset += count)) });
+    }"""
+    check(tab, round_trip, [(b"ping", bytes(64), b"ping"), *((b"ping", bytes(at) + b"\1", None) for at in (8, 16, 32, 48))])
+
+
 def check_encodings(tab, generator):
     answers = known_answers("rlp")
     valid = [bytes.fromhex(case["out"].removeprefix("0x")) for case in answers["valid"]["cases"]]
@@ -119,4 +131,5 @@ def check_all(tab):
     check_aes(tab, generator)
     check_curve(tab, generator)
     check_handshake(tab)
+    check_frames(tab)
     check_encodings(tab, generator)
