@@ -17,6 +17,7 @@ struct BrowserSlotTests {
         var rounds = Self.rounds()
         for number in UInt64(1)...20 { #expect(rounds.accept(Node(number), isBrowser: true).reason == nil) }
         #expect(rounds.book.peerCount == 0 && rounds.book.lacksDialedPeers)
+        #expect(rounds.book.reputations(now: rounds.now).count == 20)
         for number in UInt64(31)...32 { #expect(rounds.accept(Node(number)).reason == nil) }
         // Idle peers give way to newcomers, but not to those of the other kind.
         rounds.now = rounds.now + .seconds(3600)

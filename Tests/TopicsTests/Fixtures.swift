@@ -13,5 +13,5 @@ func makePeer(_ number: UInt64, ip: IPAddress = .loopback) -> Peer {
     let key = PrivateKey.generate(using: &random).publicKey
     return Peer(
         connection: ConnectionID(rawValue: number), id: key.nodeID, publicKey: key, isInbound: false,
-        clientID: "test", endpoint: Endpoint(ip: ip, port: UInt16(number)))
+        clientID: "test", endpoint: Endpoint(ip: ip, port: UInt16(truncatingIfNeeded: number)))
 }

@@ -89,7 +89,7 @@ extension PeerBook {
         let peers = slotHolders(now: now)
         let protected = rotation.protected(among: peers, now: now)
         var reputations: [ConnectionID: PeerReputation] = [:]
-        for peer in peers {
+        for peer in peers + slotHolders(areBrowsers: true, now: now) {
             reputations[peer.connection] = PeerReputation(
                 score: score(of: peer.id, now: now), parts: standings[peer.id]?.parts(table, now: now) ?? [],
                 subnetScore: peer.ip.isLAN ? nil : subnetScore(of: peer.ip, now: now), isIgnored: peer.isIgnored,

@@ -11,10 +11,10 @@ extension PeerBook {
         return max(session, contacts.contribution(of: id))
     }
 
-    /// The peers other than browser tabs, ordered by connection.
-    func slotHolders(now: Instant) -> [SlotHolder] {
+    /// The peers that are nodes, or those that are browser tabs, ordered by connection.
+    func slotHolders(areBrowsers: Bool = false, now: Instant) -> [SlotHolder] {
         connections.ready.compactMap { link in
-            guard let id = link.node, !link.isBrowser else { return nil }
+            guard let id = link.node, link.isBrowser == areBrowsers else { return nil }
             return SlotHolder(
                 connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
                 since: link.since, isExempt: isOperatorPeer(id), isIgnored: isIgnored(id, now: now),

@@ -69,6 +69,27 @@ struct TopicsCapabilityTests {
         #expect(rounds.words().contains("8: publish 3 on 0") == isPrivate)
     }
 
+    @Test func browserTabsGetEveryMessageAndLeaveTheMeshToNodes() throws {
+        var rounds = rounds()
+        let tabs = (10..<40).map { makePeer(ConnectionID(rawValue: $0).offTCP(isBrowser: true).rawValue) }
+        for tab in tabs {
+            rounds.join(tab)
+            rounds.receive(.subscribe([.init(number: 9, topic: votes)]), from: tab)
+        }
+        rounds.receive(.graft([9]), from: tabs[0])
+        rounds.receive(.subscribe([.init(number: 9, topic: votes)]), from: peers[2])
+        let control = sent(&rounds)
+        #expect(control.filter { if case .graft = $0.message { true } else { false } }.map(\.to) == [1, 2, 3])
+        let pruned = control.filter { if case .prune = $0.message { true } else { false } }
+        #expect(pruned.map(\.to) == [tabs[0].connection.rawValue])
+
+        rounds.receive(.publish(topic: 9, [1, 2, 3]), from: peers[0])
+        let message = try #require(handed(&rounds))
+        rounds.call { $0.judge(message.id, .accept, owner: 4, &$1) }
+        let receivers = sent(&rounds).filter { if case .publish = $0.message { true } else { false } }.map(\.to)
+        #expect(Set(receivers).isSuperset(of: tabs.map(\.connection.rawValue)))
+    }
+
     @Test func aMessageGoesOnAfterItsOwnersVerdict() throws {
         var rounds = rounds()
         _ = rounds.words()

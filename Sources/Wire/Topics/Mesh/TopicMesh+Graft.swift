@@ -18,7 +18,7 @@ extension TopicMesh {
             return prune(slot, from: topic, backoff: limits.pruneBackoff, now: now)
         }
         let hasRoom = state.mesh.count < limits.maxDegree || peers[slot].isOutbound
-        guard hasRoom, score(slot) >= 0 else {
+        guard hasRoom, score(slot) >= 0, !leaves.contains(slot) else {
             let others = score(slot) >= 0 ? substitutes(for: slot, in: topic, random: &random) : []
             return prune(slot, from: topic, backoff: limits.pruneBackoff, instead: others, now: now)
         }
@@ -45,7 +45,7 @@ extension TopicMesh {
     }
 
     func mayGraft(_ slot: Int, in topic: Int, now: Instant) -> Bool {
-        topics[topic]?.standing(slot).isBackedOff(now) == false && score(slot) >= 0
+        topics[topic]?.standing(slot).isBackedOff(now) == false && score(slot) >= 0 && !leaves.contains(slot)
     }
 
     mutating func graft(_ slot: Int, in topic: Int, now: Instant) {

@@ -101,7 +101,9 @@ extension TopicMesh {
         }
         for topic in fresh.indices where !fresh[topic].isEmpty {
             guard let state = topics[topic] else { continue }
-            let outside = state.subscribers.subtracting(state.mesh).filter { score($0) >= limits.gossipScore }
+            let outside = state.subscribers.subtracting(state.mesh.union(leaves)).filter {
+                score($0) >= limits.gossipScore
+            }
             let count = max(limits.lazyDegree, Int((Double(outside.count) * limits.lazyShare).rounded(.up)))
             for slot in outside.shuffled(using: &random).prefix(count).sorted() {
                 tell(slot, fresh[topic], topic: topic)

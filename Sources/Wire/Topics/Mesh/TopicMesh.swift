@@ -35,6 +35,8 @@ public struct TopicMesh: Sendable {
     var pulling = PullingPeers()
     /// The peers that get every message, whether or not they are in the mesh (gossipsub's explicit peering).
     var direct: PeerSet = PeerSet()
+    /// The direct peers that forward nothing. They are kept out of the meshes, where they would displace nodes.
+    var leaves: PeerSet = PeerSet()
     var expected: ExpectedMessages = ExpectedMessages()
     var retained: RetainedPeers
     /// Messages to be announced before the next heartbeat; see `hurry`.
@@ -148,11 +150,16 @@ public struct TopicMesh: Sendable {
         refusals.remove(slot)
         pulling.remove(slot)
         direct.remove(slot)
+        leaves.remove(slot)
         dropPromises(of: slot, now: now)
     }
 
     /// Makes a peer a direct peer, which has few other sources.
-    mutating func makeDirect(_ peer: ConnectionID) { if let slot = slots[peer] { direct.insert(slot) } }
+    mutating func makeDirect(_ peer: ConnectionID) {
+        guard let slot = slots[peer] else { return }
+        direct.insert(slot)
+        if peer.isBrowser { leaves.insert(slot) }
+    }
 
     /// Whether a peer takes part in the mesh.
     public func knows(_ peer: ConnectionID) -> Bool { slots[peer] != nil }
