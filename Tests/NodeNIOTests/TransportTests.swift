@@ -3,6 +3,7 @@ import EthCrypto
 import Faults
 import NodeCore
 import NodeRecord
+import PeerBook
 import Primitives
 import StarlingAdmission
 import StarlingQUIC
@@ -85,7 +86,8 @@ struct TransportTests {
                 if case .connectionRefused(_, let reason) = $0 { reason } else { nil }
             }
             #expect(reason.contains("allowlist"))
-            #expect(try await dialer.snapshot.sockets.failedTransportDials == 0 && listener.snapshot.peers.isEmpty)
+            #expect(try await dialer.snapshot.sockets.failedTransportDials == 0)
+            #expect(try await listener.snapshot.peers.isEmpty)
         }
     }
 
