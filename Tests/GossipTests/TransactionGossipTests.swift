@@ -110,6 +110,22 @@ struct Sent {
         #expect(rounds.actions().messages == 0, "nobody is told twice")
     }
 
+    @Test func browserTabsTakeNoFullCopyFromNodes() {
+        var rounds = GossipRounds()
+        let tabs = (UInt64(10)..<110).map { number in
+            let (peer, id) = (makePeer(number), ConnectionID(rawValue: number).offTCP(isBrowser: true))
+            var tab = Peer(
+                connection: id, id: peer.id, publicKey: peer.publicKey, isInbound: true, clientID: peer.clientID,
+                endpoint: peer.endpoint)
+            tab.version = peer.version
+            return tab
+        }
+        rounds.join(peers + tabs)
+        rounds.add(wallet, [wallet.transfer(0)])
+        let sent = rounds.actions()
+        #expect(sent.transactions.count == 3 && sent.announced.count == 106)
+    }
+
     @Test func aSendersTransactionsTakeTheSameWay() {
         var rounds = GossipRounds()
         rounds.join(peers)

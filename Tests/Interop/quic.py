@@ -153,7 +153,9 @@ class Stream:
                 return
             assert time.monotonic() < end, f"no response within {TIMEOUT} s"
             timer = min(self.connection.get_timer() or end, end)
-            if select.select([self.socket], [], [], max(0, timer - time.monotonic()))[0]:
+            readable = select.poll()
+            readable.register(self.socket, select.POLLIN)
+            if readable.poll(1000 * max(0, timer - time.monotonic())):
                 self.connection.receive_datagram(*self.socket.recvfrom(65536), time.monotonic())
             else:
                 self.connection.handle_timer(time.monotonic())

@@ -14,6 +14,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import resource
 import socket
 import ssl
@@ -21,6 +22,7 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+from datetime import datetime
 from pathlib import Path
 
 from aioquic.quic.configuration import QuicConfiguration
@@ -165,7 +167,7 @@ def crowd(network: Network) -> None:
         readers = [stack.enter_context(Peer(enode, stream=kind(port))) for kind in (WebSocket, WebTransport) for _ in range(50)]
         assert len(transports(node)) == 100
         for reader in readers:
-            for number in range(200):
+            for number in range(1000):
                 reader.send(GET_HEADERS, encode([number, [0, 1024, 0, 0]]))
         refused = 0
         for number in range(450):
@@ -184,12 +186,13 @@ def crowd(network: Network) -> None:
                     udp.sendto(dice.choice([b"", b"\xc0\0\0\0\1\x08"]) + dice.randbytes(dice.choice([1, 40, 1200])), ("127.0.0.1", port))
         join(network, node)
         last, growth = node.height, node.memory() - memory
-    times = [int(node.block(hex(number))["timestamp"], 16) for number in range(first, last + 1)]
-    # A block's timestamp is its due time, or the time at which the node got to build it, if that is later.
-    gaps = {after - before for before, after in zip(times, times[1:])}
-    assert gaps == {2}, gaps
+    # Each block is due one period after its parent, and the log says when the node had it.
+    logged = {int(number): datetime.fromisoformat(at) for at, number in re.findall(r"(\S+) info +sealed (\d+) ", node.text())}
+    due = {number: int(node.block(hex(number - 1))["timestamp"], 16) + 2 for number in range(first + 1, last + 1)}
+    delay = max(logged[number].timestamp() - second for number, second in due.items())
+    assert delay < 0.5, f"a block was {delay:.1f} s late"
     assert growth < 200, f"{growth:.0f} MiB"
-    network.ok(f"{last - first} blocks on time, a node joined over QUIC, {refused} connections refused, {growth:.0f} MiB more at the peak")
+    network.ok(f"{len(due)} blocks at most {1000 * delay:.0f} ms late, {growth:.0f} MiB more at the peak, {refused} connections refused")
 
 
 PARTS = {part.__name__: part for part in (ports, mixed, replay, crowd)}

@@ -61,12 +61,15 @@ struct BrowserSlotTests {
         for number in UInt64(1)...30 {
             let tab = rounds.accept(Node(number, ip: "\(ip)"), isBrowser: true)
             #expect(tab.refusal == nil && tab.reason == nil)
-            if number.isMultiple(of: 2) {
-                #expect(rounds.book.report(.malformedMessage, by: tab.connection, now: rounds.now) != .excused)
+            if let offence = [Offence.malformedMessage, .invalidBlock, nil][Int(number % 3)] {
+                let verdict = rounds.book.report(offence, by: tab.connection, now: rounds.now)
+                #expect(verdict == .disconnect(ReputationTable.standard[offence].reason))
             }
             rounds.book.disconnected(tab.connection, .protocolError(.corruptCompression), now: rounds.now)
         }
-        #expect(rounds.book.subnetScore(of: ip, now: rounds.now) == 0)
+        // Relayed peers have the unspecified address.
+        #expect([ip, .unspecified].allSatisfy { rounds.book.subnetScore(of: $0, now: rounds.now) == 0 })
+        #expect(rounds.book.bans(now: rounds.now).isEmpty)
         #expect(rounds.accept(Node(99, ip: "\(ip)")).refusal == nil)
     }
 }

@@ -13,6 +13,7 @@ struct DialTests {
             let contacts = try [
                 server.contact { $0.set("quic", rlp: nil) },
                 server.contact { $0.set("quic", integer: 0) },
+                server.contact { $0.set("quic", integer: 53) },
                 server.contact { $0.set("quic", integer: 65_536) },
                 server.contact { $0.set("qh", bytes: [UInt8](repeating: 1, count: 33)) },
                 // The client's socket is IPv4 only.

@@ -68,4 +68,11 @@ struct TopicRelayTests {
         let error = #expect(throws: NodeError.self) { try Simulation(seed: 1).add(node, hosts: []) }
         #expect(error?.description.hasPrefix("browsers.maxPeers is 451") == true)
     }
+
+    @Test func theRelayCannotTakeOverTheTopicOfAConsensus() throws {
+        var node = try network.configuration(0).node
+        node.browsers = BrowserOptions(topics: [Topic("istanbul/votes")])
+        let error = #expect(throws: NodeError.self) { try Simulation(seed: 1).add(node, hosts: []) }
+        #expect(error?.description.hasPrefix("browsers.topics has istanbul/votes") == true)
+    }
 }

@@ -19,6 +19,9 @@ extension NodeConfiguration {
         guard Self.timeoutScales.contains(timeoutScale) else {
             throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
         }
+        if let topic = browsers?.foreignTopic {
+            throw .record("browsers.topics has \(topic); each topic must begin with \(BrowserOptions.topicPrefix)")
+        }
         guard let slots = browsers?.maxPeers, slots < 1 || slots > Self.maxPeersWithBrowsers - maxPeers else { return }
         throw .record(
             "browsers.maxPeers is \(slots); it must be at least 1, and at most \(Self.maxPeersWithBrowsers) together with maxPeers"

@@ -94,9 +94,9 @@ public struct NodeConfiguration: Sendable {
     }
 
     /// Makes the node connect only to these sentries, and disables everything that would reveal its address to others:
-    /// discovery, node lists and NAT traversal. Each sentry must have this node among its `privatePeers`.
+    /// discovery, node lists, NAT traversal and browser tabs. Each sentry must have this node among its `privatePeers`.
     public mutating func hide(behind sentries: [NodeReference]) {
         (discovery, bootnodes, peerSources, reach, maxPeers) = ([], [], PeerSourceOptions(), nil, 0)
-        (staticPeers, trustedPeers) = (sentries, sentries.map(\.publicKey))
+        (staticPeers, trustedPeers, browsers) = (sentries, sentries.map(\.publicKey), nil)
     }
 }

@@ -3,6 +3,7 @@ package import Discovery
 public import NodeRecord
 public import PeerBook
 package import Primitives
+import Reach
 public import SansIO
 import Topics
 
@@ -106,8 +107,14 @@ extension NodeCore {
     /// The number of trusted nodes, which may connect in addition to `NodeConfiguration.maxPeers`.
     package var trustedCount: Int { peers.trusted.count }
 
-    /// The address and record of a node that is being dialed.
-    package func contact(of id: NodeID) -> NodeContact? { peers.contact(of: id) }
+    /// The address and record of a node that is being dialed; nil if the dial must use TCP.
+    ///
+    /// A node behind a NAT can only be introduced by peers that have seen the mapping of its TCP port.
+    package func contactForTransports(_ id: NodeID) -> NodeContact? {
+        let needsMapping: Bool =
+            peers.isUnreachable && configuration.reach?.punchesHoles == true && !peers.isOperatorPeer(id)
+        return peers.contact(of: id).flatMap { needsMapping && !$0.ip.isLAN ? nil : $0 }
+    }
 
     /// The table of discovery; nil if discovery is off.
     package var discoveryTable: KademliaTable? { configuration.discoveryEnabled ? discovery.table : nil }

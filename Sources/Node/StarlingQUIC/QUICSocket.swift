@@ -50,6 +50,7 @@ struct QUICSocket: @unchecked Sendable {
         guard isDualStack || local.ip.isV4 == remote.ip.isV4, !remote.ip.isUnspecified, !remote.ip.isMulticast else {
             return nil
         }
+        guard remote.ip.isLoopback || !local.ip.isLoopback else { return nil }
         let address: SocketAddress = local.ip.isV4 ? SocketAddress(remote) : SocketAddress(forIPv6: remote)
         return quic_path(local: quic_address(SocketAddress(local)), remote: quic_address(address))
     }

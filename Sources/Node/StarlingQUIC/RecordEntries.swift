@@ -13,13 +13,13 @@ struct RecordEntries {
         self.certificateHashes = certificateHashes.flatMap { hash in hash.withUnsafeBytes { Array($0) } }
     }
 
-    /// Returns nil if the port is missing, or an entry is malformed.
+    /// Returns nil if an entry is malformed, or the port is missing. A record must not aim dials at a well-known service's port.
     init?(_ record: NodeRecord) {
         guard let value = record.value(of: "quic"),
             let hashes = record.value(of: "qh") == nil ? [] : record.bytes(of: "qh")
         else { return nil }
         var reader: RLPReader = RLPReader(value)
-        guard let port = try? reader.read(UInt16.self), port != 0, [0, 32, 64].contains(hashes.count) else {
+        guard let port = try? reader.read(UInt16.self), port > 1024, [0, 32, 64].contains(hashes.count) else {
             return nil
         }
         self.port = port

@@ -92,7 +92,7 @@ extension PeerBook {
         // Nothing proves an address that is hearsay: if the node isn't there, a peer may name it anew.
         let isUnfounded = !wasReached && candidates.isHearsay(id, at: link.endpoint)
         if !wasReached { candidates.noteMissed(id, at: link.endpoint) }
-        if !isStatic, failures >= Self.maxFailures || isUnfounded, candidates[id] != nil {
+        if !isStatic, failures >= PeerLimits.maxDialFailures || isUnfounded, candidates[id] != nil {
             candidates.remove(id)
             emit(.candidateDropped(id, .givenUp(failures: failures)))
         } else {
@@ -110,9 +110,6 @@ extension PeerBook {
         failure == .closed && !link.isInbound && contacts.contribution(of: id) == .blocks
             && link.isReady(for: limits.inboundThrottle, now: now)
     }
-
-    /// After this number of failures in a row a node is no candidate until discovery finds it again.
-    private static var maxFailures: Int { 8 }
 }
 
 extension DialFailure {

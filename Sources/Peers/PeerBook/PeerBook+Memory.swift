@@ -45,12 +45,10 @@ extension PeerBook {
             }
         }
         anchors.sort { $0 < $1 }
-        contacts.setAnchors(anchors.prefix(Self.maxAnchors).map(\.id))
+        contacts.setAnchors(anchors.prefix(PeerLimits.maxAnchors).map(\.id))
         return damaged
     }
 
-    private static var maxAnchors: Int { 8 }
-    private static var maxAnchorsPerGroup: Int { 2 }
     /// The minimum age of a session after which a peer is a good contact, whatever it has contributed.
     static var goodContactAge: Duration { .seconds(30) }
 
@@ -71,9 +69,9 @@ extension PeerBook {
         let earlier = contacts.anchors.filter { contacts.contribution(of: $0) == .blocks }
         var chosen: [NodeContact] = []
         var groups = PrefixCounter<NetworkGroup>()
-        for id in ids(.blocks) + earlier + ids(.gossip) + ids(.nothing) where chosen.count < Self.maxAnchors {
+        for id in ids(.blocks) + earlier + ids(.gossip) + ids(.nothing) where chosen.count < PeerLimits.maxAnchors {
             guard let contact = candidates[id]?.contact ?? contacts.entries[id]?.contact,
-                groups.count(of: contact.ip) < Self.maxAnchorsPerGroup, !chosen.contains(where: { $0.id == id })
+                groups.count(of: contact.ip) < PeerLimits.maxAnchorsPerGroup, !chosen.contains(where: { $0.id == id })
             else { continue }
             groups.add(contact.ip)
             chosen.append(contact)

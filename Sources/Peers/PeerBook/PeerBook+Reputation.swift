@@ -46,7 +46,8 @@ extension PeerBook {
             close(connection, .timeout, now: now)
             return .excused
         }
-        let verdict = judge(offence, by: id, at: link.blamedAddress, now: now)
+        let verdict: Verdict =
+            link.isBrowser ? dismiss(id, for: offence) : judge(offence, by: id, at: link.endpoint.ip, now: now)
         if case .disconnect(let reason) = verdict { end(connection, .local(reason), now: now) }
         return verdict
     }
@@ -71,6 +72,12 @@ extension PeerBook {
         let score = score(of: id, now: now)
         if score > 0 || standings.ban(of: id, now: now) != nil { emit(.pardoned(id, score: score)) }
         standings.pardon(id, now: now)
+    }
+
+    /// A tab has no score: its key costs nothing, and any web page can make a visitor's browser misbehave at that address.
+    private mutating func dismiss(_ tab: NodeID, for offence: Offence) -> Verdict {
+        emit(.offence(tab, offence, score: table[offence].points))
+        return table[offence].points > 0 ? .disconnect(table[offence].reason) : .keep
     }
 
     /// Charges a node with an offence, and moves it to the state that its score demands (`Standing.State`).

@@ -146,6 +146,11 @@ package struct PeerLimits: Hashable, Sendable {
 }
 
 extension PeerLimits {
+    /// After this many failed dials in a row, a node is no candidate until discovery finds it again.
+    static let maxDialFailures: Int = 8
+    /// The number of peers to dial first after a restart, in all and in one network group.
+    static let (maxAnchors, maxAnchorsPerGroup): (Int, Int) = (8, 2)
+
     /// Multiplies the times that a peer has to complete a handshake or to contribute by `NodeConfiguration.timeoutScale`.
     package mutating func scaleTimeouts(by factor: Int) {
         for time in [\Self.handshakeGrace, \.duplicateGrace, \.idleAge, \.quietIdleAge, \.guestAge, \.trialAge] {

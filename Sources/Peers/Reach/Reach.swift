@@ -130,12 +130,12 @@ package struct Reach: Sendable {
                 ways[peer.connection] = way
                 out.append(.event(.met(peer.id, way)))
             }
-            // Nothing is relayed twice, and a private peer is introduced to nobody.
-            guard !peer.connection.isRelayed, !peer.traits.isPrivate else { return }
+            // A private peer is introduced to nobody.
+            guard peer.mayUseReach, !peer.traits.isPrivate else { return }
             introducer.peerJoined(peer, now: now)
             meetings?.peerJoined(peer, &out, now: now)
         case .received(let message, let peer):
-            if !peer.connection.isRelayed { received(message, from: peer, node, now: now) }
+            if peer.mayUseReach { received(message, from: peer, node, now: now) }
         case .left(let peer):
             ways[peer.connection] = nil
             reservations.remove(peer)
@@ -199,4 +199,9 @@ package struct Reach: Sendable {
         else { return out.append(.send(.close(circuit: circuit), to: peer.connection)) }
         out.append(.accept(id))
     }
+}
+
+extension Peer {
+    /// Nothing is relayed twice, and browser tabs must not use up the capacity for nodes.
+    fileprivate var mayUseReach: Bool { !connection.isRelayed && !connection.isBrowser }
 }

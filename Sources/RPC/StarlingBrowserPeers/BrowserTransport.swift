@@ -40,8 +40,9 @@ public final class BrowserTransport: Transport {
 
     /// Binds the port.
     ///
-    /// - Throws: `BindError`.
+    /// - Throws: `BindError`, or an error if `NodeConfiguration.browsers` is nil.
     public func start(_ context: TransportContext) async throws {
+        guard context.admitsBrowsers else { throw NoBrowserSlots() }
         let service: HTTPService = HTTPService(
             maxBodyBytes: 0, now: HTTPService.systemTime,
             plan: { [nodeInfo] request in
@@ -80,4 +81,8 @@ public final class BrowserTransport: Transport {
             accept(stream)
         }
     }
+}
+
+private struct NoBrowserSlots: Error, CustomStringConvertible {
+    let description: String = "the node has no slots for tabs; set NodeConfiguration.browsers"
 }

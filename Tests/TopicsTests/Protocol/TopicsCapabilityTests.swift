@@ -80,7 +80,10 @@ struct TopicsCapabilityTests {
         rounds.receive(.subscribe([.init(number: 9, topic: votes)]), from: peers[2])
         let control = sent(&rounds)
         #expect(control.filter { if case .graft = $0.message { true } else { false } }.map(\.to) == [1, 2, 3])
-        let pruned = control.filter { if case .prune = $0.message { true } else { false } }
+        // A tab isn't told the addresses of other peers.
+        let pruned = control.filter {
+            if case .prune(_, let prune) = $0.message { prune.contacts.isEmpty } else { false }
+        }
         #expect(pruned.map(\.to) == [tabs[0].connection.rawValue])
 
         rounds.receive(.publish(topic: 9, [1, 2, 3]), from: peers[0])

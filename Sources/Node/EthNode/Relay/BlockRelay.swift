@@ -38,14 +38,18 @@ struct BlockRelay: Sendable {
         _ node: inout ChainContext
     ) {
         node.withBlocks { $0.publish(block, totalDifficulty: totalDifficulty, isOwn: isOwn, &$1) }
-        let others = node.pushReceivers.filter { heads.head(of: $0)?.hash != block.hash && $0 != peer }
-        guard !others.isEmpty else { return }
+        let lacking: [Peer] = node.pushReceivers.filter { heads.head(of: $0)?.hash != block.hash && $0 != peer }
+        guard !lacking.isEmpty else { return }
+        // Browser tabs follow only headers, and forward nothing.
+        let (tabs, others): ([Peer], [Peer]) = (
+            lacking.filter(\.connection.isBrowser), lacking.filter { !$0.connection.isBrowser }
+        )
         // Nobody else has this node's own block.
         let wanted = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
         let affordable = min(wanted, node.kernel.availableUploadBytes / max(1, block.approximateBytes))
         if affordable < wanted { node.emit(.heldBack) }
         node.send(.newBlock(block, totalDifficulty: totalDifficulty), to: Array(others.prefix(affordable)))
-        node.send(.newBlockHashes([block.id]), to: Array(others.dropFirst(affordable)))
+        node.send(.newBlockHashes([block.id]), to: others.dropFirst(affordable) + tabs)
     }
 
     /// The chain has a new head. Peers are sent the range of blocks from time to time (EIP-7642).

@@ -9,12 +9,15 @@ package struct TopicRelay: Capability {
     package typealias Message = NoMessages
 
     package static let name: CapabilityName = CapabilityName("st.relay", version: 1)
-    static let maxMessageBytes: Int = 16 << 10
+    private static let maxMessageBytes: Int = 16 << 10
     /// Messages per second from one tab, and from one node, which forwards those of many tabs.
-    static let (tabRate, nodeRate): (Double, Double) = (10, 200)
+    private static let (tabRate, nodeRate): (Double, Double) = (10, 200)
+    /// The same from all tabs together, because a tab gets a new allowance by reconnecting.
+    private static let allTabsRate: Double = 100
 
     private let topics: [Topic]
     private var budgets: [ConnectionID: TokenBucket] = [:]
+    private var allTabs: TokenBucket?
     private var droppedCount: UInt64 = 0
 
     init(topics: [Topic]) { self.topics = topics }
@@ -27,6 +30,7 @@ package struct TopicRelay: Capability {
     }
 
     package mutating func started(_ node: inout CapabilityContext<Self>) {
+        allTabs = TokenBucket(burst: 5 * Self.allTabsRate, perSecond: Self.allTabsRate, now: node.now)
         for topic in topics { node.subscribe(to: topic) }
     }
 
@@ -36,7 +40,8 @@ package struct TopicRelay: Capability {
         if node.deadline == nil { node.deadline = now + .seconds(60) }
         let rate: Double = source.isBrowser ? Self.tabRate : Self.nodeRate
         guard message.bytes.count <= Self.maxMessageBytes,
-            budgets[source, default: TokenBucket(burst: 5 * rate, perSecond: rate, now: now)].take(now: now)
+            budgets[source, default: TokenBucket(burst: 5 * rate, perSecond: rate, now: now)].take(now: now),
+            !source.isBrowser || allTabs?.take(now: now) == true
         else {
             droppedCount += 1
             return .ignore

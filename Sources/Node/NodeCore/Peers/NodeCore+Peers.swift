@@ -32,6 +32,8 @@ extension NodeCore {
 
     /// Adds the nodes that a peer has named as hearsay. Addresses that the peer can't know are left out.
     mutating func addHearsay(_ contacts: [NodeContact], from peer: Peer) {
+        // Any web page can connect from a visitor's local network, and must not direct dials into it.
+        guard !peer.connection.isBrowser else { return }
         for contact in contacts { addHearsay(contact, from: .hearsay(by: peer.id), at: peer.endpoint.ip) }
     }
 

@@ -18,7 +18,7 @@ extension NodeDriver {
         // Only TCP goes through a proxy, and a cluster's cut link must stop a dial on any transport.
         let mayUseTransports: Bool = setup.proxy == nil && setup.faults?.isCut(to: endpoint) != true
         let stream: EventLoopFuture<TransportStream>? =
-            mayUseTransports ? transports.flatMap { core.contact(of: key.nodeID).flatMap($0.dial) } : nil
+            mayUseTransports ? transports.flatMap { core.contactForTransports(key.nodeID).flatMap($0.dial) } : nil
         let handler = ConnectionHandler(
             id: id, role: .initiator(to: key), on: stream?.eventLoop ?? loops.group.next(), setup: setup, owner: self)
         links[id] = Link(handler: handler, dialed: endpoint.ip)

@@ -34,7 +34,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private var multicast: MulticastSocket?
     /// Nil unless the node has `Reach`. Set before `start`.
     var surroundings: Surroundings?
-    /// Nil if the node uses only TCP. Set before `start`.
+    /// Nil if the node uses only TCP.
     var transports: TransportSet?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()

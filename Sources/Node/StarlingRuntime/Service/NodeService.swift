@@ -129,7 +129,7 @@ public actor NodeService {
                 guard case .starting = state else { throw .notRunning }
                 let driver = try makeDriver(listener, udpPort: socket?.port)
                 try await openAttachments(driver)
-                try await startTransports(of: driver, beside: listener)
+                transports = try await TransportSet.start(configuration, beside: listener, for: driver, acceptor)
                 multicast = try await configuration.bindMulticast(on: home)
                 guard case .starting = state else { throw .notRunning }
                 run(Running(driver: driver, listener: listener, socket: socket, multicast: multicast))
@@ -147,14 +147,6 @@ public actor NodeService {
             feed.finish()
             throw error
         }
-    }
-
-    private func startTransports(of driver: NodeDriver, beside listener: Listener) async throws(NodeServiceError) {
-        guard !configuration.transports.isEmpty else { return }
-        let set: TransportSet = TransportSet(configuration.transports, home: home, eventLoop: loops.group.next())
-        try await set.start(
-            configuration, on: listener.endpoint?.ip ?? .loopback, group: loops.group, acceptor: acceptor)
-        (transports, driver.transports) = (set, set)
     }
 
     private func openAttachments(_ driver: NodeDriver) async throws(NodeServiceError) {

@@ -69,6 +69,8 @@ public struct TransportContext: Sendable {
     public let accept: @Sendable (TransportStream) -> Void
     /// Sets entries of the node record (ENR) to RLP values. Nil removes an entry.
     public let advertise: @Sendable (_ entries: [String: [UInt8]?]) -> Void
+    /// Whether the node has slots for browser tabs.
+    package var admitsBrowsers: Bool = true
 
     package init(
         eventLoop: any EventLoop, group: any EventLoopGroup, bindAddress: IPAddress, dialTimeout: Duration,

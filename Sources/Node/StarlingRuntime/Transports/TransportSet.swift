@@ -1,6 +1,7 @@
 import DevP2P
 import Logging
 import NIOCore
+import NIOPosix
 import NodeCore
 import NodeRecord
 import Primitives
@@ -22,22 +23,35 @@ final class TransportSet: @unchecked Sendable {
     /// The number of dials that failed on a transport, and continued on the next one or on TCP.
     private(set) var failedDialCount: Int = 0
 
-    init(_ transports: [any Transport], home: any EventLoop, eventLoop: any EventLoop) {
+    private init(_ transports: [any Transport], home: any EventLoop, eventLoop: any EventLoop) {
         (self.transports, self.home, self.eventLoop) = (transports, home, eventLoop)
     }
 
     // MARK: Lifetime
 
-    /// Starts the transports in order. If one fails, those before it are stopped again.
-    func start(
+    /// Starts a node's transports. Returns nil if it has none.
+    static func start(
+        _ configuration: NodeServiceConfiguration, beside listener: Listener, for driver: NodeDriver,
+        _ acceptor: Acceptor
+    ) async throws(NodeServiceError) -> TransportSet? {
+        guard !configuration.transports.isEmpty else { return nil }
+        let group: any EventLoopGroup = driver.loops.group
+        let set: TransportSet = TransportSet(configuration.transports, home: driver.home, eventLoop: group.next())
+        try await set.start(configuration, on: listener.endpoint?.ip ?? .loopback, group: group, acceptor: acceptor)
+        return set
+    }
+
+    /// If one transport fails, those before it are stopped again.
+    private func start(
         _ configuration: NodeServiceConfiguration, on address: IPAddress, group: any EventLoopGroup, acceptor: Acceptor
     ) async throws(NodeServiceError) {
         for (index, transport) in transports.enumerated() {
-            let context: TransportContext = TransportContext(
+            var context: TransportContext = TransportContext(
                 eventLoop: eventLoop, group: group, bindAddress: address,
                 dialTimeout: Self.dialTimeout * configuration.node.timeoutScale, logger: configuration.logger,
                 accept: { [name = transport.name] in acceptor.accept($0, of: name) },
                 advertise: { [weak self, home] entries in home.execute { [self] in self?.advertise(entries) } })
+            context.admitsBrowsers = configuration.node.browsers != nil
             do {
                 try await transport.start(context)
             } catch {
@@ -48,9 +62,9 @@ final class TransportSet: @unchecked Sendable {
         }
     }
 
-    /// Call this when the node has started.
+    /// Call this right after the driver's `start`, before it performs the first dials.
     func attach(to driver: NodeDriver) {
-        self.driver = driver
+        (self.driver, driver.transports) = (driver, self)
         advertise([:])
     }
 

@@ -26,6 +26,13 @@ struct GossipPeers: Sendable {
         return index < connections.count && connections[index] == connection ? index : nil
     }
 
+    /// Returns the indices of the peers that `choose` selects by ID. It isn't offered browser tabs, which forward nothing.
+    func nodes(chosenBy choose: ([NodeID]) -> [Int]) -> [Int] {
+        guard connections.contains(where: \.isBrowser) else { return choose(ids) }
+        let nodes: [Int] = connections.indices.filter { !connections[$0].isBrowser }
+        return choose(nodes.map { ids[$0] }).map { nodes[$0] }
+    }
+
     /// Adds a peer, and returns its index.
     mutating func insert(_ peer: Peer, limits: TransactionGossipLimits, now: Instant) -> Int {
         let index: Int = lowerBound(peer.connection)

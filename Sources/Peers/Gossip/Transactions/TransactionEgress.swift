@@ -78,7 +78,7 @@ struct TransactionEgress: Sendable {
     /// Queues transactions again that peers may have dropped. Peers that are still busy with other ones are left out.
     mutating func enqueue(_ round: Rebroadcast.Round, _ peers: inout GossipPeers, now: Instant) {
         // Each round pushes to other peers.
-        let chosen: [Int] = choice.indices(peers.ids, topic: UInt256(round.number).minimalBytes)
+        let chosen: [Int] = peers.nodes { choice.indices($0, topic: UInt256(round.number).minimalBytes) }
         for index in peers.states.indices where peers.states[index].sync == nil && isOpen(peers.states[index], now: now)
         {
             let isDirect: Bool = chosen.prefix(Rebroadcast.maxPushPeers).contains(index)
@@ -257,7 +257,7 @@ struct TransactionEgress: Sendable {
     /// Returns for each peer whether it gets the transactions of a topic in full.
     private func choose(among peers: GossipPeers, topic: [UInt8]) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: peers.states.count)
-        for index in choice.indices(peers.ids, topic: topic) { isDirect[index] = true }
+        for index in peers.nodes(chosenBy: { choice.indices($0, topic: topic) }) { isDirect[index] = true }
         return isDirect
     }
 

@@ -68,10 +68,6 @@ struct ConnectionTable: Sendable {
         /// Whether it counts only towards the limits for browser tabs.
         var isBrowser: Bool { connection.isBrowser }
 
-        /// The address to penalize for the peer's offences. Any web page can make a visitor's browser misbehave, so a tab
-        /// has none.
-        var blamedAddress: IPAddress { isBrowser ? .unspecified : endpoint.ip }
-
         /// Nil for a peer.
         var stage: Stage? {
             if isBrowser, phase != .ready { return .browser }

@@ -74,7 +74,7 @@ extension TopicMesh {
 
     /// Other subscribers that a pruned peer may try instead. This node has dialed them, so it knows their addresses.
     func substitutes(for slot: Int, in topic: Int, random: inout NodeRandom) -> [ConnectionID] {
-        guard let subscribers = topics[topic]?.subscribers else { return [] }
+        guard let subscribers = topics[topic]?.subscribers, !leaves.contains(slot) else { return [] }
         let known = subscribers.filter { $0 != slot && peers[$0].isOutbound && score($0) >= 0 }
         return known.shuffled(using: &random).prefix(TopicLimits.maxContacts).compactMap { peers[$0].connection }
     }

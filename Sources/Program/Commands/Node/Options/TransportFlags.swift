@@ -27,7 +27,7 @@ struct TransportFlags: ParsableArguments {
     @Option(
         name: .customLong("browser.topics"),
         help: ArgumentHelp(
-            "Comma-separated topics that the node relays for browser tabs. Default: browser/chat,browser/signal.",
+            "Comma-separated topics that the node relays for browser tabs. Each must begin with browser/. Default: browser/chat,browser/signal.",
             valueName: "topic,…"))
     var browserTopics: String?
 
@@ -37,6 +37,9 @@ struct TransportFlags: ParsableArguments {
     func validate(_ node: NodeCommand) throws {
         if let quicPort, quicPort != 0, node.usesDiscovery, quicPort == node.peers.discoveryPort ?? node.peers.port {
             throw ValidationError("--quic.port \(quicPort) is the UDP port of discovery; choose another one")
+        }
+        if let quicPort, (1...1024).contains(quicPort) {
+            throw ValidationError("--quic.port \(quicPort): other nodes dial only ports above 1024")
         }
         if node.reach.proxy != nil, quicPort != nil {
             throw ValidationError("--quic.port can't be used with --proxy, which carries only TCP")
@@ -60,9 +63,10 @@ struct TransportFlags: ParsableArguments {
         options.maxPeers = maxBrowsers ?? options.maxPeers
         guard let names = browserTopics.map(HTTPOptions.list) else { return options }
         options.topics = names.compactMap { Topic(bytes: $0.utf8) }
-        guard options.topics.count == names.count, names.count <= Self.maxTopics else {
+        guard options.topics.count == names.count, names.count <= Self.maxTopics, options.foreignTopic == nil else {
             throw ValidationError(
-                "--browser.topics: use at most \(Self.maxTopics) names of 1 to \(Topic.maxBytes) bytes")
+                "--browser.topics: use at most \(Self.maxTopics) names of up to \(Topic.maxBytes) bytes that begin with \(BrowserOptions.topicPrefix)"
+            )
         }
         return options
     }
