@@ -54,7 +54,7 @@ def figure(words: str, entries: list[dict[str, Any]]) -> str:
         return ""
     for key in field.split("."):
         value = value[key]
-    if field in ("value", "lastRelease"):
+    if field in ("value", "lastRelease", "reference"):
         unit = found[0].get("unit", "")
     return f"{short(value * FACTORS.get(unit, 1.0))} {unit}".rstrip()
 

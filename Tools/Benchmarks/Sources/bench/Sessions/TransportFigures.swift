@@ -27,7 +27,7 @@ enum TransportFigures {
         return try await figures + compare([("connection: CPU", "ms"), ("connection: heap", "KiB")], connections)
     }
 
-    /// Measures both transports by turns, and returns QUIC's medians beside TCP's. `ratio` is QUIC's divided by TCP's.
+    /// Measures both transports by turns, and returns QUIC's medians beside TCP's. A ratio above 1 favours QUIC.
     private static func compare(
         _ rows: [(name: String, unit: String)], _ measure: (_ overQUIC: Bool) async throws -> [Double]
     ) async throws -> [Figure] {
@@ -38,8 +38,10 @@ enum TransportFigures {
         }
         return rows.enumerated().map { index, row in
             let medians: [Double] = [quic, tcp].map { $0.map { $0[index] }.sorted()[rounds / 2] }
+            let ratio: Double = row.unit == "MB/s" ? medians[0] / medians[1] : medians[1] / medians[0]
             var figure: Figure = Figure(group, row.name, medians[0], row.unit)
-            (figure.besides, figure.reference, figure.ratio) = ("TCP", medians[1], medians[0] / medians[1])
+            (figure.besides, figure.reference, figure.ratio) = ("TCP", medians[1], ratio)
+            if row.unit == "ms/MB" { (figure.goal, figure.isMet) = ("ratio >= 0.67", ratio >= 1 / 1.5) }
             return figure
         }
     }
