@@ -1,5 +1,6 @@
 // Publish/subscribe: the topics/1 capability (docs/specs/topics-1.md), and deduplication across the node and direct links.
-// The tab is a leaf of the mesh. It accepts grafts and requests announced messages, but never forwards a message.
+// The tab is a leaf of the mesh. It never forwards a message. Starling sends it every message directly, but it also
+// accepts grafts and requests announced messages, as the protocol requires.
 
 import { fromText, toHex, toText } from "./bytes.js";
 import { asBytes, asList, asNumber, decode } from "./rlp.js";

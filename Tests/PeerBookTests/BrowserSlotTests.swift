@@ -15,10 +15,11 @@ struct BrowserSlotTests {
 
     @Test func tabsAndNodesNeverTakeEachOthersSlots() {
         var rounds = Self.rounds()
-        for number in UInt64(1)...20 { #expect(rounds.accept(Node(number), isBrowser: true).reason == nil) }
+        for number in UInt64(1)...19 { #expect(rounds.accept(Node(number), isBrowser: true).reason == nil) }
         #expect(rounds.book.peerCount == 0 && rounds.book.lacksDialedPeers)
-        #expect(rounds.book.reputations(now: rounds.now).count == 20)
+        #expect(rounds.book.reputations(now: rounds.now).count == 19)
         for number in UInt64(31)...32 { #expect(rounds.accept(Node(number)).reason == nil) }
+        #expect(rounds.accept(Node(20), isBrowser: true).reason == nil)
         // Idle peers give way to newcomers, but not to those of the other kind.
         rounds.now = rounds.now + .seconds(3600)
         #expect(rounds.accept(Node(21), isBehind: true, isBrowser: true).reason == .tooManyPeers)

@@ -95,7 +95,7 @@ package struct PeerBook: Sendable {
     /// Whether the operator wants the node as a peer.
     package func isStatic(_ id: NodeID) -> Bool { candidates[id]?.isStatic == true || namedStatics.contains(id) }
 
-    /// What is known of a candidate's address.
+    /// Returns a candidate's address and record.
     package func contact(of id: NodeID) -> NodeContact? { candidates[id]?.contact }
 
     /// Whether the node is trusted or static, which exempts it from all limits on addresses and subnets.

@@ -5,7 +5,7 @@ import NodeCore
 import Primitives
 import Reach
 
-/// What the driver of a node with `Reach` has besides.
+/// The listener, network watch and port mappers of a node with `Reach`.
 struct Surroundings {
     /// Where the listener is bound.
     let listening: Endpoint

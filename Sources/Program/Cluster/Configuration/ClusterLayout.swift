@@ -38,7 +38,7 @@ struct ClusterLayout {
             EnodeURL(publicKey: key.publicKey, host: .address(ip), tcpPort: port).description
         }
 
-        /// How another node is told to dial this one. An enode URL can't name a QUIC port.
+        /// The text by which other nodes dial this one. An enode URL can't name a QUIC port.
         var reference: String { hasQUIC ? (try? record())?.description ?? enode : enode }
 
         /// A record for other nodes' options. It is older than the one that the node makes when it starts, and lacks the
