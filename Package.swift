@@ -243,7 +243,7 @@ let node = layer(
             StarlingAdmission CRouters Faults NodeCore Files Logging NIOCore NIOPosix
             """),
         .target(name: "CQUIC"),
-        module("StarlingQUIC", "CQUIC Primitives RLP NodeRecord StarlingRuntime Logging NIOCore NIOPosix"),
+        module("StarlingQUIC", "CQUIC Primitives RLP NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
             "StarlingPlugins",

@@ -140,7 +140,8 @@ def mixed(network: Network) -> None:
     expected = [["quic", "tcp"], ["tcp", "tcp"], ["quic", "tcp"]]
     wait_for(lambda: [transports(node) for node in nodes] == expected, f"the transports are {expected}", 30)
     with urllib.request.urlopen(f"http://127.0.0.1:{nodes[0].http}/metrics", timeout=30) as response:
-        assert b'starling_transport_peers{transport="quic"} 1' in response.read()
+        metrics = response.read()
+    assert b'starling_transport_peers{transport="quic"} 1' in metrics and b"\nquic_connections 1" in metrics
     network.ok("a mixed ring uses QUIC exactly where both nodes have it")
 
 

@@ -1,3 +1,5 @@
+import DevP2P
+
 /// The counters of a `QUICTransport`. All but the first are totals since its start.
 package struct QUICStatistics: Hashable, Sendable {
     /// Includes connections that are in their handshake, or are delivering their last bytes.
@@ -13,4 +15,16 @@ package struct QUICStatistics: Hashable, Sendable {
     package var migrations: Int = 0
 
     package init() {}
+
+    var namedMetrics: [NamedMetric] {
+        [
+            .gauge("quic_connections", "Open QUIC connections, including pending ones.", Double(openConnections)),
+            .counter("quic_handshakes_total", "Completed QUIC handshakes.", UInt64(handshakes)),
+            .counter("quic_retries_total", "Retry packets sent during handshake floods.", UInt64(retriesSent)),
+            .counter(
+                "quic_dropped_datagrams_total", "Datagrams that belong to no connection.", UInt64(droppedDatagrams)),
+            .counter("quic_refused_total", "Inbound QUIC connections above a limit.", UInt64(refusedConnections)),
+            .counter("quic_migrations_total", "Changes of a QUIC peer's address.", UInt64(migrations)),
+        ]
+    }
 }

@@ -1,4 +1,5 @@
 import CQUIC
+public import DevP2P
 public import NIOCore
 public import NodeRecord
 package import Primitives
@@ -48,6 +49,8 @@ public final class QUICTransport: Transport {
     package var certificateHashes: [Hash32] { status.update { $0.certificateHashes } }
 
     package var statistics: QUICStatistics { status.update { $0.statistics } }
+
+    public var namedMetrics: [NamedMetric] { statistics.namedMetrics }
 
     public func start(_ context: TransportContext) async throws {
         if let reason = Self.unavailability { throw QUICError.unavailable(reason) }

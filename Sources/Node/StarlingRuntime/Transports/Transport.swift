@@ -1,3 +1,4 @@
+public import DevP2P
 public import Logging
 public import NIOCore
 public import NodeRecord
@@ -10,6 +11,9 @@ public import Primitives
 public protocol Transport: Sendable {
     /// A short lowercase name, such as `quic`. It appears in `admin_peers`, metrics and the dashboard.
     var name: String { get }
+
+    /// The transport's own metrics, which the node adds to its snapshot. Empty by default.
+    var namedMetrics: [NamedMetric] { get }
 
     /// Starts listening. Called once, while the node starts.
     ///
@@ -30,6 +34,8 @@ public protocol Transport: Sendable {
 }
 
 extension Transport {
+    public var namedMetrics: [NamedMetric] { [] }
+
     /// By default a transport only accepts connections.
     public func dial(_ contact: NodeContact) -> EventLoopFuture<TransportStream>? { nil }
 }
