@@ -16,7 +16,7 @@ struct KeyProofTests {
         return initiator.takeOutput()
     }
 
-    @Test func goEthereumsProofIsAcceptedByteByByte() throws {
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors")) func goEthereumsProofIsAcceptedByteByByte() throws {
         let vector = try TestVectors.json("09-p2p/quic/proof.json")
         func bytes(_ name: String) throws -> [UInt8] { try #require(vector[name]?.string.flatMap { [UInt8](hex: $0) }) }
         var recipient = KeyProof(

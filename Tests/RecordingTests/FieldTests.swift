@@ -150,13 +150,16 @@ struct FieldTests {
         node.reputation = try ReputationTable(text: "merit firstBlock 33")
         node.reach = ReachOptions()
         node.reach?.relays = true
-        let version2 = Array(node.recorded.dropLast(3))
-        #expect(try NodeConfiguration(recorded: version2, key: Self.key).reach == node.reach)
+        // The headers of versions 2 and 3.
+        for earlier in [node.recorded.dropLast(4), node.recorded.dropLast(1)] {
+            #expect(try NodeConfiguration(recorded: Array(earlier), key: Self.key).reach == node.reach)
+        }
         var rules = AdmissionRules()
         (rules.founders, rules.sponsorSlots, rules.stakePerSlot) = ([Address()], 7, 9)
         rules.networks = [try #require(AddressRange("10.0.0.0/8"))]
         node.admission = AdmissionOptions(policy: rules, network: Self.hash, credential: .custom([1]))
         (node.timeoutScale, node.privatePeers) = (15, [Self.key.publicKey])
+        node.browsers = BrowserOptions(maxPeers: 7)
         var read = try NodeConfiguration(recorded: node.recorded, key: Self.key)
         #expect(read.reputation == node.reputation && read.bootnodes == node.bootnodes)
         // Its dictionaries have no fixed order.
@@ -186,7 +189,7 @@ struct FieldTests {
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
         let rules = AdmissionRules()
         let counts: [(Any, Int)] = [
-            (node, 20), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2), (node.addresses, 3),
+            (node, 21), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2), (node.addresses, 3),
             (node.peerSources, 2), (chain, 15), (chain.pool, 17),
             (chain.pool.unchecked, 5),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),

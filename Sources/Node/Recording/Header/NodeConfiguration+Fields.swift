@@ -40,6 +40,7 @@ extension NodeConfiguration {
         (timeoutScale, privatePeers, admission) = try (
             fields.take(), fields.take(), fields.take(AdmissionOptions?.self)
         )
+        // Version 3 ends here.
         if !fields.isAtEnd { browsers = try fields.take(BrowserOptions?.self) }
     }
 }
