@@ -41,7 +41,7 @@ struct Happening {
 }
 
 /// A node in one of its lives, or the far end of a virtual connection, as seen by another node.
-struct Remote {
+struct Remote: Equatable {
     let node: Int32
     let life: Int32
     let connection: ConnectionID

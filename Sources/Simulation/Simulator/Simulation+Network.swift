@@ -25,7 +25,11 @@ extension Simulation {
                 .bytes(far.connection, bytes, from: node.remote(id), isThrough: false), at: connection.lastArrival, far)
         case .closed(let far, let connection):
             guard !network.isBlocked(from: node.index, to: Int(far.node)) else { return }
-            let arrival = max(now + network.delay(node.index, Int(far.node)), connection?.lastArrival ?? now)
+            node.draining.removeAll { $0.arrival <= now }
+            if let connection { node.draining.append((far, connection.lastArrival)) }
+            // A real node drains its socket after a Disconnect, so a reset doesn't overtake that message either.
+            let lastBytes: Instant = node.draining.last { $0.far == far }?.arrival ?? now
+            let arrival = max(now + network.delay(node.index, Int(far.node)), lastBytes)
             schedule(.remoteClosed(far.connection), at: arrival, far)
         case .multicast(let bytes): multicast(bytes, from: node)
         case .trace(let event): trace.add(event, at: now, node: node.index)

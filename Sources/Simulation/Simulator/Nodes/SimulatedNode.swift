@@ -54,6 +54,8 @@ public final class SimulatedNode {
     private var acceptedCount: UInt64 = 0
     /// In the simulation's time.
     var scheduledDeadline: Instant?
+    /// The far ends of closed connections whose last bytes are still on their way, with the arrival of those bytes.
+    var draining: [(far: Remote, arrival: Instant)] = []
 
     init(
         index: Int, configuration: NodeConfiguration, hosts: [any HostConfiguration], store: any KeyValueStore,
