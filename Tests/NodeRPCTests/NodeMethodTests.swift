@@ -122,6 +122,7 @@ struct NodeMethodTests {
                     == .object([
                         "localAddress": .string("127.0.0.1:30303"), "remoteAddress": .string("127.0.0.1:50000"),
                         "inbound": .bool(true), "trusted": .bool(false), "static": .bool(true),
+                        "transport": .string("tcp"),
                     ]))
             #expect(
                 peers[0]["protocols"]?["eth"]

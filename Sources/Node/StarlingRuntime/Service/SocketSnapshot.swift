@@ -1,6 +1,7 @@
 public import DevP2P
 public import NodeCore
 public import Primitives
+import Reach
 
 /// The state of a node's sockets: the part of a `NodeSnapshot` that `NodeService` adds.
 public struct SocketSnapshot: Sendable {
@@ -20,7 +21,9 @@ public struct SocketSnapshot: Sendable {
     package init() {}
 
     /// The name of a peer's transport, as users see it.
-    package func transport(of peer: Peer) -> String { transports[peer.connection] ?? "relay" }
+    package func transport(of peer: Peer) -> String {
+        transports[peer.connection] ?? (peer.connection.isRelayed ? "relay" : "tcp")
+    }
 }
 
 extension NodeSnapshot {
