@@ -170,6 +170,8 @@ let wire = layer(
         module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
         module("StarlingMessaging", "Primitives SansIO RLP DevP2P DequeModule"),
         module("Sidecar", "Primitives DevP2P"),
+        module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
+        module("StarlingBencode", "CLibCrypto Primitives"),
     ])
 
 /// Block production, validation and fork choice.
@@ -219,7 +221,7 @@ let node = layer(
             "NodeCore",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
-            StarlingAdmission DequeModule
+            StarlingAdmission StarlingSockets DequeModule
             """),
         module(
             "EthNode",
@@ -330,7 +332,7 @@ let simulation = layer(
             "Simulator",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
-            NodeLists Topics PeerBook Reach Gossip Sync Faults NodeCore EthNode Links
+            NodeLists Topics PeerBook Reach Gossip Sync Faults NodeCore EthNode Links StarlingSockets DequeModule
             """),
         .target(name: "CGuard"),
         module(

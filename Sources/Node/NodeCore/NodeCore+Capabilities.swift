@@ -7,6 +7,7 @@ import Primitives
 import Reach
 import SansIO
 import StarlingAdmission
+import StarlingSockets
 import Topics
 
 // Calls the hosts of capabilities, and carries out their effects.
@@ -117,6 +118,7 @@ extension NodeCore {
         case .event(let event as PieceEvent): withHosts { $0.deliver(event, &$1) }
         case .event(let request as PieceRequest): withHosts { $0.perform(request, of: host, &$1) }
         case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }
+        case .event(let output as SocketHostOutput): carryOut(output)
         case .event(let event): emit(.capability(hosts.registered[host].descriptors[0].name, event))
         }
     }

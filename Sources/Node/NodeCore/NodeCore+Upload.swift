@@ -1,5 +1,6 @@
 import DevP2P
 import SansIO
+import StarlingSockets
 
 // Sends messages and runs serving jobs within the upload limits.
 extension NodeCore {
@@ -39,9 +40,19 @@ extension NodeCore {
         while let release = upload.release(now: now) { carryOut(release) }
     }
 
+    mutating func carryOut(_ output: SocketHostOutput) {
+        switch output {
+        case .event(let event): emit(.capability(.sockets, event))
+        case .effect(let effect):
+            upload.note(effect, now: now)
+            if case .requestUpload = effect { carryOutUploads() } else { emit(.capability(.sockets, effect)) }
+        }
+    }
+
     private mutating func carryOut(_ release: Upload.Release) {
         switch release {
         case .send(let id, let message): transmit(message, to: id)
+        case .grant(let bytes): command(SocketInput.uploadGranted(bytes: bytes), to: .sockets)
         case .serve(let entry, let bytes):
             let served = Served(connection: entry.job.connection, bytes: bytes, since: now)
             run(entry.job.job(bytes: bytes), for: .serving(entry.host, ticket: entry.job.ticket, served))

@@ -30,6 +30,7 @@ struct Happening {
         indirect case resolved(NameLookup, [IPAddress])
         indirect case textsResolved(TextLookup, [String]?)
         indirect case multicast([UInt8], from: IPAddress)
+        indirect case socket(VirtualSockets.Arrival)
         /// A node that is down because of its disk starts again.
         case start
     }

@@ -7,6 +7,7 @@ public import Links
 public import NodeCore
 public import Primitives
 public import SansIO
+package import StarlingSockets
 
 /// Runs many whole nodes in virtual time. The same seed and the same calls give the same trace.
 ///
@@ -52,6 +53,8 @@ public final class Simulation {
     public var hostNames: [String: [IPAddress]] = [:]
     /// The TXT records at domain names; nil if no name server answers.
     public var texts: [String: [String]]? = [:]
+    /// Responds to the HTTP requests of nodes.
+    package var web: (FetchRequest) -> Result<[UInt8], FetchFailure> = { _ in .failure(FetchFailure("no such host")) }
 
     var network: VirtualNetwork
     var queue = EventQueue<Happening>()
@@ -64,7 +67,7 @@ public final class Simulation {
     let lane: Lane
     /// Run nodes side by side; none with one thread.
     var lanes: [Lane] = []
-    /// Whether a node looks for others on its local network, or punches holes.
+    /// Whether a node looks for others on its local network, punches holes, or has a `SocketProtocol`.
     var needsOneThread = false
 
     /// - Parameter start: the wall-clock time at the start. It is fixed by default, so that runs are comparable.
@@ -112,6 +115,7 @@ public final class Simulation {
         nodeByEndpoint[node.endpoint] = node.index
         nodeByAddress[node.endpoint.ip] = node.index
         needsOneThread = needsOneThread || configuration.peerSources.localNetwork || configuration.reach != nil
+        needsOneThread = needsOneThread || hosts.contains { $0 is any SocketHosting }
         node.isRunning = true
         handle(.start, at: node)
         return node
@@ -134,6 +138,8 @@ public final class Simulation {
             carry(.closed(connection.remote, after: connection), of: node)
         }
         trace.add(Trace.Event(kind: 5), at: now, node: node.index)
+        node.sockets?.closeAll()
+        node.sockets = nil
         node.connections = [:]
         node.missed = []
         node.isRunning = false
@@ -239,6 +245,7 @@ extension Simulation {
 
     func releaseStreams() {
         for node in nodes where node.isRunning && !node.isPaused {
+            node.sockets?.releaseStreams()
             for (id, connection) in node.connections.sorted(by: { $0.key < $1.key }) {
                 if !network.isBlocked(from: Int(connection.remote.node), to: node.index) {
                     connection.unacknowledged = 0

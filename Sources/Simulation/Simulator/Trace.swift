@@ -32,7 +32,7 @@ public struct Trace: Sendable {
         /// The index of the node.
         public let node: Int
         /// The kind: 1 a datagram, 2 bytes of a connection, 3 the end of a connection, 4 its start, 5 a crash, 6 a
-        /// start of a node.
+        /// start of a node, 7 an input of BitTorrent or its DHT.
         public let kind: UInt8
         /// The number of bytes hashed for the event.
         public let byteCount: Int

@@ -1,5 +1,6 @@
 import DevP2P
 import SansIO
+import StarlingSockets
 
 /// The node's upload. It counts the bytes by class, and queues messages and requests that must wait: for the upload limits, if there
 /// are any, and requests also while others are being answered. So peers' requests never take all worker threads.
@@ -9,6 +10,8 @@ struct Upload: Sendable {
         case send(ConnectionID, OutboundMessage)
         /// Run the job for a response of this size. The bytes are reserved until `settle`.
         case serve(ServingQueue.Entry, bytes: Int)
+        /// The node's `SocketProtocol` may send this many bytes.
+        case grant(bytes: Int)
     }
 
     /// A request that has waited for this long gets an empty response. Most clients time out after five seconds or
@@ -20,6 +23,7 @@ struct Upload: Sendable {
     private var budget: UploadBudget
     private var backlog: RelayBacklog
     private var requests = ServingQueue()
+    private var bulk: BulkUpload = BulkUpload()
     /// The number of responses that are being built. Empty ones don't count.
     private var serving = 0
     private let maxServing: Int
@@ -73,10 +77,19 @@ struct Upload: Sendable {
     /// Counts bytes that aren't part of the capabilities' messages.
     mutating func note(control bytes: Int, now: Instant) { note(bytes, .control, messages: 0, now: now) }
 
+    /// Counts an effect of the node's `SocketProtocol`, or queues its request for upload capacity.
+    mutating func note(_ effect: SocketEffect, now: Instant) {
+        count(bulk.charge(effect, to: &budget, now: now), .serving, messages: 0)
+    }
+
     mutating func noteAnnouncedOnly() { counted.heldBack.blocksAnnouncedOnly &+= 1 }
 
     private mutating func note(_ bytes: Int, _ kind: UploadClass, messages: UInt64, now: Instant) {
         budget.charge(bytes, kind, now: now)
+        count(bytes, kind, messages: messages)
+    }
+
+    private mutating func count(_ bytes: Int, _ kind: UploadClass, messages: UInt64) {
         guard let place = UploadClass.allCases.firstIndex(of: kind) else { return }
         counted.used[place].bytes &+= UInt64(bytes)
         counted.used[place].messages &+= messages
@@ -114,7 +127,8 @@ struct Upload: Sendable {
         let relay = backlog.nextBytes.flatMap { budget.moment(for: $0, .relay) }
         let next = serving < maxServing ? requests.nextBytes : nil
         let answer = next.flatMap { budget.moment(for: min($0, budget.largestAnswer), .serving) }
-        return [relay, answer, requests.oldest.map { $0 + Self.patience }].compactMap { $0 }.min()
+        return [relay, answer, requests.isEmpty ? bulk.deadline(budget) : requests.oldest.map { $0 + Self.patience }]
+            .compactMap { $0 }.min()
     }
 
     /// The next queued message or request that the limits allow now. Call this until it is nil.
@@ -123,7 +137,7 @@ struct Upload: Sendable {
             note(bytes, .relay, messages: 1, now: now)
             return .send(next.connection, next.message)
         }
-        guard !requests.isEmpty else { return nil }
+        guard !requests.isEmpty else { return bulk.grant(from: &budget, now: now).map { .grant(bytes: $0) } }
         if let bytes = requests.nextBytes, let granted = grant(bytes, now: now), let entry = requests.popFirst() {
             return begin(entry, granted)
         }

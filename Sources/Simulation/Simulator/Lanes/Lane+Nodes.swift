@@ -5,6 +5,7 @@ import NodeLists
 import Primitives
 import Reach
 import SansIO
+import StarlingSockets
 
 // Inputs to nodes, and the effects that follow.
 extension Lane {
@@ -51,6 +52,10 @@ extension Lane {
             handle(.deadlineReached, at: node)
         case .deeds(let count): doDeeds(count, of: node)
         case .jobCompleted(let id): handle(.jobCompleted(id), at: node)
+        case .socket(let arrival):
+            guard let input = node.sockets?.receive(arrival) else { return }
+            post(.trace(Trace.Event(kind: 7, input.payload)), node)
+            handle(.command(.sockets, input), at: node)
         case .start: simulation.start(node)
         case .resolved(let lookup, let addresses): handle(.resolved(lookup, addresses), at: node)
         case .textsResolved(let lookup, let texts): handle(.textsResolved(lookup, texts), at: node)
@@ -93,6 +98,9 @@ extension Lane {
             case .reply(let reply): post(.reply(reply), node)
             case .event(.capability(ReachCapability.name, let order as ReachOrder)):
                 post(.order(order, attempt: 0), node)
+            case .event(.capability(.sockets, let effect as SocketEffect)):
+                if node.sockets == nil { node.sockets = VirtualSockets(of: node, in: simulation) }
+                node.sockets?.perform(effect)
             case .event(let event):
                 node.keep(event)
                 post(.event(event), node)

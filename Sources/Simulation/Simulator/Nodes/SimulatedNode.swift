@@ -51,6 +51,8 @@ public final class SimulatedNode {
     var behaviourCount = 0
     var random: NodeRandom
     var connections: [ConnectionID: VirtualConnection] = [:]
+    /// Nil until the node's `SocketProtocol` has its first effect.
+    var sockets: VirtualSockets?
     private var acceptedCount: UInt64 = 0
     /// In the simulation's time.
     var scheduledDeadline: Instant?

@@ -1,31 +1,28 @@
-package import NodeRecord
-package import Primitives
-
 /// One iterative lookup of the nodes nearest to a target (Kademlia; go-ethereum's `lookup.go`).
 ///
 /// It keeps the 16 nearest nodes seen and queries those not queried yet, the nearest first, three at a time; every
 /// response may bring nearer nodes. It ends when all of the 16 have been queried and no query is pending. It sends
 /// nothing: the owner queries the nodes that `next` returns, and reports with `received` and `ended`.
-package struct Lookup: Sendable {
+package struct IterativeLookup<Contact: LookupContact>: Sendable {
     /// The maximum number of pending queries.
-    package static let alpha = 3
+    package static var alpha: Int { 3 }
     /// The number of nodes that a lookup finds.
-    package static let resultCount = 16
+    package static var resultCount: Int { 16 }
     /// The maximum number of queries, against peers that keep inventing nearer nodes; an honest network needs about 20.
-    package static let maxQueries = 96
+    package static var maxQueries: Int { 96 }
 
     /// The id that is looked up.
-    package let target: NodeID
+    package let target: Contact.Key
     /// The nearest nodes seen, nearest first.
-    package private(set) var result: [NodeContact] = []
-    private var queried: Set<NodeID>
-    private var inFlight: Set<NodeID> = []
-    private let localID: NodeID
+    package private(set) var result: [Contact] = []
+    private var queried: Set<Contact.Key>
+    private var inFlight: Set<Contact.Key> = []
+    private let localID: Contact.Key
 
     /// A lookup that has sent no query yet.
     ///
     /// - Parameter start: the nearest nodes known so far.
-    package init(target: NodeID, localID: NodeID, start: [NodeContact]) {
+    package init(target: Contact.Key, localID: Contact.Key, start: [Contact]) {
         self.target = target
         self.localID = localID
         queried = [localID]
@@ -40,7 +37,7 @@ package struct Lookup: Sendable {
 
     /// The next node to query, which counts as queried from now on; nil while three queries are pending, or if no node
     /// is left.
-    package mutating func next() -> NodeContact? {
+    package mutating func next() -> Contact? {
         guard inFlight.count < Self.alpha, let contact = candidate else { return nil }
         queried.insert(contact.id)
         inFlight.insert(contact.id)
@@ -48,19 +45,19 @@ package struct Lookup: Sendable {
     }
 
     /// Reports nodes from a response. More responses to the same query may follow.
-    package mutating func received(_ contacts: [NodeContact]) {
+    package mutating func received(_ contacts: [Contact]) {
         for contact in contacts { merge(contact) }
     }
 
     /// Reports the end of the query to a node.
-    package mutating func ended(_ id: NodeID) { inFlight.remove(id) }
+    package mutating func ended(_ id: Contact.Key) { inFlight.remove(id) }
 
-    private var candidate: NodeContact? {
+    private var candidate: Contact? {
         queryCount < Self.maxQueries ? result.first { !queried.contains($0.id) } : nil
     }
 
     /// Keeps the contact if it is among the nearest. Complexity: O(resultCount).
-    private mutating func merge(_ contact: NodeContact) {
+    private mutating func merge(_ contact: Contact) {
         guard contact.id != localID else { return }
         var at = result.count
         while at > 0, !target.isNearer(result[at - 1].id, than: contact.id) {

@@ -1,0 +1,26 @@
+package import DevP2P
+package import KeyValue
+package import SansIO
+package import StarlingSockets
+
+/// The configuration of a node's `SocketProtocol`.
+package struct SocketHostConfiguration<Hosted: SocketProtocol>: SocketHosting {
+    /// The initial state.
+    package let hosted: Hosted
+    package var files: any FileAccess
+
+    package init(_ hosted: Hosted, files: any FileAccess) { (self.hosted, self.files) = (hosted, files) }
+
+    package var capabilities: [CapabilityName] { [.sockets] }
+
+    package var columns: [Column] { [] }
+
+    package func open(
+        _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
+    ) -> SocketHost<Hosted> { SocketHost(hosted, files: files) }
+}
+
+/// A `SocketHostConfiguration` of any protocol.
+package protocol SocketHosting: HostConfiguration {
+    var files: any FileAccess { get set }
+}

@@ -1,0 +1,55 @@
+package import DevP2P
+package import SansIO
+
+/// Runs a `SocketProtocol` as a host of the node core. A node has at most one; compose several protocols into one type.
+///
+/// The released enums of the core can't get new cases. So inputs and commands arrive as `NodeInput.command`, and effects
+/// and events leave as `NodeEvent.capability`, all under `CapabilityName.sockets`.
+package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
+    package private(set) var hosted: Hosted
+    private let files: any FileAccess
+    package var index: Int = 0
+
+    package init(_ hosted: Hosted, files: any FileAccess) { (self.hosted, self.files) = (hosted, files) }
+
+    package var descriptors: [CapabilityDescriptor] { [] }
+    package var peerCounts: [Int] { [] }
+    package var metrics: [CapabilityMetrics] { [] }
+    package var namedMetrics: [NamedMetric] { hosted.namedMetrics }
+    package var deadline: Instant? { hosted.deadline }
+
+    package func hasHandshake(at index: Int) -> Bool { false }
+    package func use(of id: UInt8, at index: Int) -> MessageUse { .other }
+    package func takesCommands(of name: CapabilityName) -> Bool { name == .sockets }
+    package func sent(_ message: OutboundMessage) {}
+
+    package mutating func take(_ call: HostCall, _ node: inout HostContext<any Sendable>) {
+        var context: SocketContext<Hosted.Event> = SocketContext(now: node.now, random: node.random, files: files)
+        switch call {
+        case .started: hosted.handle(.started, &context)
+        case .deadlineReached: hosted.handle(.deadlineReached, &context)
+        case .jobCompleted(let ticket): hosted.handle(.jobCompleted(ticket: ticket), &context)
+        case .commandReceived(let input as SocketInput): hosted.handle(input, &context)
+        case .commandReceived(let command as Hosted.Command): hosted.handle(command: command, &context)
+        case .stopping: hosted.handle(.stopping, &context)
+        case .commandReceived, .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,
+            .talkEnded, .clockSet:
+            return
+        }
+        node.random = context.random
+        for effect in context.effects { node.effects.append(.event(SocketHostOutput.effect(effect))) }
+        for job in context.jobs { node.effects.append(.run(job)) }
+        for event in context.events { node.effects.append(.event(SocketHostOutput.event(event))) }
+    }
+}
+
+/// What a `SocketHost` passes to the node core.
+package enum SocketHostOutput: Sendable {
+    case effect(SocketEffect)
+    case event(any Sendable)
+}
+
+extension CapabilityName {
+    /// The name under which a node's `SocketHost` receives and emits. It isn't advertised to peers.
+    package static let sockets: CapabilityName = CapabilityName("sockets", version: 1)
+}
