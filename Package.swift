@@ -216,6 +216,7 @@ let node = layer(
         .target(name: "CEmbedded", cSettings: commit),
         .target(name: "CSpawn"),
         .target(name: "CRouters"),
+        .target(name: "CCurl"),
         module("Faults", "SansIO DequeModule"),
         module(
             "NodeCore",
@@ -242,10 +243,12 @@ let node = layer(
             "StarlingRuntime",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
-            StarlingAdmission CRouters Faults NodeCore Files Logging NIOCore NIOPosix
+            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix
             """),
         .target(name: "CQUIC"),
-        module("StarlingQUIC", "CQUIC Primitives RLP NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
+        module(
+            "StarlingQUIC",
+            "CQUIC CLibCrypto Primitives RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
             "StarlingPlugins",
@@ -359,7 +362,7 @@ let program = layer(
             "Cluster",
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
-            Files StarlingAssets Networks NodeNIO NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
+            Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "Commands",
@@ -469,7 +472,7 @@ let allTests = [
     tests("NetworksTests", "Consensus Networks TestVectors"),
     tests("NodeCoreTests", "NodeCore"),
     tests("NodeListsTests", "NodeLists TestVectors"),
-    tests("NodeNIOTests", "EthService StarlingQUIC TestVectors NIOEmbedded"),
+    tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
     tests("NodeRPCTests", "Networks NodeRPC TestVectors"),
     tests("NodeRecordTests", "NodeRecord TestVectors"),
     tests("OwnChainTests", "StarlingExampleOwnChain", publicOnly: true),

@@ -7,6 +7,7 @@ public import NodeCore
 import Primitives
 import SansIO
 public import Sidecar
+package import StarlingSockets
 
 /// Runs a node on real network sockets.
 ///
@@ -114,6 +115,23 @@ public actor NodeService {
         attachments.append(SidecarSocket(reservation, logger: configuration.logger))
     }
 
+    /// Registers a protocol other than devp2p. Call this before `start`.
+    ///
+    /// - Parameters:
+    ///   - host: the address on which its ports are bound.
+    ///   - onEvent: called on the home loop, so it must not block.
+    ///   - onStop: called when the node has stopped, or has failed to start.
+    package func register<Hosted: SocketProtocol>(
+        _ hosted: Hosted, on host: String, onEvent: @escaping @Sendable (Hosted.Event) -> Void,
+        onStop: @escaping @Sendable () -> Void
+    ) throws(NodeServiceError) {
+        try register(SocketHostConfiguration(hosted, files: DiskFiles()))
+        attachments.append(
+            SocketDriver(home: home, host: host, onStop: onStop) {
+                if let event = $0 as? Hosted.Event { onEvent(event) }
+            })
+    }
+
     /// Binds the ports, opens the hosts, and starts looking for peers.
     ///
     /// - Throws: `bind` if a socket can't be bound; `node` if a host can't be opened, for example because the store
@@ -122,7 +140,7 @@ public actor NodeService {
         guard case .idle = state else { throw .alreadyStarted }
         state = .starting
         do throws(NodeServiceError) {
-            let (listener, socket) = try await bind(acceptor)
+            let (listener, socket) = try await bind()
             var multicast: MulticastSocket?
             do throws(NodeServiceError) {
                 // `stop` may have been called in the meantime.
@@ -167,31 +185,10 @@ public actor NodeService {
         try? await NIOThreadPool.singleton.runIfActive { store.close() }
     }
 
-    private func bind(_ acceptor: Acceptor) async throws(NodeServiceError) -> (Listener, DatagramSocket?) {
-        do throws(NodeServiceError) {
-            return try await bind(acceptor, on: configuration.bindHost)
-        } catch .bind(.addressNotAvailable) where configuration.bindHost == "::" {
-            return try await bind(acceptor, on: "0.0.0.0")
-        }
-    }
-
-    private func bind(
-        _ acceptor: Acceptor, on host: String
-    ) async throws(NodeServiceError) -> (Listener, DatagramSocket?) {
+    private func bind() async throws(NodeServiceError) -> (Listener, DatagramSocket?) {
         do throws(BindError) {
-            let listener = try await Listener.bind(
-                host: host, port: configuration.tcpPort ?? configuration.node.tcpPort, on: home, children: loops.group,
-                logger: configuration.logger, onPause: { acceptor.paused() }
-            ) { acceptor.accept($0) }
-            guard configuration.node.discoveryEnabled else { return (listener, nil) }
-            do throws(BindError) {
-                let socket = try await DatagramSocket.bind(
-                    host: host, port: configuration.udpPort ?? configuration.node.udpPort, on: home,
-                    logger: configuration.logger)
-                return (listener, socket)
-            } catch {
-                try? await listener.close().get()
-                throw error
+            return try await BindError.withIPv4Fallback(configuration.bindHost) { host throws(BindError) in
+                try await configuration.bindPorts(on: host, home: home, children: loops.group, acceptor)
             }
         } catch {
             throw .bind(error)

@@ -13,6 +13,23 @@ extension NodeServiceConfiguration {
             + (node.admission == nil ? [] : [AdmissionGate.name]) + (node.browsers == nil ? [] : [TopicRelay.name])
     }
 
+    /// Binds the TCP port, and the UDP port if discovery is enabled.
+    func bindPorts(
+        on host: String, home: any EventLoop, children: any EventLoopGroup, _ acceptor: Acceptor
+    ) async throws(BindError) -> (Listener, DatagramSocket?) {
+        let listener: Listener = try await Listener.bind(
+            host: host, port: tcpPort ?? node.tcpPort, on: home, children: children, logger: logger,
+            onPause: { acceptor.paused() }, accept: { acceptor.accept($0) })
+        guard node.discoveryEnabled else { return (listener, nil) }
+        do throws(BindError) {
+            let port: UInt16 = udpPort ?? node.udpPort
+            return (listener, try await DatagramSocket.bind(host: host, port: port, on: home, logger: logger))
+        } catch {
+            try? await listener.close().get()
+            throw error
+        }
+    }
+
     func bindMulticast(on loop: any EventLoop) async throws(NodeServiceError) -> MulticastSocket? {
         guard node.peerSources.localNetwork else { return nil }
         do throws(BindError) {

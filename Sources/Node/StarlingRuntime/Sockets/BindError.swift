@@ -46,6 +46,18 @@ public enum BindError: Error, Sendable, Hashable, CustomStringConvertible {
         }
     }
 
+    /// Binds on a host, and on IPv4 alone if the host is `::` and the machine has no IPv6.
+    static func withIPv4Fallback<Sockets>(
+        _ host: String, isolation: isolated (any Actor)? = #isolation,
+        _ bind: (_ host: String) async throws(BindError) -> Sockets
+    ) async throws(BindError) -> Sockets {
+        do throws(BindError) {
+            return try await bind(host)
+        } catch .addressNotAvailable where host == "::" {
+            return try await bind("0.0.0.0")
+        }
+    }
+
     public var description: String {
         switch self {
         case .portInUse(let transport, let host, let port):

@@ -32,7 +32,7 @@ final class Listener: @unchecked Sendable {
     static func bind(
         host: String, port: UInt16, on home: any EventLoop, children: any EventLoopGroup, logger: Logger,
         onPause: @escaping @Sendable () -> Void = {},
-        accept: @escaping @Sendable (any Channel) -> ConnectionHandler?
+        accept: @escaping @Sendable (any Channel) -> (any ChannelHandler & Sendable)?
     ) async throws(BindError) -> Listener {
         let bootstrap = ServerBootstrap(group: home, childGroup: children)
             .serverChannelOption(.backlog, value: backlog)
