@@ -15,7 +15,10 @@ struct DialTests {
                 server.contact { $0.set("quic", integer: 0) },
                 server.contact { $0.set("quic", integer: 53) },
                 server.contact { $0.set("quic", integer: 65_536) },
+                server.contact { $0.set("qh", rlp: nil) },
                 server.contact { $0.set("qh", bytes: [UInt8](repeating: 1, count: 33)) },
+                // A socket on loopback can't reach other addresses; this one is reserved for documentation.
+                server.contact(at: .v4(0xc000_0201)),
                 // The client's socket is IPv4 only.
                 server.contact(at: .v6(0, 1)),
             ]
@@ -32,14 +35,6 @@ struct DialTests {
             let right = server.transport.certificateHashes[0].withUnsafeBytes { Array($0) }
             _ = try await client.connect(to: server, server.contact { $0.set("qh", bytes: wrong + right) })
             #expect(server.statistics.handshakes == 1)
-        }
-    }
-
-    /// A cluster writes such records before its nodes have certificates.
-    @Test func aRecordWithoutAHashAcceptsAnyCertificate() async throws {
-        try await withNodes(TestNode(), TestNode()) { client, server in
-            let (dialed, accepted) = try await client.connect(to: server, server.contact { $0.set("qh", rlp: nil) })
-            try await dialed.exchange(1_000, with: accepted)
         }
     }
 
@@ -103,14 +98,14 @@ struct DialTests {
     }
 
     @Test func aPeerThatRestartsWithItsKeyResetsTheConnection() async throws {
-        let key = Hash32([UInt8](repeating: 7, count: 32))
-        try await withNodes(TestNode(), TestNode(resetKey: key)) { client, server in
+        let key = Hash32(sameByte: 7)
+        try await withNodes(TestNode(), TestNode(secret: key)) { client, server in
             let forwarder = try await Forwarder(to: server.transport.port)
             defer { forwarder.close() }
             let (dialed, _) = try await client.connect(to: server, server.contact(through: forwarder))
             forwarder.state.withLock { ($0.forwardsRequests, $0.forwardsResponses) = (false, false) }
             await server.transport.stop()
-            let restarted = try await TestNode(port: server.transport.port, resetKey: key)
+            let restarted = try await TestNode(port: server.transport.port, secret: key)
             // CONNECTION_CLOSE may still wait in the forwarder's socket.
             try await forwarder.rebind(to: "127.0.0.1")
             forwarder.state.withLock { ($0.forwardsRequests, $0.forwardsResponses) = (true, true) }

@@ -34,13 +34,13 @@ final class TestNode: Sendable {
     private let draft = Mutex(NodeRecordDraft())
 
     init(
-        on ip: IPAddress = .loopback, port: UInt16 = 0, dialTimeout: Duration = .seconds(10), resetKey: Hash32? = nil,
+        on ip: IPAddress = .loopback, port: UInt16 = 0, dialTimeout: Duration = .seconds(10), secret: Hash32? = nil,
         readsInbound: Bool = true, limits configure: (inout QUICLimits) -> Void = { _ in }
     ) async throws {
         var limits = QUICLimits()
         limits.readingGrace = .milliseconds(100)
         configure(&limits)
-        transport = QUICTransport(port: port, acceptsBrowsers: true, resetKey: resetKey, limits: limits)
+        transport = QUICTransport(port: port, acceptsBrowsers: true, secret: secret, limits: limits)
         let context = TransportContext(
             eventLoop: loop, group: loop, bindAddress: ip, dialTimeout: dialTimeout, logger: Logger(label: "test"),
             accept: { stream in self.streams.withLock { $0.append(StreamEnd(stream, reads: readsInbound)) } },

@@ -51,7 +51,7 @@ static bool add_route(quic_connection *connection, const ngtcp2_cid *id) {
 
 quic_connection *quic_connection_dial(
     quic_socket *socket, const quic_options *options, quic_path path, const void *hashes, size_t hashes_length, uint64_t now) {
-    if (hashes_length % QUIC_HASH_LENGTH != 0 || hashes_length > 2 * QUIC_HASH_LENGTH) return NULL;
+    if (hashes_length != QUIC_HASH_LENGTH && hashes_length != 2 * QUIC_HASH_LENGTH) return NULL;
     quic_connection *connection = allocate(socket, options);
     if (!connection) return NULL;
     memcpy(connection->hashes, hashes, hashes_length);

@@ -66,7 +66,7 @@ struct quic_connection {
     gnutls_session_t session;
     ngtcp2_crypto_conn_ref reference;
     size_t handshake_bytes;
-    // The certificate hashes that a dialer accepts; with none, it accepts any certificate.
+    // The certificate hashes that a dialer accepts.
     uint8_t hashes[2 * QUIC_HASH_LENGTH];
     size_t hashes_length;
     bool is_browser, is_refused, has_wrong_certificate, was_reset;

@@ -50,7 +50,7 @@ typedef int quic_id_status;
     F(gnutls_x509_crt_import) F(gnutls_x509_crt_init) F(gnutls_x509_crt_set_activation_time) \
     F(gnutls_x509_crt_set_basic_constraints) F(gnutls_x509_crt_set_dn) F(gnutls_x509_crt_set_expiration_time) \
     F(gnutls_x509_crt_set_key) F(gnutls_x509_crt_set_serial) F(gnutls_x509_crt_set_version) F(gnutls_x509_crt_sign2) \
-    F(gnutls_x509_privkey_deinit) F(gnutls_x509_privkey_generate) F(gnutls_x509_privkey_init) \
+    F(gnutls_x509_privkey_deinit) F(gnutls_x509_privkey_import_ecc_raw) F(gnutls_x509_privkey_init) \
     F(ngtcp2_accept) F(ngtcp2_conn_client_new_versioned) F(ngtcp2_conn_del) F(ngtcp2_conn_extend_max_offset) \
     F(ngtcp2_conn_extend_max_stream_offset) F(ngtcp2_conn_get_expiry) F(ngtcp2_conn_get_path) \
     F(ngtcp2_conn_get_path_max_tx_udp_payload_size) F(ngtcp2_conn_get_send_quantum) F(ngtcp2_conn_get_tls_alert) \

@@ -33,7 +33,6 @@ static int client_hello_received(gnutls_session_t session, unsigned type, unsign
 // The hash from the signed node record replaces a certificate authority. GnuTLS still verifies the handshake's signature.
 static int verify_server(gnutls_session_t session) {
     quic_connection *connection = connection_of(session);
-    if (connection->hashes_length == 0) return 0;
     unsigned count = 0;
     const gnutls_datum_t *chain = quic_lib.gnutls_certificate_get_peers(session, &count);
     uint8_t hash[QUIC_HASH_LENGTH];

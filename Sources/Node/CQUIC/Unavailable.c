@@ -11,7 +11,8 @@ const char *quic_load(void) {
            "libngtcp2-crypto-gnutls-dev and libgnutls28-dev, and make a clean build.";
 }
 
-quic_certificate *quic_certificate_new(int64_t not_before, int64_t not_after, void *hash) { abort(); }
+quic_certificate *quic_certificate_new(
+    const uint8_t *scalar, const uint8_t *point, int64_t not_before, int64_t not_after, void *hash) { abort(); }
 void quic_certificate_release(quic_certificate *certificate) { abort(); }
 quic_socket *quic_socket_open(quic_address address, const void *reset_key, int *reader, int *error) { abort(); }
 void quic_socket_close(quic_socket *socket) { abort(); }

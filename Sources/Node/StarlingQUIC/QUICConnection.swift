@@ -111,7 +111,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         if let error = QUICError(phase) { return end(error) }
         noteMigrations(handle)
         if case .lingering = stage, backlog.unacknowledged == 0 {
-            // A node ends its stream after it has read ours, or has lost interest. A page may still be reading.
+            // A node ends its stream after it has read ours, or has lost interest. A tab may still be reading.
             deadline = min(deadline, input.hasEnded && !isBrowser ? now : now + limits.readingGrace)
         }
         if case .opening = stage, input.hasEnded { return end(.closedByPeer) }
@@ -258,7 +258,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
             route: { QUICConnection.of($0).setRoute(Route($1), isAdded: $2) },
             admit: { QUICConnection.of($0).admit(isBrowser: $1) },
             receive: { QUICConnection.of($0).read(UnsafeRawBufferPointer(start: $2, count: $3), on: $1, isLast: $4) },
-            certificate: endpoint.certificates.current.handle, idle_timeout: UInt64(limits.idleTimeout.nanoseconds),
+            certificate: endpoint.certificates[0].handle, idle_timeout: UInt64(limits.idleTimeout.nanoseconds),
             keep_alive: UInt64(limits.keepAlive.nanoseconds), heap_limit: limits.browserBuffers.libraryHeap,
             accepts_browsers: endpoint.acceptsBrowsers)
     }

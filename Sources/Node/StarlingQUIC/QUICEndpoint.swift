@@ -17,8 +17,11 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     let status: SharedStatus
     var slots: ConnectionSlots
     var routes: [Route: QUICConnection] = [:]
-    private(set) var certificates: CertificateRotation<Certificate>
+    /// The certificate that is served, followed by the next one if that is announced already.
+    private(set) var certificates: [Certificate]
 
+    private let certificateSchedule: CertificateSchedule
+    private var epochs: ClosedRange<Int64>
     private let boundAddress: quic_address
     private var connections: [ObjectIdentifier: QUICConnection] = [:]
     /// The connections that have input or output to process.
@@ -30,17 +33,17 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     private var drained: EventLoopPromise<Void>?
 
     init(
-        _ socket: QUICSocket, context: TransportContext, acceptsBrowsers: Bool, limits: QUICLimits, status: SharedStatus
+        _ socket: QUICSocket, context: TransportContext, acceptsBrowsers: Bool, limits: QUICLimits,
+        status: SharedStatus, secret: Hash32
     ) throws(QUICError) {
         (self.socket, self.context, self.acceptsBrowsers) = (socket, context, acceptsBrowsers)
         (self.limits, self.status) = (limits, status)
         boundAddress = quic_address(SocketAddress(socket.local))
         slots = ConnectionSlots(limits)
         resetRate = RateLimit(perSecond: limits.resetsPerSecond)
-        let now: Int64 = NodeClock.systemTime()
-        certificates = CertificateRotation(
-            first: try Certificate(unixSeconds: now / 1_000_000_000), now: now, period: limits.certificatePeriod,
-            overlap: limits.certificateOverlap)
+        certificateSchedule = CertificateSchedule(secret: secret, limits: limits)
+        epochs = certificateSchedule.announcedEpochs(at: NodeClock.systemTime())
+        certificates = try epochs.map(certificateSchedule.certificate)
     }
 
     // MARK: For the transport
@@ -181,18 +184,18 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     // MARK: Certificates
 
     private func rotate() {
-        let now: Int64 = NodeClock.systemTime()
+        let due: ClosedRange<Int64> = certificateSchedule.announcedEpochs(at: NodeClock.systemTime())
+        guard due != epochs else { return }
         do {
-            if try certificates.advance(now: now, create: { try Certificate(unixSeconds: now / 1_000_000_000) }) {
-                announce()
-            }
+            (certificates, epochs) = (try due.map(certificateSchedule.certificate), due)
+            announce()
         } catch {
             context.logger.debug("rotating the QUIC certificate failed; retrying", metadata: ["error": "\(error)"])
         }
     }
 
     private func announce() {
-        let hashes: [Hash32] = certificates.announced.map(\.hash)
+        let hashes: [Hash32] = certificates.map(\.hash)
         status.update { ($0.port, $0.certificateHashes) = (socket.local.port, hashes) }
         context.advertise(RecordEntries(port: socket.local.port, certificateHashes: hashes).encoded)
     }

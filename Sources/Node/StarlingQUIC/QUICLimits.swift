@@ -54,7 +54,7 @@ package struct QUICLimits: Sendable {
     /// How long the peer then has to read them. Browsers and quic-go discard unread bytes on CONNECTION_CLOSE.
     package var readingGrace: TimeAmount = .milliseconds(500)
 
-    /// The time between two new certificates. With twice the overlap it must stay below their 12 days of validity.
+    /// The time between two new certificates. It must stay below their remaining 11 days of validity.
     package var certificatePeriod: TimeAmount = .hours(9 * 24)
     /// How long before a rotation the next certificate is announced.
     package var certificateOverlap: TimeAmount = .hours(24)

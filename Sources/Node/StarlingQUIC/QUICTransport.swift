@@ -1,5 +1,6 @@
 import CQUIC
 public import DevP2P
+public import EthCrypto
 public import NIOCore
 public import NodeRecord
 package import Primitives
@@ -20,7 +21,7 @@ public final class QUICTransport: Transport {
     private let requestedPort: UInt16
     private let acceptsBrowsers: Bool
     private let limits: QUICLimits
-    private let resetKey: Hash32
+    private let secret: Hash32
     private let status: SharedStatus = SharedStatus()
     private let endpoint: Mutex<QUICEndpoint?> = Mutex(nil)
 
@@ -28,18 +29,39 @@ public final class QUICTransport: Transport {
     ///
     /// - Parameters:
     ///   - port: the UDP port, which must differ from that of discovery; 0 for an ephemeral one.
-    ///   - acceptsBrowsers: whether to accept WebTransport sessions too.
+    ///   - acceptsBrowsers: whether to accept WebTransport sessions too. The certificates are random.
     public convenience init(port: UInt16, acceptsBrowsers: Bool = false) {
-        self.init(port: port, acceptsBrowsers: acceptsBrowsers, resetKey: nil)
+        self.init(port: port, acceptsBrowsers: acceptsBrowsers, secret: nil)
     }
 
-    /// - Parameter resetKey: the secret of stateless resets; nil for a random one. If it is the same after a restart,
-    ///   peers learn with their next packet that their connection is gone, instead of waiting for a timeout.
-    package init(port: UInt16, acceptsBrowsers: Bool, resetKey: Hash32?, limits: QUICLimits = QUICLimits()) {
+    /// Creates a transport whose certificates and stateless reset key are derived from the node key.
+    ///
+    /// After a restart, the node's earlier record is still valid, and its peers learn with their next packet that their
+    /// connections are gone, instead of waiting for a timeout.
+    public convenience init(port: UInt16, acceptsBrowsers: Bool = false, nodeKey: PrivateKey) {
+        self.init(port: port, acceptsBrowsers: acceptsBrowsers, secret: Self.secret(of: nodeKey))
+    }
+
+    /// - Parameter secret: the source of certificates and stateless resets; nil for a random one.
+    package init(port: UInt16, acceptsBrowsers: Bool, secret: Hash32?, limits: QUICLimits = QUICLimits()) {
         requestedPort = port
         self.acceptsBrowsers = acceptsBrowsers
         self.limits = limits
-        self.resetKey = resetKey ?? Hash32 { for index in $0.indices { $0[index] = .random(in: .min ... .max) } }
+        self.secret = secret ?? Hash32 { for index in $0.indices { $0[index] = .random(in: .min ... .max) } }
+    }
+
+    /// The RLP values that a record needs, by key, to dial a node that hasn't started yet. They cover its current and its
+    /// next certificate.
+    package static func recordEntries(port: UInt16, nodeKey: PrivateKey) throws(QUICError) -> [String: [UInt8]?] {
+        if let reason = unavailability { throw .unavailable(reason) }
+        let schedule: CertificateSchedule = CertificateSchedule(secret: secret(of: nodeKey), limits: QUICLimits())
+        let epoch: Int64 = schedule.announcedEpochs(at: NodeClock.systemTime()).lowerBound
+        let hashes: [Hash32] = try [epoch, epoch + 1].map(schedule.certificate).map(\.hash)
+        return RecordEntries(port: port, certificateHashes: hashes).encoded
+    }
+
+    private static func secret(of nodeKey: PrivateKey) -> Hash32 {
+        HMACSHA256.authenticate(key: nodeKey.bytes, Array("QUIC".utf8))
     }
 
     /// The bound port; 0 before `start`.
@@ -55,10 +77,12 @@ public final class QUICTransport: Transport {
     public func start(_ context: TransportContext) async throws {
         if let reason = Self.unavailability { throw QUICError.unavailable(reason) }
         let local: Endpoint = Endpoint(ip: context.bindAddress, port: requestedPort)
-        let socket: QUICSocket = try await QUICSocket.bind(local, resetKey: resetKey, on: context.eventLoop)
+        let socket: QUICSocket = try await QUICSocket.bind(
+            local, resetKey: secret.derived("reset"), on: context.eventLoop)
         let started: EventLoopFuture<QUICEndpoint> = context.eventLoop.submit { [self] in
             let endpoint: QUICEndpoint = try QUICEndpoint(
-                socket, context: context, acceptsBrowsers: acceptsBrowsers, limits: limits, status: status)
+                socket, context: context, acceptsBrowsers: acceptsBrowsers, limits: limits, status: status,
+                secret: secret)
             try endpoint.start()
             return endpoint
         }

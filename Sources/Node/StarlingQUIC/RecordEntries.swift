@@ -5,7 +5,7 @@ import RLP
 /// The entries `quic` and `qh` of a node record.
 struct RecordEntries {
     let port: UInt16
-    /// One or two SHA-256 hashes, concatenated. Empty accepts any certificate; the key proof still authenticates the peer.
+    /// One or two SHA-256 hashes, concatenated.
     let certificateHashes: [UInt8]
 
     init(port: UInt16, certificateHashes: [Hash32]) {
@@ -13,13 +13,11 @@ struct RecordEntries {
         self.certificateHashes = certificateHashes.flatMap { hash in hash.withUnsafeBytes { Array($0) } }
     }
 
-    /// Returns nil if an entry is malformed, or the port is missing. A record must not aim dials at a well-known service's port.
+    /// Returns nil if an entry is missing or malformed. A record must not aim dials at a well-known service's port.
     init?(_ record: NodeRecord) {
-        guard let value = record.value(of: "quic"),
-            let hashes = record.value(of: "qh") == nil ? [] : record.bytes(of: "qh")
-        else { return nil }
+        guard let value = record.value(of: "quic"), let hashes = record.bytes(of: "qh") else { return nil }
         var reader: RLPReader = RLPReader(value)
-        guard let port = try? reader.read(UInt16.self), port > 1024, [0, 32, 64].contains(hashes.count) else {
+        guard let port = try? reader.read(UInt16.self), port > 1024, [32, 64].contains(hashes.count) else {
             return nil
         }
         self.port = port

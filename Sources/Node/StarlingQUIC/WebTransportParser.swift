@@ -3,13 +3,13 @@ package enum WebTransportError: Error, Hashable {
     /// The CONNECT stream starts with a frame that may not precede HEADERS.
     case unexpectedFrame(UInt64)
     case requestTooLarge
-    /// The page's stream lacks the WebTransport signal, or names another session.
+    /// The tab's stream lacks the WebTransport signal, or names another session.
     case invalidStreamPrefix
 }
 
 /// The part of HTTP/3 (RFC 9114) and WebTransport (draft-ietf-webtrans-http3-02) that a server of one stream needs.
 ///
-/// The browser's first bidirectional stream carries the CONNECT request, and its second one is the page's. The request's
+/// The browser's first bidirectional stream carries the CONNECT request, and its second one is the tab's. The request's
 /// headers are skipped, because any origin may connect to a public peer-to-peer port. Nothing is buffered.
 package struct WebTransportParser: Sendable {
     package enum Event: Hashable, Sendable {
@@ -17,7 +17,7 @@ package struct WebTransportParser: Sendable {
         case consumed
         /// The request is complete; send `response` on `connectStream`.
         case requestCompleted
-        /// The bytes from this offset on belong to the page. There may be none yet.
+        /// The bytes from this offset on belong to the tab. There may be none yet.
         case payload(offset: Int)
     }
 

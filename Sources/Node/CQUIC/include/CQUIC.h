@@ -23,7 +23,9 @@ const char *_Nullable quic_load(void);
 typedef struct quic_certificate quic_certificate;
 
 // Creates a self-signed P-256 certificate for a period in Unix seconds. `hash` gets the SHA-256 of its DER encoding.
-quic_certificate *_Nullable quic_certificate_new(int64_t not_before, int64_t not_after, void *_Nonnull hash);
+// `scalar` is the private key (32 bytes), and `point` its public key (x and y, 64 bytes).
+quic_certificate *_Nullable quic_certificate_new(
+    const uint8_t *_Nonnull scalar, const uint8_t *_Nonnull point, int64_t not_before, int64_t not_after, void *_Nonnull hash);
 // Handshakes that use the certificate keep it until they end.
 void quic_certificate_release(quic_certificate *_Nonnull certificate);
 

@@ -9,6 +9,7 @@ import Networks
 import NodeRecord
 import Primitives
 import Scenarios
+import StarlingQUIC
 
 /// The folder of a cluster: a genesis file and a datadir for each node.
 ///
@@ -41,14 +42,15 @@ struct ClusterLayout {
         /// The text by which other nodes dial this one. An enode URL can't name a QUIC port.
         var reference: String { hasQUIC ? (try? record())?.description ?? enode : enode }
 
-        /// A record for other nodes' options. It is older than the one that the node makes when it starts, and lacks the
-        /// hash of the QUIC certificate, which the node creates then.
+        /// A record for other nodes' options. It is older than the one that the node makes when it starts.
         func record() throws(NodeRecordError) -> NodeRecord {
             var draft = NodeRecordDraft()
             draft.setAddress(ip)
             draft.set(NodeRecord.Key.tcp, integer: UInt64(port))
             draft.set(NodeRecord.Key.udp, integer: UInt64(port))
-            if hasQUIC { draft.set("quic", integer: UInt64(httpPort)) }
+            if hasQUIC, let entries = try? QUICTransport.recordEntries(port: httpPort, nodeKey: key) {
+                for (name, value) in entries { draft.set(name, rlp: value) }
+            }
             return try draft.signed(seq: 1, by: key)
         }
 

@@ -27,9 +27,7 @@ struct NodeTransports {
                 logger.warning("--quic.port has no effect, and the node uses TCP: \(reason)")
                 return nil
             }
-            // With a key that survives a restart, peers learn at once that their connections are gone.
-            let resetKey: Hash32 = HMACSHA256.authenticate(key: node.key.bytes, Array("QUIC stateless reset".utf8))
-            return QUICTransport(port: port, acceptsBrowsers: flags.browserPort != nil, resetKey: resetKey)
+            return QUICTransport(port: port, acceptsBrowsers: flags.browserPort != nil, nodeKey: node.key)
         }
         (self.quic, host) = (quic, setup.node.bindHost)
         browser = flags.browserPort.map { port in
