@@ -46,18 +46,22 @@ struct HandWire {
     }
 
     /// Connects two nodes that share the capabilities at these places of their lists.
-    mutating func connect(_ first: Int, _ second: Int, sharing places: [Int]) throws {
+    ///
+    /// - Parameter isTab: whether the first node sees the second one as a browser tab.
+    mutating func connect(_ first: Int, _ second: Int, sharing places: [Int], isTab: Bool = false) throws {
         let id = ConnectionID(accepted: UInt64(others.count + 1))
-        let ends = [End(node: first, connection: id), End(node: second, connection: id)]
+        let ends = [
+            End(node: first, connection: isTab ? id.offTCP(isBrowser: true) : id), End(node: second, connection: id),
+        ]
         others[ends[0]] = ends[1]
         others[ends[1]] = ends[0]
         for (end, other) in [(ends[0], ends[1]), (ends[1], ends[0])] {
             let address = Endpoint(ip: .v4(0x0a00_0001 + UInt32(other.node)), port: 30303)
             let hello = PeerHello(
                 clientID: "node \(other.node)", p2pVersion: 5, listenPort: 0, capabilities: [], shared: places)
-            nodes[end.node].handle(.accepted(id, from: address), now: now)
+            nodes[end.node].handle(.accepted(end.connection, from: address), now: now)
             nodes[end.node].handle(
-                .connection(id, [.identified(keys[other.node].publicKey), .ready(hello)]), now: now)
+                .connection(end.connection, [.identified(keys[other.node].publicKey), .ready(hello)]), now: now)
         }
         try settle()
     }

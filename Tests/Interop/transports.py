@@ -6,6 +6,7 @@
 ports     a node without transport options opens no port for them
 mixed     a ring with --transport mixed uses QUIC exactly where both nodes have it
 replay    a recording with QUIC and WebSocket peers replays
+guards    the allowlist and --max-upload apply to WebSocket and WebTransport
 crowd     500 browser-style connections on each new port, slow readers and garbage leave blocks on time and memory bounded
 """
 
@@ -157,6 +158,26 @@ def replay(network: Network) -> None:
     network.ok("a recording with peers over QUIC, WebSocket and WebTransport replays")
 
 
+def guards(network: Network) -> None:
+    port, allowlist = free_port(), network.write("allowlist.txt", "# Nobody is allowed.\n")
+    closed = start(network, "closed", "--quic.port", str(port), "--browser.port", str(port), "--allowlist", allowlist)
+    for count, kind in enumerate((WebSocket, WebTransport), 1):
+        with contextlib.suppress(AssertionError, ConnectionError, EOFError), Peer(closed.enode, stream=kind(port)):
+            raise RuntimeError(f"a tab without permission was admitted over {kind.__name__}")
+        wait_for(lambda count=count: sum("allowlist" in entry["reason"] for entry in closed.call("starling_peerRefusals")) == count, "a refusal", 10)
+    port, rate = free_port(), 20_000
+    slow = start(network, "slow", "--quic.port", str(port), "--browser.port", str(port), "--max-upload", f"{rate}B/s")
+    for kind in (WebSocket, WebTransport):
+        with Peer(slow.enode, stream=kind(port)) as tab:
+            began = time.monotonic()
+            while tab.received_bytes < 2 * rate:
+                tab.send(GET_HEADERS, encode([1, [0, 1024, 0, 0]]))
+                tab.expect(GET_HEADERS + 1)
+            # A lower bound only. The first second's worth may be sent at once.
+            assert time.monotonic() - began > 0.7, kind.__name__
+    network.ok("the allowlist and --max-upload apply to WebSocket and WebTransport")
+
+
 def crowd(network: Network) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     port, dice = free_port(), random.Random(49)
@@ -196,7 +217,7 @@ def crowd(network: Network) -> None:
     network.ok(f"{len(due)} blocks at most {1000 * delay:.0f} ms late, {growth:.0f} MiB more at the peak, {refused} connections refused")
 
 
-PARTS = {part.__name__: part for part in (ports, mixed, replay, crowd)}
+PARTS = {part.__name__: part for part in (ports, mixed, replay, guards, crowd)}
 
 
 def main() -> None:

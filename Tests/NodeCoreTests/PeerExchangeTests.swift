@@ -28,21 +28,23 @@ struct PeerExchangeTests {
         return core
     }
 
-    private func teller(_ ip: String) throws -> Peer {
+    private func teller(_ ip: String, isTab: Bool) throws -> Peer {
         let publicKey = key(9).publicKey
         return Peer(
-            connection: ConnectionID(accepted: 1), id: publicKey.nodeID, publicKey: publicKey, isInbound: true,
+            connection: ConnectionID(accepted: 1).offTCP(isBrowser: isTab), id: publicKey.nodeID, publicKey: publicKey,
+            isInbound: true,
             clientID: "teller", endpoint: Endpoint(ip: try #require(IPAddress(ip)), port: 5))
     }
 
     /// Whom the node dials within half a minute of what a peer at `ip` says.
-    private func dials(_ core: inout NodeCore, _ named: [(UInt64, String, UInt16)], by ip: String) throws -> [Endpoint]
+    private func dials(_ core: inout NodeCore, _ named: [(UInt64, String, UInt16)], by ip: String, isTab: Bool = false)
+        throws -> [Endpoint]
     {
         let contacts = try named.map { number, ip, port in
             NodeContact(
                 publicKey: key(number).publicKey, ip: try #require(IPAddress(ip)), udpPort: 0, tcpPort: port)
         }
-        core.addHearsay(contacts, from: try teller(ip))
+        core.addHearsay(contacts, from: try teller(ip, isTab: isTab))
         var endpoints: [Endpoint] = []
         for second in 0..<30 as Range<Int64> {
             core.handle(.deadlineReached, now: now + .seconds(second))
@@ -52,6 +54,12 @@ struct PeerExchangeTests {
             }
         }
         return endpoints
+    }
+
+    @Test("is ignored if it comes from a browser tab", arguments: [false, true])
+    func tabs(isTab: Bool) throws {
+        var core = try node()
+        #expect(try dials(&core, [(2, "10.0.0.5", 30303)], by: "10.0.0.1", isTab: isTab).isEmpty == isTab)
     }
 
     @Test("never changes the operator's address of a static peer")

@@ -6,6 +6,7 @@ import NodeRecord
 import PeerBook
 import Primitives
 import StarlingAdmission
+import StarlingBrowserPeers
 import StarlingQUIC
 import Testing
 
@@ -72,6 +73,13 @@ struct TransportTests {
             #expect(try await transports(of: dialer) == ["tcp"] && snapshot.sockets.failedTransportDials == 1)
             #expect(snapshot.peers.allSatisfy { ($0.reputation?.score ?? 0) >= 0 })
         }
+    }
+
+    @Test func aBrowserPortWithoutSlotsForTabsIsRefused() async throws {
+        let node = try TestNode.service(0) { $0.transports = [BrowserTransport(port: 0) { [] }] }
+        let error = await #expect(throws: NodeServiceError.self) { try await node.start() }
+        #expect(error?.description.contains("browsers") == true)
+        await node.stop()
     }
 
     @Test func admissionAppliesToQUIC() async throws {

@@ -29,6 +29,14 @@ struct RelayTests {
         #expect((bench.receive(.wait(.named), from: second) + bench.receive(.open(second.id), from: first)).isEmpty)
     }
 
+    @Test func aBrowserTabGetsNoReservation() throws {
+        let tab = Peer(
+            connection: second.connection.offTCP(isBrowser: true), id: second.id, publicKey: second.publicKey,
+            isInbound: true, clientID: "tab", endpoint: second.endpoint)
+        var bench = try Bench(relays: true, peers: [first, tab])
+        #expect((bench.receive(.wait(.named), from: tab) + bench.receive(.open(tab.id), from: first)).isEmpty)
+    }
+
     @Test func aCircuitNeedsAReservationAndIsOnlyForItsEnds() throws {
         let (made, circuit) = try relay()
         var bench = made
