@@ -28,12 +28,12 @@ struct SnapshotReader {
     init(_ path: String) throws(SnapshotError) {
         guard path != "-" else { throw .notRereadable }
         do throws(InputError) { file = try FileReader(path, .state) } catch { throw .input(error) }
-        guard file.progress != nil else { throw .notRereadable }
     }
 
     /// Returns the file's claims, which the caller must compare with a trusted header.
     mutating func readHeader() throws(SnapshotError) -> StateSnapshot {
         guard try read(upTo: SnapshotFormat.magic.count) == SnapshotFormat.magic else { throw .notSnapshot }
+        guard file.progress != nil else { throw .notRereadable }
         let version: UInt8 = try read(1)[0]
         guard version == SnapshotFormat.version else { throw .unsupportedVersion(version) }
         let genesis: Hash32 = try readHash()
