@@ -16,7 +16,8 @@ struct DatabaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "db", abstract: "Import, export, verify and prune the database of a stopped node.",
         subcommands: [
-            Import.self, Export.self, Verify.self, Stats.self, Checkpoint.self, Prune.self,
+            Import.self, Export.self, ImportState.self, ExportState.self, Verify.self, Stats.self, Checkpoint.self,
+            Prune.self,
         ])
 
     /// The chain in a node's folder.
