@@ -40,8 +40,8 @@ extension SnapshotError: CustomStringConvertible {
         case .otherChain(let genesis, let expected):
             "the snapshot belongs to the chain with genesis \(genesis), not \(expected): check the network and the file"
         case .unknownBlock(let block, let head):
-            "the snapshot is of block \(block.number), but the local chain ends at block \(head): sync the headers first, "
-                + "for example with --sync headers"
+            "the snapshot is of block \(block.number), but the local chain ends at block \(head): run the node "
+                + "with --sync snap until it has that header"
         case .otherBlock(let block, let canonical):
             "the snapshot is of block \(block.number) \(block.hash), but the canonical block is \(canonical): use a "
                 + "snapshot of a finalized block"

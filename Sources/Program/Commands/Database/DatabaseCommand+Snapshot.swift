@@ -1,7 +1,6 @@
 import ArgumentParser
 import Chain
 import Files
-import KeyValue
 import Primitives
 import StarlingSnapshots
 import Storage
@@ -46,10 +45,9 @@ extension DatabaseCommand {
             commandName: "import-state", abstract: "Import a state snapshot, for when no peer serves the state.",
             usage: "\(StarlingProgram.name) db import-state [<options>] <file>",
             discussion: """
-                The data directory must have the header of the snapshot's block in its canonical chain, for example \
-                from a node that ran with --sync headers. The whole file is verified against that header's state \
-                root before the database changes, so its source needn't be trusted. Then start the node with \
-                --sync snap: it executes the blocks that follow.
+                The canonical chain in the data directory must include the header of the snapshot's block. The whole \
+                file is verified against that header's state root before the database changes, so its source needn't \
+                be trusted. Then start the node with --sync snap: it executes the blocks that follow.
                 """)
 
         @Argument(
