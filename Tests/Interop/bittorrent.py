@@ -1,0 +1,311 @@
+#!/usr/bin/env python3
+"""BitTorrent and its DHT on real sockets, in network namespaces. Needs root.
+
+    Tools/interop bittorrent [--only PART,…]
+
+own       a download through the DHT, a resume after SIGKILL, a mirror, hostile torrents, and the dht commands
+replay    the recording of a node that serves the DHT replays
+foreign   libtorrent, aria2 and Transmission each fetch from Starling, and Starling from each
+values    immutable values, signed values and providers cross with libtorrent's DHT in both directions
+swarm     one seed and 20 downloaders at 1 MB/s each, beside libtorrent
+memory    the peak memory of a download of 100 MB and of 1 GB
+"""
+
+import argparse
+import filecmp
+import os
+import random
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from nodes import Network, wait_for
+from sites import Site
+
+# Debian's libtorrent bindings belong to the system's interpreter.
+LIBTORRENT = ["/usr/bin/python3", str(Path(__file__).with_name("libtorrent_peer.py"))]
+PORT = 6881
+
+
+class Program:
+    """A process on a site, with its output in a log."""
+
+    count = 0
+
+    def __init__(self, site: Site, *command: object) -> None:
+        Program.count += 1
+        self.log = Path(site.host.network.folder, f"program{Program.count}.log")
+        self.process = site.host.start(self.log.stem, *map(str, command))
+
+    @property
+    def text(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    def says(self, pattern: str, seconds: float = 90) -> re.Match:
+        def found() -> re.Match | None:
+            has_ended = self.process.poll() is not None
+            match = re.search(pattern, self.text)
+            assert match or not has_ended, f"{self.process.args} has ended without '{pattern}':\n{self.text[-2000:]}"
+            return match
+
+        try:
+            return wait_for(found, f"the output has '{pattern}'", seconds, 0.05)
+        except AssertionError:
+            print(self.text[-2000:], file=sys.stderr)
+            raise
+
+    def finish(self, status: int = 0) -> str:
+        assert self.process.wait(90) == status, self.text
+        return self.text
+
+    def interrupt(self, status: int = 0) -> str:
+        self.process.send_signal(signal.SIGINT)
+        return self.finish(status)
+
+
+def starling(site: Site, *arguments: object) -> Program:
+    return Program(site, site.host.network.starling, *arguments)
+
+
+def make_content(network: Network, sizes: dict[str, int]) -> tuple[Path, Path, str]:
+    """Writes a directory, or one file for the name "". Returns its path, its torrent file and its magnet link."""
+    path, dice = Path(tempfile.mkdtemp(dir=network.folder), "content"), random.Random(50)
+    for name, size in sizes.items():
+        (path / name).parent.mkdir(parents=True, exist_ok=True)
+        with open(path / name, "wb") as file:
+            for start in range(0, size, 1 << 20):
+                file.write(dice.randbytes(min(1 << 20, size - start)))
+    torrent = path.with_suffix(".torrent")
+    link = subprocess.run([network.starling, "torrent", "create", path, "--out", torrent], check=True, capture_output=True, text=True)
+    return path, torrent, link.stdout.strip()
+
+
+MIXED = {"large.bin": 5_000_000, "empty": 0, "sub/näme with spaces": 70_001, "sub/deep/small": 3}
+
+
+def assert_same(original: Path, directory: Path) -> None:
+    files = [path for path in [original, *original.rglob("*")] if path.is_file()]
+    assert all(filecmp.cmp(path, directory / path.relative_to(original.parent), shallow=False) for path in files)
+
+
+def own(network: Network) -> None:
+    path, torrent, link = make_content(network, MIXED)
+    first, second, third = Site(network), Site(network), Site(network)
+    boot, out = ["--dht.bootstrap", f"{first.v4}:{PORT}"], Path(network.folder)
+    starling(first, "dht", "serve").says("Serving")
+    seed = starling(second, "torrent", "seed", path, *boot, "--max-upload", "2MB/s")
+    assert seed.says(r"magnet:\S+")[0] == link
+
+    killed = starling(third, "torrent", "fetch", link, "--dir", out / "resumed", *boot)
+    wait_for(lambda: sum(file.stat().st_blocks for file in out.glob("resumed/*/large.bin")) * 512 > 1_500_000, "a part has arrived", 60, 0.02)
+    killed.process.kill()
+    killed.process.wait()
+    have, want = (out / "resumed/content/large.bin").read_bytes(), (path / "large.bin").read_bytes()
+    # The first file in the torrent is empty, so the pieces of the second one are aligned.
+    kept = sum(1 << 18 for start in range(0, len(want) - (1 << 18), 1 << 18) if have[start:][: 1 << 18] == want[start:][: 1 << 18])
+    fetched = float(starling(third, "torrent", "fetch", link, "--dir", out / "resumed", *boot).says(r"([\d.]+) MB downloaded")[1])
+    assert_same(path, out / "resumed")
+    assert kept > 1e6 and fetched <= (sum(MIXED.values()) - kept) / 1e6 + 0.05, (kept, fetched)
+    network.ok(f"a download by magnet link through the DHT resumes after SIGKILL: {kept / 1e6:.1f} MB kept, {fetched} MB fetched")
+    assert "Sent " in seed.interrupt()
+
+    Program(first, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 8000).says("ready")
+    mirrors = ["--mirror", f"http://{first.v4}:8000/missing/", "--mirror", f"http://{first.v4}:8000/"]
+    starling(third, "torrent", "fetch", torrent, "--dir", out / "mirrored", *mirrors).finish()
+    assert_same(path, out / "mirrored")
+    stalled = starling(third, "torrent", "fetch", torrent, "--dir", out / "stalled", *mirrors[:2])
+    stalled.says("404")
+    assert "to resume" in stalled.interrupt(130)
+    network.ok("a mirror serves a torrent although another one refuses; a stalled download says why")
+
+    hostile(network, third)
+    key = out / "dht.key"
+    subprocess.run([network.starling, "key", "generate", key], check=True, capture_output=True)
+    for options in ([], ["--key", key]):
+        for text in ("first", "second"):
+            name = starling(second, "dht", "put", text, *options, *boot).finish().split()[0]
+            assert starling(third, "dht", "get", name, *boot).finish() == text + "\n"
+    assert "no DHT node has" in starling(third, "dht", "get", "00" * 20, *boot).finish(1)
+    starling(second, "dht", "provide", "11" * 20, 4000, *boot).finish()
+    assert starling(third, "dht", "find-providers", "11" * 20, *boot).finish() == f"{second.v4}:4000\n"
+    network.ok("dht put, get, provide and find-providers")
+
+
+def hostile(network: Network, site: Site) -> None:
+    def info(files: bytes, name: bytes = b"1:a") -> bytes:
+        return b"d4:infod" + files + b"4:name" + name + b"12:piece lengthi16384e6:pieces20:" + bytes(20) + b"ee"
+
+    cases = {
+        "a path with ..": info(b"5:filesld6:lengthi1e4:pathl2:..2:..6:escapeeee"),
+        "an absolute name": info(b"6:lengthi1e", b"11:/tmp/escape"),
+        "an absurd size": info(b"6:lengthi9223372036854775807e"),
+        "deep nesting": b"d4:info" + b"l" * 1_000_000,
+    }
+    directory = Path(network.folder, "hostile", "target")
+    for what, content in cases.items():
+        Path(network.folder, "hostile.torrent").write_bytes(content)
+        arguments = ["torrent", "fetch", f"{network.folder}/hostile.torrent", "--dir", directory, "--peer", f"{site.v4}:1"]
+        text = starling(site, *arguments).finish(1)
+        assert len(text.splitlines()) == 1 and not directory.parent.exists(), f"{what}: {text}"
+    network.ok("hostile torrents get a one-line refusal, and nothing is written")
+
+
+def replay(network: Network) -> None:
+    site, recording = Site(network), f"{network.folder}/run"
+    options = ["--datadir", f"{network.folder}/node", "--addr", site.v4, "--nodiscover", "--record", recording, "--record-keys"]
+    node = starling(site, "node", *options, "--torrent.port", PORT)
+    node.says("BitTorrent on")
+    other, boot = Site(network), ["--dht.bootstrap", f"{site.v4}:{PORT}"]
+    key = starling(other, "dht", "put", "recorded", *boot).finish().split()[0]
+    assert starling(other, "dht", "get", key, *boot).finish() == "recorded\n"
+    node.interrupt()
+    starling(site, "replay", recording).finish()
+    network.ok("the recording of a node that serves the DHT replays")
+
+
+def foreign(network: Network) -> None:
+    path, torrent, link = make_content(network, MIXED)
+    hub = Site(network)
+    # aria2 and Transmission take no peer address on their command lines.
+    Program(hub, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 8000).says("ready")
+    tracker, tracked = f"http://{hub.v4}:8000/announce", path.with_name("tracked.torrent")
+    subprocess.run([network.starling, "torrent", "create", path, "--out", tracked, "--tracker", tracker], check=True, capture_output=True)
+    aria = ["aria2c", "--no-conf", "--enable-dht=false", "--bt-enable-lpd=false", f"--listen-port={PORT}", "--summary-interval=1", "-V"]
+
+    def command(client: str, directory: Path, peer: str, source: object) -> tuple[list, str]:
+        """Returns the command line, and the output that means that the files are complete."""
+        if client == "libtorrent":
+            return [*LIBTORRENT, "torrent", source, directory, "--peer", peer], "complete"
+        if client == "aria2":
+            return [*aria, "--seed-ratio=0", "-d", directory, tracked if source == torrent else f"{link}&tr={tracker}"], "SEED"
+        settings = Path(tempfile.mkdtemp(dir=network.folder), "settings.json")
+        settings.write_text('{"dht-enabled": false, "lpd-enabled": false, "utp-enabled": false, "port-forwarding-enabled": false}')
+        return ["stdbuf", "-o0", "transmission-cli", "-g", settings.parent, "-w", directory, "-p", PORT, tracked], "Seeding"
+
+    for client, source in [("libtorrent", torrent), ("libtorrent", link), ("aria2", torrent), ("aria2", link), ("Transmission", torrent)]:
+        ours, theirs, last = Site(network), Site(network), Site(network)
+        directory, back = (Path(tempfile.mkdtemp(dir=network.folder)) for _ in range(2))
+        seed = starling(ours, "torrent", "seed", path, "--tracker", tracker)
+        seed.says("Seeding")
+        arguments, done = command(client, directory, f"{ours.v4}:{PORT}", source)
+        began, program = time.monotonic(), Program(theirs, *arguments)
+        program.says(done)
+        seconds = time.monotonic() - began
+        seed.interrupt()
+        starling(last, "torrent", "fetch", source, "--dir", back, "--peer", f"{theirs.v4}:{PORT}").finish()
+        program.process.terminate()
+        program.process.wait(60)
+        for copy in (directory, back):
+            assert_same(path, copy)
+        kind = "torrent file" if source == torrent else "magnet link"
+        network.ok(f"{client} fetches from Starling in {seconds:.0f} s, and Starling from it, by {kind}")
+
+
+def values(network: Network) -> None:
+    for servers in ("Starling", "libtorrent"):
+        sites = [Site(network) for _ in range(4)]
+        boot, writer, reader = f"{sites[0].v4}:{PORT}", Site(network), Site(network)
+        for site in sites:
+            if servers == "Starling":
+                starling(site, "dht", "serve", *(["--dht.bootstrap", boot] if site is not sites[0] else [])).says("Serving")
+            else:
+                Program(site, *LIBTORRENT, "dht", *(f"{other.v4}:{PORT}" for other in sites if other is not site)).says("ready")
+
+        def ours(*arguments: object, site: Site = reader, boot: str = boot) -> str:
+            return starling(site, "dht", *arguments, "--dht.bootstrap", boot).finish().splitlines()[0]
+
+        def theirs(*arguments: object, site: Site = writer, boot: str = boot) -> str:
+            return Program(site, *LIBTORRENT, "dht", boot, "--do", *arguments).finish().splitlines()[-1]
+
+        key = Path(network.folder, f"{servers}.key")
+        subprocess.run([network.starling, "key", "generate", key], check=True, capture_output=True)
+        assert theirs("get", ours("put", "from Starling")) == "from Starling"
+        assert theirs("get", ours("put", "signed by Starling", "--key", key, "--salt", "salt"), "salt") == "signed by Starling"
+        assert ours("get", theirs("put", "from libtorrent")) == "from libtorrent"
+        assert ours("get", theirs("put", "signed by libtorrent", "salt"), "--salt", "salt") == "signed by libtorrent"
+        ours("provide", "22" * 20, 4000)
+        assert theirs("peers", "22" * 20) == f"{reader.v4}:4000"
+        network.ok(f"in a DHT of {servers} nodes, values cross in both directions, and libtorrent finds Starling's provider record")
+
+
+def swarm(network: Network) -> None:
+    size, rate = 1 << 24, 1_000_000
+    path, torrent, _ = make_content(network, {"": size})
+    sites, results = [Site(network) for _ in range(21)], {}
+    for client in ("Starling", "libtorrent"):
+        directories = [path.parent] + [Path(tempfile.mkdtemp(dir=network.folder)) for _ in sites[1:]]
+        programs = []
+        for index, (site, directory) in enumerate(zip(sites, directories)):
+            peers = [word for other in sites[:index] for word in ("--peer", f"{other.v4}:{PORT}")]
+            if client == "libtorrent":
+                programs.append(Program(site, *LIBTORRENT, "torrent", torrent, directory, "--rate", rate, *peers))
+            else:
+                role = ["fetch", torrent, "--dir", directory, "--seed", *peers] if index else ["seed", path]
+                programs.append(starling(site, "torrent", *role, "--max-upload", f"{rate}B/s"))
+            if index == 0:
+                programs[0].says("Seeding|complete")
+                began, sent = time.monotonic(), sent_bytes(site)
+        for program in programs[1:]:
+            program.says("Verified|complete", 300)
+        results[client] = (time.monotonic() - began) / (size / rate), (sent_bytes(sites[0]) - sent) / size
+        for program, directory in zip(programs, directories):
+            program.process.kill()
+            program.process.wait()
+            assert_same(path, directory)
+        network.ok("{}: the last finishes after {:.2f} times the bound, and the seed sends {:.2f} copies".format(client, *results[client]))
+    assert results["Starling"][0] <= 2 and results["Starling"][1] <= 1.5
+
+
+def sent_bytes(site: Site) -> int:
+    """By the site's network interface, including all headers."""
+    return int(re.search(r"wan:(?:\s*\d+){8}\s+(\d+)", site.host.run("cat /proc/net/dev"))[1])
+
+
+def memory(network: Network) -> None:
+    peaks = []
+    for size in (100_000_000, 1_000_000_000):
+        path, _, link = make_content(network, {"": size})
+        first, second, directory = Site(network), Site(network), Path(tempfile.mkdtemp(dir=network.folder))
+        seed = starling(first, "torrent", "seed", path)
+        seed.says("Seeding")
+        began = time.monotonic()
+        fetch = starling(second, "torrent", "fetch", link, "--dir", directory, "--peer", f"{first.v4}:{PORT}", "--seed")
+        fetch.says("Verified", 600)
+        seconds = time.monotonic() - began
+        peaks.append([int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{one.process.pid}/status").read_text())[1]) >> 10 for one in (seed, fetch)])
+        assert_same(path, directory)
+        network.ok("{} MB in {:.1f} s: the seed peaks at {} MiB, and the downloader at {} MiB".format(size // 10**6, seconds, *peaks[-1]))
+    assert all(large <= 1.25 * small for small, large in zip(*peaks)), peaks
+
+
+PARTS = {part.__name__: part for part in (own, replay, foreign, values, swarm, memory)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("what", choices=["bittorrent"])
+    parser.add_argument("--starling", required=True, type=os.path.abspath)
+    parser.add_argument("--only", default=",".join(PARTS), metavar="PART,…")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if not set(options.only.split(",")) <= set(PARTS):
+        parser.error(f"the parts are {', '.join(PARTS)}")
+    if not options.inside:
+        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
+    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
+    # The sites can't reach a proxy of the host.
+    os.environ["no_proxy"] = "*"
+    for name in ("http_proxy", "https_proxy", "all_proxy"):
+        for spelling in (name, name.upper()):
+            os.environ.pop(spelling, None)
+    for part in options.only.split(","):
+        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling) as network:
+            PARTS[part](network)
+
+
+if __name__ == "__main__":
+    main()
