@@ -1,0 +1,21 @@
+package import Primitives
+package import StarlingBencode
+
+/// A notification from a `TorrentClient`. Text from strangers in it is escaped already.
+package enum TorrentEvent: Hashable, Sendable {
+    case listening(port: UInt16)
+    /// The TCP port couldn't be opened. The client still dials.
+    case bindFailed(String)
+    /// The verified metadata of a torrent that was added without it.
+    case metadataReceived(Metainfo)
+    /// At most once a second while the status changes, and directly before `completed`.
+    case status(Hash20, TorrentStatus)
+    /// All files are verified and written. The torrent is seeded from now on.
+    case completed(Hash20)
+    /// The torrent was refused or can't continue, and is removed.
+    case failed(Hash20, reason: String)
+    case peerBanned(Hash20, Endpoint, reason: String)
+    /// A download that isn't private has too few useful peers. The intervals grow from five seconds to five minutes, and
+    /// all torrents together emit at most ten a second.
+    case needsPeers(Hash20)
+}

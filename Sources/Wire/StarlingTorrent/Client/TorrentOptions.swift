@@ -1,0 +1,22 @@
+/// The port and the limits of a `TorrentClient`. Unless stated otherwise, a limit covers all torrents together.
+package struct TorrentOptions: Hashable, Sendable {
+    /// The TCP port; 0 for any free one, and nil to accept no connections.
+    package var port: UInt16?
+    package var maxTorrents: Int = 50_000
+    /// Dials may use three quarters of them.
+    package var maxConnections: Int = 200
+    package var maxPeersPerTorrent: Int = 50
+    /// For one public IPv4 address or IPv6 /48. Dials may use half of them.
+    package var maxConnectionsPerAddress: Int = 16
+    package var maxPendingDials: Int = 16
+    /// The concurrent jobs that hash existing files.
+    package var maxChecks: Int = 2
+    /// The concurrent HTTP requests to mirrors and trackers.
+    package var maxFetches: Int = 16
+    /// The bytes of unverified pieces and metadata in memory. One piece is always allowed.
+    package var maxBufferedBytes: Int = 128 << 20
+    /// The peers of each torrent that are unchoked while upload is scarce, including the optimistic one.
+    package var uploadSlots: Int = 4
+
+    package init(port: UInt16? = 0) { self.port = port }
+}
