@@ -51,7 +51,7 @@ public struct Metainfo: Hashable, Sendable {
         try self.init(value, info: Array(info))
         mirrors = (root["url-list"].map { $0.list ?? [$0] } ?? []).compactMap(\.text).filter { !$0.isEmpty }
         let tiers: [Bencode] = root["announce-list"]?.list?.flatMap { $0.list ?? [] } ?? []
-        trackers = (tiers.isEmpty ? [root["announce"]] : tiers).compactMap { $0?.text }
+        trackers = (tiers.isEmpty ? root["announce"].map { [$0] } ?? [] : tiers).compactMap(\.text)
     }
 
     /// Parses an `info` dictionary.

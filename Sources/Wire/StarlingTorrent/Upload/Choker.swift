@@ -1,0 +1,70 @@
+import DequeModule
+import SansIO
+import StarlingSockets
+
+/// Decides which peers of a torrent may download from this client.
+///
+/// Every ten seconds the slots go to the interested peers that upload the most to this client, and one to a random peer,
+/// for 30 s (BEP 3). A seed gives them to those that have waited longest. Between these rounds, a slot that its peer
+/// doesn't use is given away at once, so the uplink never idles while a peer wants data.
+struct Choker: Sendable {
+    private static let roundTime: Duration = .seconds(10)
+    /// How long a peer keeps its slot without a queued request.
+    private static let grace: Duration = .milliseconds(300)
+
+    private var nextRound: Instant?
+    private var roundCount: Int = 0
+    private var optimistic: StreamID?
+
+    /// Gives unused slots to waiting peers.
+    func fill(_ peers: inout [TorrentPeer], _ resources: inout TorrentResources) {
+        let waiting: [Int] = peers.indices.filter { peers[$0].isChoked && peers[$0].isInterested }
+        guard !waiting.isEmpty else { return }
+        let free: Int = resources.options.uploadSlots - active(peers, now: resources.now).count
+        guard free > 0 else { return }
+        for index in ranked(waiting, peers).prefix(free) { Self.setChoked(false, &peers[index], &resources) }
+    }
+
+    /// Call it once a second.
+    mutating func tick(_ peers: inout [TorrentPeer], _ resources: inout TorrentResources) {
+        let (now, slots): (Instant, Int) = (resources.now, resources.options.uploadSlots)
+        var contenders: [Int] = active(peers, now: now)
+        if now >= nextRound ?? now + Self.roundTime {
+            contenders = peers.indices.filter { peers[$0].isInterested }
+            if roundCount % 3 == 0 || !contenders.contains(where: { peers[$0].stream == optimistic }) {
+                optimistic = contenders.filter { peers[$0].isChoked }.randomElement(using: &resources.context.random)
+                    .map { peers[$0].stream }
+            }
+            (nextRound, roundCount) = (nil, roundCount + 1)
+        } else if contenders.contains(where: { peers[$0].rate.bytesPerSecond == 0 && peers[$0].stream != optimistic }) {
+            // A peer that gives nothing doesn't keep a slot from one that reciprocates until the next round.
+            contenders += peers.indices.filter {
+                peers[$0].isChoked && peers[$0].isInterested && peers[$0].rate.bytesPerSecond > 0
+            }
+        }
+        nextRound = nextRound ?? now + Self.roundTime
+        for (rank, index) in ranked(contenders, peers).enumerated() { Self.setChoked(rank >= slots, &peers[index], &resources) }
+    }
+
+    /// The peers that use a slot.
+    private func active(_ peers: [TorrentPeer], now: Instant) -> [Int] {
+        peers.indices.filter {
+            !peers[$0].isChoked
+                && (!peers[$0].requestedBlocks.isEmpty || peers[$0].isInterested && now < peers[$0].lastServed + Self.grace)
+        }
+    }
+
+    private func ranked(_ indices: [Int], _ peers: [TorrentPeer]) -> [Int] {
+        func key(_ index: Int) -> (Int, Int, Instant, Int) {
+            (peers[index].stream == optimistic ? 0 : 1, -peers[index].rate.bytesPerSecond, peers[index].lastServed, index)
+        }
+        return indices.sorted { key($0) < key($1) }
+    }
+
+    private static func setChoked(_ isChoked: Bool, _ peer: inout TorrentPeer, _ resources: inout TorrentResources) {
+        guard peer.isChoked != isChoked else { return }
+        (peer.isChoked, peer.requestedBlocks) = (isChoked, [])
+        if !isChoked { peer.lastServed = resources.now }
+        resources.send(isChoked ? .choke : .unchoke, to: peer.stream)
+    }
+}
