@@ -37,7 +37,9 @@ struct Torrent: Sendable {
 
     /// Repeats the events that a second `add` would otherwise wait for.
     func repeatEvents(includingMetadata: Bool, _ resources: inout TorrentResources) {
-        if includingMetadata, let download = group.download { resources.context.events.append(.metadataReceived(download.metainfo)) }
+        if includingMetadata, let download = group.download {
+            resources.context.events.append(.metadataReceived(download.metainfo))
+        }
         if phase == .seeding { resources.context.events += [.status(infoHash, status), .completed(infoHash)] }
     }
 
@@ -82,7 +84,8 @@ struct Torrent: Sendable {
         let isIncomplete: Bool = phase == .metadata || phase == .downloading
         let isStalled: Bool = isIncomplete && now >= lastProgress.at + Self.stallTime
         if isStalled { status.stallReasons = stallReasons }
-        let needsPeers: Bool = isIncomplete && group.download?.metainfo.isPrivate != true && (isStalled || group.peers.count < 4)
+        let needsPeers: Bool =
+            isIncomplete && group.download?.metainfo.isPrivate != true && (isStalled || group.peers.count < 4)
         if needsPeers { search.advance(&resources) }
         let isActive: Bool =
             status != reported || !group.peers.isEmpty || mirrors.isBusy || group.download?.hasPartials == true
@@ -98,7 +101,9 @@ struct Torrent: Sendable {
         nextTick = isActive ? now + .seconds(1) : due.map { max($0, now + .seconds(1)) }
     }
 
-    mutating func fetched(_ ticket: UInt64, _ result: Result<[UInt8], FetchFailure>, _ resources: inout TorrentResources) {
+    mutating func fetched(
+        _ ticket: UInt64, _ result: Result<[UInt8], FetchFailure>, _ resources: inout TorrentResources
+    ) {
         if let peers = trackers.fetched(ticket, result, &resources) {
             group.addresses.add(peers, from: .lookup, now: resources.now)
         } else if var download = group.download.take() {
@@ -138,9 +143,13 @@ struct Torrent: Sendable {
         }
     }
 
-    private mutating func hashEnded(_ piece: Int, isValid: Bool, from source: PieceSource, _ resources: inout TorrentResources) {
+    private mutating func hashEnded(
+        _ piece: Int, isValid: Bool, from source: PieceSource, _ resources: inout TorrentResources
+    ) {
         group.download?.hashEnded(piece, isSuspect: !isValid && source == .severalPeers, &resources)
-        if case .mirror(let mirror) = source { mirrors.hashEnded(piece: piece, from: mirror, isValid: isValid, now: resources.now) }
+        if case .mirror(let mirror) = source {
+            mirrors.hashEnded(piece: piece, from: mirror, isValid: isValid, now: resources.now)
+        }
         guard isValid else {
             resources.metrics.corruptPieces += 1
             guard case .peer(let sender) = source else { return }
@@ -186,7 +195,8 @@ struct Torrent: Sendable {
             } else {
                 "waiting for requested blocks, or for buffer memory"
             }
-        return [reason] + (mirrors.isBusy ? ["waiting for a mirror's response"] : []) + mirrors.problems + trackers.problems
+        return [reason] + (mirrors.isBusy ? ["waiting for a mirror's response"] : []) + mirrors.problems
+            + trackers.problems
     }
 
     /// Formats the first runs of ascending numbers: "3-5, 9 and 12 more".

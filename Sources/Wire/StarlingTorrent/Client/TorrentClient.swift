@@ -22,13 +22,17 @@ package struct TorrentClient: SocketProtocol {
 
     package init(options: TorrentOptions = TorrentOptions()) { resources = TorrentResources(options: options) }
 
-    package var deadline: Instant? { isStopped ? nil : .earliest(ticks.next, resources.connections.handshakeDeadlines.next) }
+    package var deadline: Instant? {
+        isStopped ? nil : .earliest(ticks.next, resources.connections.handshakeDeadlines.next)
+    }
 
     package var namedMetrics: [NamedMetric] {
         resources.metrics.counters + [
             .gauge("torrent_torrents", "Torrents that are being downloaded or seeded.", Double(torrents.count)),
-            .gauge("torrent_connections", "BitTorrent connections, including dials.", Double(resources.connections.count)),
-            .gauge("torrent_buffered_bytes", "Unverified pieces and metadata in memory.", Double(resources.bufferedBytes)),
+            .gauge(
+                "torrent_connections", "BitTorrent connections, including dials.", Double(resources.connections.count)),
+            .gauge(
+                "torrent_buffered_bytes", "Unverified pieces and metadata in memory.", Double(resources.bufferedBytes)),
         ]
     }
 
@@ -120,7 +124,8 @@ package struct TorrentClient: SocketProtocol {
             throw MetainfoError("\(urls.count) mirrors and trackers were given; the limit is \(Self.maxURLs)")
         }
         for url in urls where !["http://", "https://"].contains(where: url.lowercased().hasPrefix) {
-            throw MetainfoError("\(quoted(url)) isn't an HTTP or HTTPS URL; other mirrors and trackers aren't supported")
+            throw MetainfoError(
+                "\(quoted(url)) isn't an HTTP or HTTPS URL; other mirrors and trackers aren't supported")
         }
         guard let bytes = request.metainfo else { return nil }
         let metainfo: Metainfo = try Metainfo(bytes)
@@ -139,7 +144,9 @@ package struct TorrentClient: SocketProtocol {
     }
 
     /// Calls a torrent if it still exists, and then updates its timer, or removes it if it has failed.
-    private mutating func call(_ key: TorrentKey?, wakes: Bool = true, _ body: (inout Torrent, inout TorrentResources) -> Void) {
+    private mutating func call(
+        _ key: TorrentKey?, wakes: Bool = true, _ body: (inout Torrent, inout TorrentResources) -> Void
+    ) {
         guard let key, let index = torrents.index(forKey: key) else { return }
         resources.current = (key, torrents.values[index].infoHash)
         body(&torrents.values[index], &resources)
@@ -150,7 +157,9 @@ package struct TorrentClient: SocketProtocol {
         remove(key)
     }
 
-    private mutating func advance(_ key: TorrentKey?, after body: (inout Torrent, inout TorrentResources) -> Void = { _, _ in }) {
+    private mutating func advance(
+        _ key: TorrentKey?, after body: (inout Torrent, inout TorrentResources) -> Void = { _, _ in }
+    ) {
         call(key, body)
         // Waiting torrents get the capacity that this one has freed, before it can take it again.
         while let waiter = resources.nextWaiter() { call(waiter) { $0.advance(&$1) } }
@@ -180,7 +189,8 @@ package struct TorrentClient: SocketProtocol {
             } else if !connection.hasHandshake {
                 let isSeeding: Bool = torrent.group.download?.isComplete ?? false
                 torrent.group.addresses.dialEnded()
-                torrent.group.addresses.closed(connection.remote, wasUseful: false, isSeeding: isSeeding, now: resources.now)
+                torrent.group.addresses.closed(
+                    connection.remote, wasUseful: false, isSeeding: isSeeding, now: resources.now)
             }
         }
     }
@@ -195,7 +205,9 @@ package struct TorrentClient: SocketProtocol {
                     continue
                 }
                 call(resources.connections[stream]?.torrent) { torrent, resources in
-                    if let index = torrent.group.index(of: stream) { torrent.group.receive(message, from: index, &resources) }
+                    if let index = torrent.group.index(of: stream) {
+                        torrent.group.receive(message, from: index, &resources)
+                    }
                     torrent.group.removeClosed(&resources)
                 }
             }

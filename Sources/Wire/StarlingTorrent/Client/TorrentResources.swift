@@ -78,7 +78,8 @@ struct TorrentResources: Sendable {
     func hasCapacity(_ limit: Limit) -> Bool {
         switch limit {
         case .dial:
-            connections.pendingDials < options.maxPendingDials && connections.count < max(1, options.maxConnections * 3 / 4)
+            connections.pendingDials < options.maxPendingDials
+                && connections.count < max(1, options.maxConnections * 3 / 4)
         case .address(let ip): connections.count(at: ip) < max(1, options.maxConnectionsPerAddress / 2)
         case .memory: bufferedBytes < options.maxBufferedBytes
         case .fetch: fetches.count < options.maxFetches
@@ -90,7 +91,11 @@ struct TorrentResources: Sendable {
     /// Returns whether the limit has capacity. If not, the current torrent is called again when it has.
     mutating func admits(_ limit: Limit) -> Bool {
         if hasCapacity(limit) { return true }
-        if case .address(let ip) = limit { wait(for: .address(ConnectionTable.owner(of: ip))) } else { wait(for: limit) }
+        if case .address(let ip) = limit {
+            wait(for: .address(ConnectionTable.owner(of: ip)))
+        } else {
+            wait(for: limit)
+        }
         return false
     }
 
@@ -135,7 +140,9 @@ struct TorrentResources: Sendable {
         relieve(.memory)
     }
 
-    mutating func run(_ name: StaticString, within limit: Limit? = nil, _ work: @escaping @Sendable () -> TorrentJobResult) {
+    mutating func run(
+        _ name: StaticString, within limit: Limit? = nil, _ work: @escaping @Sendable () -> TorrentJobResult
+    ) {
         let key: TorrentKey = current.key
         if let limit { jobCounts[limit, default: 0] += 1 }
         context.jobs.append(jobs.add(name) { (key, limit, work()) })

@@ -59,7 +59,9 @@ struct MetadataDownload: Sendable {
         request(attempts.count - 1, from: peers[index], &resources)
     }
 
-    mutating func receive(_ data: ArraySlice<UInt8>, block: Int, from peer: TorrentPeer, _ resources: inout TorrentResources) {
+    mutating func receive(
+        _ data: ArraySlice<UInt8>, block: Int, from peer: TorrentPeer, _ resources: inout TorrentResources
+    ) {
         guard let size = attempts.first(where: { $0.stream == peer.stream && $0.awaits(block) })?.size else { return }
         guard data.count == min(BlockRange.maxLength, size - block * BlockRange.maxLength) else {
             return abandon(peer.stream, &resources)
@@ -73,7 +75,9 @@ struct MetadataDownload: Sendable {
         guard let place = attempts.firstIndex(where: { $0.stream == peer.stream }) else { return }
         attempts[place].blocks[block] = Array(data)
         attempts[place].deadline = resources.now + Self.timeout
-        guard attempts[place].blocks.count == attempts[place].blockCount else { return request(place, from: peer, &resources) }
+        guard attempts[place].blocks.count == attempts[place].blockCount else {
+            return request(place, from: peer, &resources)
+        }
         verify(attempts.remove(at: place), from: peer.identity, &resources)
     }
 
@@ -102,7 +106,9 @@ struct MetadataDownload: Sendable {
 
     private mutating func request(_ place: Int, from peer: TorrentPeer, _ resources: inout TorrentResources) {
         guard let id = peer.metadataID else { return }
-        while attempts[place].requestedCount < min(attempts[place].blockCount, attempts[place].blocks.count + Self.window) {
+        while attempts[place].requestedCount
+            < min(attempts[place].blockCount, attempts[place].blocks.count + Self.window)
+        {
             resources.send(Self.message(.request, block: attempts[place].requestedCount, id: id), to: peer.stream)
             attempts[place].requestedCount += 1
         }

@@ -33,7 +33,9 @@ struct MirrorDownload: Sendable {
 
     var isBusy: Bool { !transfers.isEmpty }
 
-    var problems: [String] { mirrors.compactMap { mirror in mirror.problem.map { "mirror \(quoted(mirror.url)): \($0)" } } }
+    var problems: [String] {
+        mirrors.compactMap { mirror in mirror.problem.map { "mirror \(quoted(mirror.url)): \($0)" } }
+    }
 
     func nextAttempt(after now: Instant) -> Instant? {
         mirrors.map { $0.pausedUntil > now ? $0.pausedUntil : $0.nextReset ?? now }.min()
@@ -42,7 +44,9 @@ struct MirrorDownload: Sendable {
     mutating func advance(_ download: inout PieceDownload, _ resources: inout TorrentResources) {
         let now: Instant = resources.now
         // Peers may take over from a mirror that hangs.
-        for transfer in transfers where now >= transfer.started + .seconds(10) { download.setMirrored(transfer.piece, false) }
+        for transfer in transfers where now >= transfer.started + .seconds(10) {
+            download.setMirrored(transfer.piece, false)
+        }
         for index in mirrors.indices where now >= mirrors[index].pausedUntil {
             if mirrors[index].offered == nil || mirrors[index].nextReset.map({ now >= $0 }) == true {
                 var all: Bitfield = Bitfield()
@@ -58,7 +62,8 @@ struct MirrorDownload: Sendable {
                 let start: UInt64 = download.metainfo.offset(ofPiece: piece)
                 let segments: [TorrentStorage.Segment] = TorrentStorage.segments(
                     of: start..<start + UInt64(download.metainfo.length(ofPiece: piece)), in: download.metainfo.files)
-                proceed(Transfer(mirror: index, piece: piece, started: now, segments: segments[...]), &download, &resources)
+                proceed(
+                    Transfer(mirror: index, piece: piece, started: now, segments: segments[...]), &download, &resources)
             }
         }
     }

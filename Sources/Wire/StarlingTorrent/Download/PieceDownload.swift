@@ -23,6 +23,8 @@ struct PieceDownload: Sendable {
     private var partials: [PartialPiece] = []
     /// The number of peers that have each piece. It is empty while none has any, and when all pieces are verified.
     private var availability: [Int32] = []
+    /// Seeds aren't asked for pieces with more holders than this; nil for no limit.
+    private var maxHoldersForOrigins: Int32?
 
     init(_ metainfo: Metainfo, directory: String, files: any FileAccess) {
         self.metainfo = metainfo
@@ -60,6 +62,15 @@ struct PieceDownload: Sendable {
 
     /// The missing pieces that no peer has.
     var unavailable: [Int] { (0..<metainfo.pieceCount).filter { !verified[$0] && holders(of: $0) == 0 } }
+
+    /// Leaves the seeds' upload to the rarest pieces while the other peers will complete the download within ten seconds
+    /// anyway. Call it once a second, before the peers' rates tick.
+    mutating func spareOrigins(among peers: [TorrentPeer]) {
+        let fromOrigins: Int = peers.reduce(0) { $0 + ($1.isOrigin ? $1.rate.recent : 0) }
+        let fromOthers: Int = peers.reduce(0) { $0 + $1.rate.recent } - fromOrigins
+        let isSpared: Bool = fromOthers > fromOrigins && 10 * fromOthers > metainfo.totalLength - verifiedBytes
+        maxHoldersForOrigins = isSpared ? Int32(peers.count(where: \.isOrigin)) : nil
+    }
 
     /// Fills a peer's pipeline.
     mutating func request(from peer: inout TorrentPeer, _ resources: inout TorrentResources) {
@@ -136,7 +147,9 @@ struct PieceDownload: Sendable {
 
     /// Returns the rarest open piece that a mirror offers, or else one that peers have been slow to deliver.
     mutating func pieceForMirror(offering pieces: Bitfield, _ resources: inout TorrentResources) -> Int? {
-        let slow: Int? = partials.first { pieces[$0.index] && !hashing.contains($0.index) && resources.now >= $0.started + .seconds(10) }?.index
+        let slow: Int? = partials.first {
+            pieces[$0.index] && !hashing.contains($0.index) && resources.now >= $0.started + .seconds(10)
+        }?.index
         guard let piece = rarest(of: pieces, &resources) ?? slow, reserve(piece, &resources) else { return nil }
         setMirrored(piece, true)
         return piece
@@ -152,14 +165,18 @@ struct PieceDownload: Sendable {
         if let own = partials.firstIndex(where: { $0.owner == peer.stream && $0.openCount > 0 }) {
             return partials[own].requestOpen()
         }
-        let begun: Int? = partials.firstIndex { $0.owner == nil && $0.openCount > 0 && peer.pieces[$0.index] }
-        let new: Int? = rarest(of: peer.pieces, &resources)
+        let maxHolders: Int32 = peer.isOrigin ? maxHoldersForOrigins ?? .max : .max
+        let begun: Int? = partials.firstIndex {
+            $0.owner == nil && $0.openCount > 0 && peer.pieces[$0.index] && holders(of: $0.index) <= maxHolders
+        }
+        let new: Int? = rarest(of: peer.pieces, &resources).flatMap { holders(of: $0) <= maxHolders ? $0 : nil }
         // Begun pieces come first, unless that would spend the upload of a piece's only holder on a common piece.
         let prefersNew: Bool = begun.map { new.map(holders) == 1 && holders(of: partials[$0].index) > 1 } ?? true
         var chosen: Int? = begun
         if prefersNew, let new, partials.count < Self.maxPartials, reserve(new, evicting: begun == nil, &resources) {
             let length: Int = metainfo.length(ofPiece: new)
-            partials.append(PartialPiece(index: new, length: length, isExclusive: suspect.contains(new), now: resources.now))
+            partials.append(
+                PartialPiece(index: new, length: length, isExclusive: suspect.contains(new), now: resources.now))
             updateClaim(new)
             chosen = partials.count - 1
         }
@@ -167,6 +184,7 @@ struct PieceDownload: Sendable {
             partials[chosen].assign(to: peer, now: resources.now)
             return partials[chosen].requestOpen()
         }
+        guard maxHolders == .max else { return nil }
         return sharedBlock(for: peer, isEndgame: claimed.count == metainfo.pieceCount || new != nil, now: resources.now)
     }
 
@@ -183,7 +201,8 @@ struct PieceDownload: Sendable {
     }
 
     private func rarest(of pieces: Bitfield, _ resources: inout TorrentResources) -> Int? {
-        let candidates: [Int] = pieces.subtracting(claimed, limit: Self.sampleSize, seed: resources.context.random.next())
+        let candidates: [Int] = pieces.subtracting(
+            claimed, limit: Self.sampleSize, seed: resources.context.random.next())
         let fewest: Int32? = candidates.lazy.map(holders).min()
         return candidates.filter { holders(of: $0) == fewest }.randomElement(using: &resources.context.random)
     }
@@ -206,7 +225,8 @@ struct PieceDownload: Sendable {
     }
 
     private mutating func updateClaim(_ piece: Int) {
-        claimed[piece] = verified[piece] || hashing.contains(piece) || mirrored.contains(piece) || place(of: piece) != nil
+        claimed[piece] =
+            verified[piece] || hashing.contains(piece) || mirrored.contains(piece) || place(of: piece) != nil
     }
 
     private func holders(of piece: Int) -> Int32 { availability.isEmpty ? 0 : availability[piece] }

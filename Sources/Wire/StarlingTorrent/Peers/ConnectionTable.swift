@@ -60,7 +60,9 @@ struct ConnectionTable: Sendable {
         return connection
     }
 
-    func streams(of torrent: TorrentKey) -> [StreamID] { connections.filter { $0.value.torrent == torrent }.keys.sorted() }
+    func streams(of torrent: TorrentKey) -> [StreamID] {
+        connections.filter { $0.value.torrent == torrent }.keys.sorted()
+    }
 
     /// Returns false if the peer was banned already.
     mutating func ban(_ peer: Endpoint, now: Instant) -> Bool { bans.insert(Self.banKey(peer), now: now) }

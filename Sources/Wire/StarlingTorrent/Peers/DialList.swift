@@ -35,7 +35,8 @@ struct DialList: Sendable {
     var nextDial: Instant? { entries.lazy.compactMap(\.nextDial).min() }
 
     mutating func add(_ endpoints: [Endpoint], from source: Source, now: Instant) {
-        let share: Int = source == .configured ? Self.maxEntries : source == .lookup ? Self.maxPerLookup : Self.maxPerPeer
+        let share: Int =
+            source == .configured ? Self.maxEntries : source == .lookup ? Self.maxPerLookup : Self.maxPerPeer
         for endpoint in endpoints.prefix(share) where RelayRules.isUsable(endpoint.ip, port: endpoint.port) {
             if let index = entries.firstIndex(where: { $0.endpoint == endpoint }) {
                 if source == .configured { entries[index].source = source }

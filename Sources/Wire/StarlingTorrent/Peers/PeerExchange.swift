@@ -21,7 +21,9 @@ struct PeerExchange: Sendable {
         let dropped: [Endpoint] = announced.filter { !current.contains($0) }
         guard !added.isEmpty || !dropped.isEmpty else { return nil }
         (announced, nextSend) = (current, now + Self.interval)
-        func list(_ peers: [Endpoint], isV4: Bool) -> Bencode { .bytes(peers.filter { $0.ip.isV4 == isV4 }.flatMap(\.compact)) }
+        func list(_ peers: [Endpoint], isV4: Bool) -> Bencode {
+            .bytes(peers.filter { $0.ip.isV4 == isV4 }.flatMap(\.compact))
+        }
         // libtorrent ignores addresses without flags.
         func flags(isV4: Bool) -> Bencode { .bytes(added.filter { $0.ip.isV4 == isV4 }.map { _ in 0 }) }
         return Bencode([
@@ -41,7 +43,9 @@ struct PeerExchange: Sendable {
     /// Reads the start of two compact lists.
     static func endpoints(v4: Bencode?, v6: Bencode?) -> [Endpoint] {
         [(v4?.bytes ?? [], 6), (v6?.bytes ?? [], 18)].flatMap { (bytes: [UInt8], size: Int) in
-            (0..<min(bytes.count / size, maxAddresses)).compactMap { Endpoint(compact: bytes[$0 * size..<($0 + 1) * size]) }
+            (0..<min(bytes.count / size, maxAddresses)).compactMap {
+                Endpoint(compact: bytes[$0 * size..<($0 + 1) * size])
+            }
         }
     }
 }

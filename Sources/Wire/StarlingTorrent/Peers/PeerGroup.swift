@@ -44,7 +44,8 @@ struct PeerGroup: Sendable {
         // IDs are unauthenticated, so the address must match too.
         if let old = peers[..<new].firstIndex(where: { $0.id == id && $0.remote.ip == remote.ip && !$0.isClosed }) {
             // After a simultaneous dial, both ends keep the connection that the lower ID has dialed.
-            let keepsNew: Bool = peers[old].stream.isAccepted != stream.isAccepted && stream.isAccepted == (id < resources.peerID)
+            let keepsNew: Bool =
+                peers[old].stream.isAccepted != stream.isAccepted && stream.isAccepted == (id < resources.peerID)
             close(keepsNew ? old : new, &resources)
         } else if peers.count > resources.options.maxPeersPerTorrent {
             close(new, &resources)
@@ -79,7 +80,9 @@ struct PeerGroup: Sendable {
             resources.metrics.bans += 1
             resources.context.events.append(.peerBanned(resources.current.infoHash, identity, reason: reason))
         }
-        for index in peers.indices where resources.connections.isBanned(peers[index].identity) { close(index, &resources) }
+        for index in peers.indices where resources.connections.isBanned(peers[index].identity) {
+            close(index, &resources)
+        }
     }
 
     mutating func receive(_ message: PeerWireMessage, from index: Int, _ resources: inout TorrentResources) {
@@ -100,7 +103,9 @@ struct PeerGroup: Sendable {
             add(Bitfield(wire: bytes).subtracting(peers[index].pieces), to: index, &resources)
         case .request(let range): if !peers[index].enqueue(range, of: download, &resources) { close(index, &resources) }
         case .cancel(let range):
-            if let place = peers[index].requestedBlocks.firstIndex(of: range) { peers[index].requestedBlocks.remove(at: place) }
+            if let place = peers[index].requestedBlocks.firstIndex(of: range) {
+                peers[index].requestedBlocks.remove(at: place)
+            }
         case .block(let piece, let offset, let data):
             receive(data, BlockRange(piece: piece, offset: offset, length: data.count), from: index, &resources)
         case .extended(let id, let payload): receive(extension: id, payload, from: index, &resources)
@@ -148,11 +153,13 @@ struct PeerGroup: Sendable {
     /// Call it once a second while there are peers.
     mutating func tick(_ resources: inout TorrentResources) {
         let now: Instant = resources.now
+        download?.spareOrigins(among: peers)
         for index in peers.indices {
             guard let connection = resources.connections[peers[index].stream] else { continue }
             peers[index].rate.tick(seconds: 10)
             if peers[index].isInterested || peers[index].isInteresting { peers[index].lastInterest = now }
-            let isCrowded: Bool = resources.isCrowded(at: connection.remote.ip) || peers.count >= resources.options.maxPeersPerTorrent
+            let isCrowded: Bool =
+                resources.isCrowded(at: connection.remote.ip) || peers.count >= resources.options.maxPeersPerTorrent
             let isIdle: Bool = now >= peers[index].lastInterest + .seconds(isCrowded ? 10 : 300)
             if isIdle || connection.isClogged || now >= connection.lastReceived + Self.silenceTimeout
                 || resources.connections.isBanned(peers[index].identity)
@@ -188,9 +195,12 @@ struct PeerGroup: Sendable {
     }
 
     private mutating func add(_ pieces: [Int], to index: Int, _ resources: inout TorrentResources) {
-        guard pieces.last ?? 0 < download?.metainfo.pieceCount ?? Metainfo.maxPieces else { return close(index, &resources) }
+        guard pieces.last ?? 0 < download?.metainfo.pieceCount ?? Metainfo.maxPieces else {
+            return close(index, &resources)
+        }
         let new: [Int] = pieces.filter { !peers[index].pieces[$0] }
         guard !new.isEmpty else { return }
+        if new.count == download?.metainfo.pieceCount { peers[index].isOrigin = true }
         for piece in new { peers[index].pieces[piece] = true }
         peers[index].wantedCount += new.count { download?.verified[$0] == false }
         download?.count(new, 1)
@@ -211,7 +221,9 @@ struct PeerGroup: Sendable {
         update(index, &resources)
     }
 
-    private mutating func cancel(at index: Int, _ resources: inout TorrentResources, where matches: (BlockRange) -> Bool) {
+    private mutating func cancel(
+        at index: Int, _ resources: inout TorrentResources, where matches: (BlockRange) -> Bool
+    ) {
         let ranges: [BlockRange] = peers[index].pipeline.remove(where: matches)
         resources.send(ranges.flatMap { PeerWireMessage.cancel($0).encoded }, to: peers[index].stream)
     }
@@ -252,7 +264,8 @@ struct PeerGroup: Sendable {
         let listeners: [Endpoint] = peers.compactMap(\.listener)
         for index in indices {
             guard let id = peers[index].exchangeID,
-                let message = peers[index].exchange.message(listing: listeners, to: peers[index].identity, now: resources.now)
+                let message = peers[index].exchange.message(
+                    listing: listeners, to: peers[index].identity, now: resources.now)
             else { continue }
             resources.send(.extended(id: id, message.encoded[...]), to: peers[index].stream)
         }
@@ -265,7 +278,8 @@ struct PeerGroup: Sendable {
         ])
         let message: Bencode = Bencode([
             "m": extensions, "metadata_size": download.map { Bencode($0.metainfo.info.count) },
-            "p": resources.port.map { Bencode($0) }, "reqq": Bencode(TorrentPeer.maxQueuedRequests / 2), "v": Bencode("Starling"),
+            "p": resources.port.map { Bencode($0) }, "reqq": Bencode(TorrentPeer.maxQueuedRequests / 2),
+            "v": Bencode("Starling"),
         ])
         resources.send(.extended(id: TorrentPeer.Extension.handshake.rawValue, message.encoded[...]), to: stream)
     }

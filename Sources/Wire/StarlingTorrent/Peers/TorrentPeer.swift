@@ -27,6 +27,8 @@ struct TorrentPeer: Sendable {
     var lastInterest: Instant
 
     var pieces: Bitfield = Bitfield()
+    /// Whether it had all pieces when it connected.
+    var isOrigin: Bool = false
     /// The number of its pieces that this client lacks.
     var wantedCount: Int = 0
     var isInteresting: Bool = false
@@ -73,7 +75,8 @@ struct TorrentPeer: Sendable {
 struct TransferRate: Sendable {
     private(set) var total: UInt64 = 0
     private(set) var bytesPerSecond: Int = 0
-    private var recent: Int = 0
+    /// The bytes since the last tick.
+    private(set) var recent: Int = 0
 
     mutating func add(_ bytes: Int) {
         total += UInt64(bytes)

@@ -31,7 +31,8 @@ struct TrackerList: Sendable {
         let isComplete: Bool = status.phase == .seeding
         for (index, tracker) in trackers.enumerated() where tracker.pending == nil {
             let hasCompleted: Bool = isComplete && tracker.knowsComplete == false
-            guard resources.now >= tracker.nextAnnounce || hasCompleted && tracker.failures == 0, resources.admits(.fetch)
+            guard resources.now >= tracker.nextAnnounce || hasCompleted && tracker.failures == 0,
+                resources.admits(.fetch)
             else { continue }
             let event: String? = tracker.knowsComplete == nil ? "started" : hasCompleted ? "completed" : nil
             trackers[index].pending = (Self.announce(to: tracker.url, event: event, status, &resources), isComplete)
@@ -66,7 +67,9 @@ struct TrackerList: Sendable {
         (tracker.knowsComplete, tracker.failures, tracker.problem) = (tracker.pending?.isComplete, 0, nil)
         tracker.nextAnnounce = resources.now + .seconds(max(10, min(interval, 86_400)))
         let listed: [Endpoint] = (response["peers"]?.list ?? []).compactMap { peer in
-            guard let ip = peer["ip"]?.text.flatMap({ IPAddress($0) }), let port = peer["port"]?.integer else { return nil }
+            guard let ip = peer["ip"]?.text.flatMap({ IPAddress($0) }), let port = peer["port"]?.integer else {
+                return nil
+            }
             return UInt16(exactly: port).map { Endpoint(ip: ip, port: $0) }
         }
         let host: IPAddress = Self.address(of: tracker.url)

@@ -43,20 +43,26 @@ struct Choker: Sendable {
             }
         }
         nextRound = nextRound ?? now + Self.roundTime
-        for (rank, index) in ranked(contenders, peers).enumerated() { Self.setChoked(rank >= slots, &peers[index], &resources) }
+        for (rank, index) in ranked(contenders, peers).enumerated() {
+            Self.setChoked(rank >= slots, &peers[index], &resources)
+        }
     }
 
     /// The peers that use a slot.
     private func active(_ peers: [TorrentPeer], now: Instant) -> [Int] {
         peers.indices.filter {
             !peers[$0].isChoked
-                && (!peers[$0].requestedBlocks.isEmpty || peers[$0].isInterested && now < peers[$0].lastServed + Self.grace)
+                && (!peers[$0].requestedBlocks.isEmpty
+                    || peers[$0].isInterested && now < peers[$0].lastServed + Self.grace)
         }
     }
 
     private func ranked(_ indices: [Int], _ peers: [TorrentPeer]) -> [Int] {
         func key(_ index: Int) -> (Int, Int, Instant, Int) {
-            (peers[index].stream == optimistic ? 0 : 1, -peers[index].rate.bytesPerSecond, peers[index].lastServed, index)
+            (
+                peers[index].stream == optimistic ? 0 : 1, -peers[index].rate.bytesPerSecond, peers[index].lastServed,
+                index
+            )
         }
         return indices.sorted { key($0) < key($1) }
     }

@@ -8,7 +8,8 @@ extension TorrentPeer {
     private static let blocksPerRead: Int = 4
 
     /// Queues a request. Returns false if no client would send it.
-    mutating func enqueue(_ range: BlockRange, of download: PieceDownload?, _ resources: inout TorrentResources) -> Bool {
+    mutating func enqueue(_ range: BlockRange, of download: PieceDownload?, _ resources: inout TorrentResources) -> Bool
+    {
         guard let download, download.verified[range.piece], (1...BlockRange.maxLength).contains(range.length),
             range.offset + range.length <= download.metainfo.length(ofPiece: range.piece),
             requestedBlocks.count < Self.maxQueuedRequests
@@ -32,7 +33,9 @@ extension TorrentPeer {
     /// Takes the peer's turn in the upload queue. Returns false if it must wait for a grant.
     mutating func serve(_ download: PieceDownload, _ resources: inout TorrentResources) -> Bool {
         if let block = requestedMetadata.first, let metadataID {
-            let bytes: [UInt8] = MetadataDownload.message(.data, block: block, id: metadataID, of: download.metainfo.info).encoded
+            let bytes: [UInt8] = MetadataDownload.message(
+                .data, block: block, id: metadataID, of: download.metainfo.info
+            ).encoded
             guard bytes.count <= resources.uploads.credit else { return requestGrant(bytes.count, &resources) }
             requestedMetadata.removeFirst()
             resources.uploads.spend(bytes.count, endsPiece: true, now: resources.now)
@@ -62,7 +65,8 @@ extension TorrentPeer {
     }
 
     private func read(_ batch: [BlockRange], from download: PieceDownload, _ resources: inout TorrentResources) {
-        resources.run("torrent read", within: .read) { [stream, metainfo = download.metainfo, storage = download.storage] in
+        resources.run("torrent read", within: .read) {
+            [stream, metainfo = download.metainfo, storage = download.storage] in
             var messages: [UInt8] = []
             for range in batch {
                 let start: UInt64 = metainfo.offset(ofPiece: range.piece) + UInt64(range.offset)
