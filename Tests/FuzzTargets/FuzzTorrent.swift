@@ -177,7 +177,7 @@ extension Seeds {
         ]
         return (0..<3).map { mode in
             FuzzOutput.program { output in
-                output.put(mode, 8, 0)
+                output.put(UInt8(mode), 8, 0)
                 for slot: UInt8 in 0..<2 {
                     output.put(0, slot, slot)
                     for message in messages {

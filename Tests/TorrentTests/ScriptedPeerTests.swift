@@ -128,6 +128,17 @@ struct ScriptedPeerTests {
         #expect(bench.requests(second).first == BlockRange(piece: range.piece, offset: 16_384, length: 16_384))
     }
 
+    @Test func sparesTheSeedOnlyWhileOtherPeersDeliver() throws {
+        let bench = Bench(try Sample(bytes: 8 * 16_384, pieceLength: 16_384))
+        let (seed, other) = (bench.join(.bitfield([0xff])), bench.join(.bitfield([0xfe]), .unchoke))
+        bench.send(bench.requests(other).prefix(4).map { bench.block($0) } + [.choke], on: other)
+        bench.wait(seconds: 1)
+        bench.send([.unchoke], on: seed)
+        #expect(bench.requests(seed).map(\.piece) == [7])
+        bench.wait(seconds: 1)
+        #expect(bench.requests(seed).count == 3)
+    }
+
     @Test func theEndgameDuplicatesAndCancels() throws {
         let bench = Bench(try Sample(bytes: 32_768))
         let (slow, fast) = (bench.join(.have(0), .unchoke), bench.join(.have(0), .unchoke))

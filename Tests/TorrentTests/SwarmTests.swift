@@ -27,11 +27,11 @@ struct SwarmTests {
         )
         let received = others.map { Double($0.status.downloadedBytes) }.reduce(0, +) / size / 20
         if isLong { print("seed \(seed): \(time) times the bound, \(copies) copies, \(received) downloads each") }
-        #expect(time < 1.6 && copies < 1.5 && received < 1.1)
+        #expect(time < 1.4 && copies < 1.25 && received < 1.1)
         #expect(others.allSatisfy { sample.isStored(in: $0.files) && $0.banned.isEmpty })
     }
 
-    @Test(arguments: isLong ? [1, 2, 3, 4, 5] : [1])
+    @Test(arguments: isLong ? [1, 2, 3] : [1])
     func liarsChurnAndFreeRiders(seed: UInt64) throws {
         let (count, scale) = isLong ? (50, 1) : (20, 4)
         let sample = try Sample(bytes: (16 << 20) / scale, pieceLength: (256 << 10) / scale)

@@ -147,6 +147,7 @@ struct PeerGroup: Sendable {
             return true
         }
         defer { if peers[index].requestedBlocks.isEmpty { choker.fill(&peers, &resources) } }
+        if isComplete { choker.avoidDuplicate(at: index, &peers, &resources) }
         return peers[index].serve(download, &resources)
     }
 

@@ -12,9 +12,14 @@ struct Choker: Sendable {
     /// How long a peer keeps its slot without a queued request.
     private static let grace: Duration = .milliseconds(300)
 
+    /// How long a peer gets to complete a piece from a seed, and to pass it on.
+    private static let spreadTime: Duration = .seconds(5)
+
     private var nextRound: Instant?
     private var roundCount: Int = 0
     private var optimistic: StreamID?
+    /// The pieces that a seed has sent in the last seconds, and their first receivers.
+    private var recent: [Int: (receiver: StreamID, at: Instant)] = [:]
 
     /// Gives unused slots to waiting peers.
     func fill(_ peers: inout [TorrentPeer], _ resources: inout TorrentResources) {
@@ -25,9 +30,26 @@ struct Choker: Sendable {
         for index in ranked(waiting, peers).prefix(free) { Self.setChoked(false, &peers[index], &resources) }
     }
 
+    /// Chokes a seed's peer whose next request is for a piece that another peer has just been sent, provided that peers
+    /// wait for slots and another piece can be sent now. Rarest first can't avoid such duplicates, because a piece is
+    /// announced only when it is complete.
+    mutating func avoidDuplicate(at index: Int, _ peers: inout [TorrentPeer], _ resources: inout TorrentResources) {
+        func isFresh(_ peer: TorrentPeer) -> Bool {
+            peer.requestedBlocks.first.map { recent[$0.piece]?.receiver ?? peer.stream == peer.stream } ?? false
+        }
+        guard let piece = peers[index].requestedBlocks.first?.piece else { return }
+        if isFresh(peers[index]) {
+            recent[piece] = (peers[index].stream, recent[piece]?.at ?? resources.now)
+        } else if peers.contains(where: isFresh), peers.contains(where: { $0.isChoked && $0.isInterested }) {
+            Self.setChoked(true, &peers[index], &resources)
+            peers[index].lastServed = resources.now
+        }
+    }
+
     /// Call it once a second.
     mutating func tick(_ peers: inout [TorrentPeer], _ resources: inout TorrentResources) {
         let (now, slots): (Instant, Int) = (resources.now, resources.options.uploadSlots)
+        recent = recent.filter { now < $0.value.at + Self.spreadTime }
         var contenders: [Int] = active(peers, now: now)
         if now >= nextRound ?? now + Self.roundTime {
             contenders = peers.indices.filter { peers[$0].isInterested }
