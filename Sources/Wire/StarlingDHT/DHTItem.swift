@@ -33,7 +33,9 @@ package enum DHTItem: Hashable, Sendable {
     var defect: DHTError? {
         if bencoded.count > Self.maxValueBytes { return .valueTooLarge(bytes: bencoded.count) }
         if let salt = signed?.salt, salt.count > Self.maxSaltBytes { return .saltTooLarge(bytes: salt.count) }
-        return (try? BencodeReader.parse(bencoded[...])) == nil || signed?.isAuthentic == false ? .invalidValue : nil
+        // A message nests the value two levels deep, which counts against the parser's limit.
+        let nested: [Bencode]? = (try? BencodeReader.parse((Array("ll".utf8) + bencoded + Array("ee".utf8))[...]))?.list
+        return nested?.map(\.list?.count) != [1] || signed?.isAuthentic == false ? .invalidValue : nil
     }
 
     /// The sequence number. An immutable item ranks lowest, so it can't displace a signed one whose key it imitates.
