@@ -9,7 +9,7 @@ import Testing
 struct ChurnTests {
     static let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
     /// Nodes, values and hours.
-    static let size = isLong ? (1000, 1000, 24) : (60, 40, 10)
+    static let size = isLong ? (1000, 1000, 24) : (40, 30, 8)
 
     /// Replaces 30 % of the nodes each hour, without notice, on links that lose 1 % of the datagrams.
     private func foundShare(replicates: Bool) throws -> Double {

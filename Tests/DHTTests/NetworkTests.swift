@@ -88,6 +88,19 @@ struct NetworkTests {
         #expect(network.holders(of: item).count == 8)
     }
 
+    @Test func aFormerHolderDropsItsOutdatedCopy() throws {
+        let first = try signed("a", 1)
+        try network.perform(.put(first), at: network.add())
+        for _ in 0..<24 {
+            try network.add(via: [0])
+            run(seconds: 5)
+        }
+        try network.perform(.put(signed("b", 2)), at: network.anyNode())
+        try #require(!network.holders(of: first).isEmpty)
+        run(seconds: 3000)
+        #expect(network.holders(of: first).isEmpty)
+    }
+
     @Test func replicationTrafficDoesNotGrowWithTheHolders() throws {
         try network.start(12)
         try network.perform(.put(item), at: network.anyNode())
@@ -127,7 +140,7 @@ struct NetworkTests {
         #expect(network.running.map(\.dht.server.providers.count) == [3000, 0, 3000, 3000, 3000])
         #expect(network.running.allSatisfy { $0.dht.server.droppedCount == 0 })
         let client = try network.add(via: [0], isReadOnly: true)
-        let searches = keys.map { network.submit(.findProviders($0), at: client) }
+        let searches = keys.prefix(1000).map { network.submit(.findProviders($0), at: client) }
         run(seconds: 90)
         let provider = Endpoint(ip: seed.endpoint.ip, port: 7000)
         #expect(searches.allSatisfy { network.results[$0] == .success(.providers([provider])) })

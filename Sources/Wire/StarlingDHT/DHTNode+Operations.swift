@@ -70,9 +70,8 @@ extension DHTNode {
         guard let item = operation.hasConflict ? operation.found : task.item else { return operation.isHolder }
         publications.update(after: task, to: item)
         guard operation.isHolder, task.heir == nil else {
-            if task.origin == .replication, operation.storedCount == RoutingTable.bucketSize {
-                server.items.remove(task.key)
-            }
+            let isRedundant: Bool = operation.storedCount == RoutingTable.bucketSize || operation.hasConflict
+            if task.origin == .replication, isRedundant { server.items.remove(task.key) }
             return false
         }
         return (try? server.items.put(item, cas: nil, from: ItemStore.local, &context)) != nil

@@ -48,7 +48,7 @@ extension DHTNode {
             if table.responded(contact, reportedIP: message?.reportedIP, now: context.now) { added(contact, &context) }
         } else if query.evicts(after: message), let contact = table.timedOut(query.endpoint, since: query.start) {
             if table.entries.count < RoutingTable.bucketSize { maintenance.reset(&context) }
-            handOver(after: contact, hasJoined: false)
+            if maintenance.allowsScan(now: context.now) { handOver(after: contact, hasJoined: false) }
         }
         switch query.purpose {
         case .verification: break
@@ -72,6 +72,7 @@ extension DHTNode {
             maintenance.reset(&context)
             start(DHTTask(key: table.localID, goal: .findNodes, origin: .join), &context)
         }
+        guard maintenance.allowsScan(now: context.now) else { return }
         // In a small network, or after an outage, each new node should have all our records.
         if table.entries.count < RoutingTable.bucketSize {
             publications.advance(to: context.now + MaintenanceSchedule.firstRefreshInterval)

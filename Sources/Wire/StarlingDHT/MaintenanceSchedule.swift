@@ -13,10 +13,15 @@ struct MaintenanceSchedule: Sendable {
     private var nextCheck: Instant = Instant(nanoseconds: 0)
     private var nextRefresh: Instant = .distantFuture
     private var refreshInterval: Duration = firstRefreshInterval
+    private var scans: TokenBucket = TokenBucket(burst: 128, perSecond: 1, now: Instant(nanoseconds: 0))
 
     var deadline: Instant { min(nextCheck, nextRefresh) }
 
     func isRefreshDue(now: Instant) -> Bool { nextRefresh <= now }
+
+    /// Whether a change of the routing table may cause a scan of all records. One node can cause many changes by switching
+    /// its ID. Periodic replication makes up for a skipped scan.
+    mutating func allowsScan(now: Instant) -> Bool { scans.take(now: now) }
 
     mutating func popCheck(_ context: inout DHTContext) -> Bool {
         guard nextCheck <= context.now else { return false }
