@@ -77,17 +77,17 @@ final class DHTNetwork {
 }
 
 extension SimulatedNode {
-    var dht: DHTNode { core.host(SocketHost<DHTNode>.self)!.hosted }
+    var dht: DHTNode { core.host(SocketHost<DHTNode>.self)?.hosted ?? DHTNode(DHTOptions()) }
 }
 
 extension Hash20 {
     init(number: Int) { self.init(sha1Of: Array("\(number)".utf8)[...]) }
 }
 
-let signingKey = DHTSigningKey(seed: Array(repeating: 7, count: 32))!
+let signingKey = DHTSigningKey(seed: Array(repeating: 7, count: 32))
 
 func signed(_ text: String, _ sequence: Int64, salt: String = "salt") throws -> DHTItem {
-    .signed(try signingKey.sign(Array(text.utf8), salt: Array(salt.utf8), sequence: sequence))
+    .signed(try #require(signingKey).sign(Array(text.utf8), salt: Array(salt.utf8), sequence: sequence))
 }
 
-let getSigned = DHTCommand.Action.getSigned(publicKey: signingKey.publicKey, salt: Array("salt".utf8))
+let getSigned = DHTCommand.Action.getSigned(publicKey: signingKey?.publicKey ?? Hash32(), salt: Array("salt".utf8))
