@@ -73,7 +73,7 @@ final class DHTNetwork {
         return try #require(results[request]).get()
     }
 
-    func holders(of item: DHTItem) -> [SimulatedNode] { running.filter { $0.dht.server.items[item.key] == item } }
+    func holders(of item: DHTItem) -> [Int] { running.filter { $0.dht.server.items[item.key] == item }.map(\.index) }
 }
 
 extension SimulatedNode {

@@ -30,7 +30,7 @@ struct NetworkTests {
         #expect(try network.perform(getSigned, at: seed) == .item(signed("a", 1)))
         try network.perform(.provide(item.key, port: nil), at: client)
         #expect(try network.perform(.findProviders(item.key), at: seed) == .providers([DHTNetwork.endpoint(1)]))
-        #expect(seed.dht.table.entries.isEmpty && seed.dht.transactions.sentCount <= 2)
+        #expect(seed.dht.table.entries.isEmpty && seed.dht.transactions.sentCount == 1)
     }
 
     @Test func commandsFailWithoutBootstrapNodesAndWorkOnceOneIsAdded() throws {
@@ -49,7 +49,7 @@ struct NetworkTests {
         let first = try signed("a", 1)
         #expect(try network.perform(.put(first), at: network.anyNode()) == .stored(nodes: 8))
         let nearest = network.running.sorted { first.key.isNearer($0.dht.table.localID, than: $1.dht.table.localID) }
-        #expect(network.holders(of: first).map(\.index) == nearest.prefix(8).map(\.index).sorted())
+        #expect(network.holders(of: first) == nearest.prefix(8).map(\.index).sorted())
         // The nearest node misses the update.
         network.simulation.setSide(1, of: nearest[0])
         network.simulation.block(from: 0, to: 1)
@@ -78,7 +78,7 @@ struct NetworkTests {
         func nearest() -> [SimulatedNode] {
             network.running.sorted { item.key.isNearer($0.dht.table.localID, than: $1.dht.table.localID) }
         }
-        #expect(nearest().prefix(8).allSatisfy { $0.dht.server.items[item.key] == item })
+        #expect(Set(nearest().prefix(8).map(\.index)).isSubset(of: network.holders(of: item)))
         run(seconds: 3 * 3600)
         #expect(network.holders(of: item).count == 8)
         // Directly after a replication, only handover can restore the copies within 20 minutes.
@@ -138,7 +138,7 @@ struct NetworkTests {
         run(seconds: 90)
         #expect(requests.allSatisfy { network.results[$0] == .success(.stored(nodes: 5)) })
         #expect(network.running.map(\.dht.server.providers.count) == [3000, 0, 3000, 3000, 3000])
-        #expect(network.running.allSatisfy { $0.dht.server.droppedCount == 0 })
+        #expect(network.running.map(\.dht.server.droppedCount) == [0, 0, 0, 0, 0])
         let client = try network.add(via: [0], isReadOnly: true)
         let searches = keys.prefix(1000).map { network.submit(.findProviders($0), at: client) }
         run(seconds: 90)
@@ -160,6 +160,17 @@ struct NetworkTests {
         network.simulation.heal()
         run(seconds: 60)
         #expect(try network.perform(.get(item.key), at: node) == .item(item))
+    }
+
+    @Test func aRestartedBootstrapNodeGetsItsValuesBack() throws {
+        try network.start(3)
+        let seed = network.running[0]
+        try network.perform(.put(item), at: seed)
+        network.simulation.crash(seed)
+        run(seconds: 3 * 3600)
+        try network.simulation.restart(seed)
+        run(seconds: 60)
+        #expect(network.holders(of: item) == [0, 1, 2])
     }
 
     @Test func runsAreDeterministic() throws {

@@ -17,9 +17,10 @@ extension DHTNode {
 
     /// Looks up our own ID. It also pings absent bootstrap and lost nodes, which heals outages and partitions.
     mutating func refresh(_ context: inout DHTContext) {
-        maintenance.refreshed(isIsolated: table.entries.isEmpty, &context)
+        let hasFewNodes: Bool = table.entries.count < RoutingTable.bucketSize
+        maintenance.refreshed(hasFewNodes: hasFewNodes, &context)
         guard phase == .running else { return }
-        let lost: [Endpoint] = table.entries.count < RoutingTable.bucketSize ? table.lost : []
+        let lost: [Endpoint] = hasFewNodes ? table.lost : []
         let known: [Endpoint] = options.bootstrap + lost.filter { !options.bootstrap.contains($0) }
         ping(bootstrapNodes: known.filter { table[$0] == nil }, &context)
         if !table.entries.isEmpty { queue.append(DHTTask(key: table.localID, goal: .findNodes, origin: .refresh)) }

@@ -29,15 +29,15 @@ struct MaintenanceSchedule: Sendable {
         return true
     }
 
-    /// Schedules the next refresh with exponential backoff.
-    mutating func refreshed(isIsolated: Bool, _ context: inout DHTContext) {
+    /// Schedules the next refresh with exponential backoff. In a small network, nobody else would find a restarted node soon.
+    mutating func refreshed(hasFewNodes: Bool, _ context: inout DHTContext) {
         nextRefresh = context.time(after: refreshInterval)
-        refreshInterval = min(refreshInterval * 8, isIsolated ? .seconds(30) : .seconds(50 * 60))
+        refreshInterval = min(refreshInterval * 8, hasFewNodes ? .seconds(30) : .seconds(50 * 60))
     }
 
     /// Restarts the backoff, when the node has lost or regained the network.
     mutating func reset(_ context: inout DHTContext) {
         refreshInterval = Self.firstRefreshInterval
-        refreshed(isIsolated: false, &context)
+        refreshed(hasFewNodes: false, &context)
     }
 }
