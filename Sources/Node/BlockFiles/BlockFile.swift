@@ -11,28 +11,30 @@ package struct FiledBlock: Sendable {
     package let totalDifficulty: UInt256?
 }
 
-/// A file of blocks in ascending order: RLP as `geth export` writes it, or era1 as `geth export-history` writes it. It may be
-/// packed, or come by a pipe.
+/// A file of blocks in ascending order: RLP as `geth export` writes it, or era1 or ere as `geth export-history` writes them. It may be
+/// compressed, or come by a pipe.
 package enum BlockFile: Sendable {
     case rlp(RLPBlockFile)
     case era(EraFile)
+    case ere(EreFile)
 
     /// Opens a file, whose content tells its format.
     ///
     /// - Parameter path: `-` for the standard input.
-    /// - Throws: if it can't be read or is empty, or if it is an era1 file that contradicts itself.
+    /// - Throws: if it can't be read or is empty, or if it is an archive that contradicts itself.
     package init(_ path: String) throws(BlockFileError) {
         let (reader, start): (FileReader, [UInt8])
         do throws(InputError) { (reader, start) = try Self.begin(path) } catch { throw BlockFileError("\(error)") }
         guard !start.isEmpty else { throw BlockFileError("\(path) is empty: there are no blocks to read") }
         if EraFile.isEra(start) {
-            self = .era(try EraFile(FileBytes(path, reader, after: start)))
+            let file: FileBytes = try FileBytes(path, reader, after: start)
+            self = EreFile.isEre(file) ? .ere(try EreFile(file)) : .era(try EraFile(file))
         } else if start[0] >= 0xc0 {
             // A list of RLP.
             self = .rlp(RLPBlockFile(path, reader, after: start))
         } else {
             throw BlockFileError(
-                "\(path) is not a block file: expected RLP, as written by 'geth export', or an era1 archive")
+                "\(path) is not a block file: expected RLP, as written by 'geth export', or an era1 or ere archive")
         }
     }
 
@@ -49,13 +51,14 @@ package enum BlockFile: Sendable {
     }
 
     /// Whether the bodies are compared with their headers when they are read.
-    package var hasCheckedBodies: Bool { if case .era = self { true } else { false } }
+    package var hasCheckedBodies: Bool { if case .rlp = self { false } else { true } }
 
     /// The share of the file that was read, from 0 to 1; nil if it isn't known.
     package var progress: Double? {
         switch self {
         case .rlp(let file): file.progress
         case .era(let file): Double(file.position) / Double(max(1, file.size))
+        case .ere(let file): file.progress
         }
     }
 
@@ -69,6 +72,9 @@ package enum BlockFile: Sendable {
             return try file.next().map { FiledBlock(block: $0, receipts: nil, totalDifficulty: nil) }
         case .era(var file):
             defer { self = .era(file) }
+            return try file.next()
+        case .ere(var file):
+            defer { self = .ere(file) }
             return try file.next()
         }
     }

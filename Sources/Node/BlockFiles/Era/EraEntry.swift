@@ -1,4 +1,4 @@
-/// The types of the entries of an era1 file (eth-clients/e2store-format-specs, formats/era1.md).
+/// The types of the entries of era1 and ere files (eth-clients/e2store-format-specs, formats/era1.md and ere.md).
 enum EraEntry: UInt16 {
     case version = 0x3265
     case header = 0x03
@@ -7,9 +7,15 @@ enum EraEntry: UInt16 {
     case totalDifficulty = 0x06
     case accumulator = 0x07
     case blockIndex = 0x3266
+    case slimReceipts = 0x0a
+    case proof = 0x0b
+    case dynamicBlockIndex = 0x3267
 
     /// The size of an entry's head: type, length, and two bytes of zero.
     static let headBytes = 8
+
+    /// Whether era1 doesn't define this type.
+    var isEreOnly: Bool { [.slimReceipts, .proof, .dynamicBlockIndex].contains(self) }
 
     /// The head of an entry with this many bytes.
     func head(_ count: Int) -> [UInt8] { rawValue.bytes + UInt32(count).bytes + [0, 0] }

@@ -51,7 +51,12 @@ package struct EraWriter: Sendable {
 
     /// The name of a finished file, such as `mainnet-00000-5ec1ffb8.era1`.
     package static func name(network: String, first: UInt64, root: Hash32) -> String {
+        stem(network: network, first: first, hash: root) + ".era1"
+    }
+
+    /// The part of the name that era1 and ere files have in common.
+    static func stem(network: String, first: UInt64, hash: Hash32) -> String {
         let epoch = String(first / UInt64(capacity))
-        return "\(network)-\(String(repeating: "0", count: max(0, 5 - epoch.count)))\(epoch)-\(root.hex.prefix(8)).era1"
+        return "\(network)-\(String(repeating: "0", count: max(0, 5 - epoch.count)))\(epoch)-\(hash.hex.prefix(8))"
     }
 }

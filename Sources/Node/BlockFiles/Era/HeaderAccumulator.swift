@@ -1,3 +1,4 @@
+import Chain
 import EthCrypto
 import Primitives
 
@@ -39,6 +40,26 @@ struct HeaderAccumulator: Sendable {
                 bytes.storeBytes(of: limb.littleEndian, toByteOffset: 8 * index, as: UInt64.self)
             }
         })
+    }
+}
+
+/// A block's entry in the accumulator.
+struct HeaderRecord: Sendable {
+    let hash: Hash32
+    let totalDifficulty: UInt256
+    let hasDifficulty: Bool
+
+    init(_ header: Header, totalDifficulty: UInt256) {
+        (hash, self.totalDifficulty, hasDifficulty) = (header.hash, totalDifficulty, !header.difficulty.isZero)
+    }
+}
+
+extension HeaderAccumulator {
+    /// The accumulator of an ere file, which ends with the last block that has a difficulty.
+    init(preMerge records: [HeaderRecord]) {
+        for record in records.prefix(records.lastIndex(where: \.hasDifficulty).map { $0 + 1 } ?? 0) {
+            append(record.hash, totalDifficulty: record.totalDifficulty)
+        }
     }
 }
 

@@ -11,7 +11,7 @@ extension DatabaseCommand {
     struct Export: ParsableCommand {
         /// The format of exported blocks.
         enum Format: String, ExpressibleByArgument, CaseIterable {
-            case rlp, era1
+            case rlp, era1, ere
         }
 
         static let configuration = CommandConfiguration(
@@ -20,7 +20,8 @@ extension DatabaseCommand {
             discussion: """
                 rlp writes one file with all blocks from number 1 on, which 'geth import' reads. era1 writes \
                 archives of 8192 blocks with their receipts into a directory, like 'geth export-history'; it \
-                supports only pre-merge blocks.
+                supports only pre-merge blocks. ere is its successor, for blocks before and after the merge; it \
+                also writes the checksums.txt that 'geth import-history' needs.
 
                 A file gets its final name once it is complete. Exit code 2 means that old blocks are missing \
                 because the node pruned them (--history).
@@ -28,11 +29,12 @@ extension DatabaseCommand {
 
         @Argument(
             help: ArgumentHelp(
-                "File to write, which must not exist; - for standard output; a directory for era1.", valueName: "path"),
+                "File to write, which must not exist; - for standard output; a directory for era1 and ere.",
+                valueName: "path"),
             completion: .file())
         var path: String
 
-        @Option(help: ArgumentHelp("Format of the blocks: rlp or era1.", valueName: "format"))
+        @Option(help: ArgumentHelp("Format of the blocks: rlp, era1 or ere.", valueName: "format"))
         var format = Format.rlp
 
         @OptionGroup var target: Target
@@ -53,7 +55,8 @@ extension DatabaseCommand {
                     let file = try OutputFile(path)
                     count = try DatabaseCommand.forEachBlock(of: chain) { block in try file.write(block.rlp) }
                     try file.finish()
-                case .era1: count = try exportArchives(chain, network)
+                case .era1: count = try exportEra1(chain, named: prepareArchives(chain, network))
+                case .ere: count = try exportEre(chain, named: prepareArchives(chain, network))
                 }
                 // The standard output may be the file.
                 let output = OutputFile.isStandardOutput(path) ? OutputDescriptor.standardError : .standardOutput
@@ -67,15 +70,44 @@ extension DatabaseCommand {
             }
         }
 
-        /// - Returns: the number of blocks, with the genesis block.
-        private func exportArchives(_ chain: ChainStore, _ network: NetworkDefinition) throws -> UInt64 {
+        /// Creates the directory, and returns the network's name for the files in it.
+        private func prepareArchives(_ chain: ChainStore, _ network: NetworkDefinition) throws -> String {
             guard try DatabaseCommand.firstBlock(of: chain) == 0 else {
                 throw SetupError(
                     "old blocks were pruned (--history) or never downloaded, and an archive needs them: use --format rlp"
                 )
             }
             try Folder.make(path)
-            let name = network.name.split(separator: "/").last.map(String.init) ?? "chain"
+            return network.name.split(separator: "/").last.map(String.init) ?? "chain"
+        }
+
+        /// - Returns: the number of blocks, with the genesis block.
+        private func exportEre(_ chain: ChainStore, named name: String) throws -> UInt64 {
+            guard let last = try chain.head()?.number else { return 0 }
+            let signals: SignalTrap = SignalTrap()
+            let bar: ProgressBar = ProgressBar(isShown: true)
+            defer { bar.clear() }
+            let list: OutputFile = try OutputFile(path + "/checksums.txt")
+            for first in stride(from: 0, through: last, by: EreWriter.capacity) {
+                let count: UInt64 = min(UInt64(EreWriter.capacity), last - first + 1)
+                var writer: EreWriter = try EreWriter(first...first + count - 1, of: chain)
+                let file: OutputFile = try OutputFile(path + "/unfinished")
+                while let bytes = try writer.next() {
+                    guard !signals.wasCaught else { throw SetupError("stopped at block \(first) of \(last)") }
+                    try file.write(bytes)
+                    let done: UInt64 = first + UInt64(writer.progress * Double(count))
+                    bar.update(done: done, of: last + 1, "block \(done)")
+                }
+                try file.finish(as: writer.name(network: name))
+                // go-ethereum would count a final line break as another checksum.
+                try list.write(Array("\(first == 0 ? "" : "\n")0x\(writer.checksum.hex)".utf8))
+            }
+            try list.finish()
+            return last + 1
+        }
+
+        /// - Returns: the number of blocks, with the genesis block.
+        private func exportEra1(_ chain: ChainStore, named name: String) throws -> UInt64 {
             var archive = try ArchiveFile(folder: path, network: name)
             guard let genesis = try chain.canonicalHash(0), let block = try chain.block(genesis) else { return 0 }
             try archive.append(block, chain)

@@ -19,10 +19,10 @@ extension DatabaseCommand {
             commandName: "import", abstract: "Import blocks from files, or the state of the head block.",
             usage: "\(StarlingProgram.name) db import [<options>] [<file> ...]",
             discussion: """
-                A file contains RLP-encoded blocks, as written by 'geth export', or is an era1 archive. It may be \
-                compressed (gzip, xz, zstd, bzip2, lz4), and - reads standard input. Blocks are executed. Seals are \
-                verified if Starling implements the chain's consensus; otherwise the blocks are trusted. Ctrl-C \
-                stops the import between two blocks with exit code 2, and the next import resumes there.
+                A file contains RLP-encoded blocks, as written by 'geth export', or is an era1 or ere archive (.ere \
+                or .erae). It may be compressed (gzip, xz, zstd, bzip2, lz4), and - reads standard input. Blocks \
+                are executed. Seals are verified if Starling implements the chain's consensus; otherwise the blocks \
+                are trusted. Ctrl-C stops the import between two blocks with exit code 2, and the next import resumes there.
 
                 --unexecuted is faster, but leaves the chain without state. --state loads the head's state from a \
                 'geth dump' file and checks it against the head's state root, so that the node can serve state \
