@@ -57,7 +57,7 @@ struct ErasureCodeTests {
     func sizesAroundAStripe(_ size: Int) throws {
         let bytes = content(size)
         let paths = try shards(bytes, 3, of: 5)
-        #expect(try restored(from: [paths[4], paths[1], paths[3]]) == bytes)
+        #expect(try restored(from: [paths[4], paths[1], paths[3]]).elementsEqual(bytes))
         let header = try ShardHeader(path: paths[4])
         #expect(header.index == 4 && header.fileSize == size && header.fileHash == SHA256.hash(bytes))
         #expect(try scratch.read("file.4").count == header.code.shardSize(forFileSize: size))
@@ -147,11 +147,12 @@ struct ErasureCodeTests {
             var expected = [UInt8](repeating: 0, count: k * n)
             unsafeBitCast(symbol, to: Generate.self)(&expected, Int32(n), Int32(k))
             let matrix = try ErasureCode(dataShards: k, totalShards: n).encoder(for: Array(0..<n))
-            #expect(matrix.elements == expected)
+            // With ==, a failure would spend minutes on the difference of the arrays.
+            #expect(matrix.elements.elementsEqual(expected))
             // ISA-L has separate code for short cells, and for the bytes after its last full vector.
             for length in [1, 31, 64, 333] {
                 let stripe = content(k * length)
-                #expect(matrix.applied(to: stripe) == matrix.applied(to: stripe, accelerated: false))
+                #expect(matrix.applied(to: stripe).elementsEqual(matrix.applied(to: stripe, accelerated: false)))
             }
         }
     }
