@@ -58,7 +58,7 @@ class Check:
         lines = self.ipfs("dag", "import", car).decode().splitlines()
         assert sorted(lines) == sorted(f"Pinned root\t{cid}\tsuccess" for cid in files.values()), lines
         for path, cid in files.items():
-            assert self.ipfs("cat", cid) == path.read_bytes(), f"kubo has other bytes for {path}"
+            assert self.ipfs("cat", "--progress=false", cid) == path.read_bytes(), f"kubo has other bytes for {path}"
         car.unlink()
 
     def check_pipes(self, path: Path, cid: str) -> None:
@@ -92,7 +92,8 @@ class Check:
         files = {path: self.compare(path) for path in paths}
         for path, cid in files.items():
             self.check_import({path: cid})
-        small = [self.directory / f"small-{number}" for number in range(30)]
+        # kubo sorts its arguments by name.
+        small = [self.directory / f"small-{number:02}" for number in range(30)]
         for path in small:
             path.write_text(path.name)
         self.check_import(dict(zip(small, self.ipfs("add", "-nq", "--cid-version", "1", *small).decode().split())))

@@ -48,7 +48,8 @@ struct CIDCommand: ParsableCommand {
             for (index, path) in paths.enumerated() {
                 let cid: CID = if let roots { roots[index] } else { try CID(ofFile: path, progress: progress) }
                 bar.clear()
-                output.writeLine("\(cid)  \(path.visible)")
+                let failure: Int32 = output.write(Array("\(cid)  \(path.visible)\n".utf8)).error
+                guard failure == 0 else { throw .unwritable(FileError(failure, "the output")) }
             }
         } catch {
             throw CleanExit.failure("cid: \(error)")
