@@ -56,6 +56,7 @@ let skipLoopPasses: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(loopPassFlag
 /// Modules that do little of a running program's work. They compile three times faster without optimization.
 let coldModules: Set = [
     "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Trials", "Scenarios", "Cluster", "Commands",
+    "StarlingBitTorrent", "StarlingArchives",
 ]
 
 /// With one compiler job per module, its declarations are compiled only once.
@@ -172,6 +173,12 @@ let wire = layer(
         module("Sidecar", "Primitives DevP2P"),
         module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
         module("StarlingBencode", "CLibCrypto Primitives"),
+        module(
+            "StarlingTorrent",
+            "Primitives SansIO KeyValue NodeRecord DevP2P StarlingSockets StarlingBencode DequeModule"),
+        module(
+            "StarlingDHT",
+            "CLibCrypto Primitives SansIO NodeRecord DevP2P Discovery StarlingSockets StarlingBencode DequeModule"),
     ])
 
 /// Block production, validation and fork choice.
@@ -199,6 +206,8 @@ let peers = layer(
         module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
         module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
         module("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
+        module(
+            "StarlingContent", "Primitives SansIO DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT"),
         module(
             "Sync",
             """
@@ -233,7 +242,10 @@ let node = layer(
         module("Files", "Primitives CSpawn"),
         module("StarlingAssets", "CEmbedded"),
         module("RocksStore", "CRocksDB KeyValue"),
-        module("BlockFiles", "CSnappy Primitives RLP EthCrypto Chain Trie Consensus Files"),
+        module("BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files"),
+        .target(name: "CErasure"),
+        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files"),
+        module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
         module(
             "Networks",
             """
@@ -266,7 +278,8 @@ let node = layer(
             "Recording",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
-            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO
+            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO \
+            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent
             """),
     ])
 
@@ -359,6 +372,12 @@ let program = layer(
     [
         .target(name: "CAllocator"),
         module(
+            "StarlingBitTorrent",
+            """
+            Primitives KeyValue EthCrypto DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT \
+            StarlingContent NodeCore StarlingRuntime
+            """),
+        module(
             "Cluster",
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
@@ -371,7 +390,7 @@ let program = layer(
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
             StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging \
-            StarlingBrowserPeers StarlingQUIC
+            StarlingBrowserPeers StarlingQUIC StarlingBitTorrent StarlingArchives StarlingSnapshots
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(
@@ -438,14 +457,18 @@ let allTests = [
     fixtures("TestVectors", "JSONText"),
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
-    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC NIOEmbedded"),
+    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingTorrent StarlingDHT NIOEmbedded"),
     tests("AdmissionTests", "StarlingAdmission"),
     tests("ApplicationsTests", "Applications"),
+    tests("ArchivesTests", "SansIO StarlingArchives"),
+    tests("BencodeTests", "SansIO StarlingBencode"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
     tests("ChainTests", "SansIO Trie TestVectors"),
     tests("ClusterTests", "StarlingMain TestVectors"),
     tests("ConsensusTests", "TestChains"),
+    tests("ContentTests", "Simulator StarlingBitTorrent"),
     tests("CurvesTests", "Curves CFields"),
+    tests("DHTTests", "Simulator StarlingDHT"),
     tests("DevP2PTests", "DevP2P TestVectors"),
     tests("DiscoveryTests", "Discovery TestVectors"),
     tests("EVMTests", "EVM"),
@@ -488,6 +511,7 @@ let allTests = [
     tests("ReleaseTests", "Starling", publicOnly: true, exclude: ["Names"]),
     tests("ScenarioTests", "Scenarios TestChains"),
     tests("SidecarTests", "Sidecar"),
+    tests("SnapshotTests", "StarlingSnapshots RocksStore"),
     tests("StarlingCryptoTests", "StarlingCrypto"),
     tests("StorageTests", "SansIO Storage"),
     tests("SwarmTests", "Swarm"),
@@ -502,6 +526,7 @@ let allTests = [
     ),
     tests("TidyTests"),
     tests("TopicsTests", "Topics"),
+    tests("TorrentTests", "Simulator StarlingTorrent"),
     tests("TrialsTests", "Trials"),
     tests("TrieTests", "SansIO Trie TestVectors"),
     tests("VotingTests", "StarlingExampleHotStuff StarlingExampleRotation StarlingExampleStake", publicOnly: true),
@@ -530,7 +555,7 @@ let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
-        // docs/reference/library.md describes these eight.
+        // docs/reference/library.md describes these nine.
         library("StarlingP2P"),
         library("StarlingChain"),
         library("StarlingRPC"),
@@ -539,6 +564,7 @@ let package = Package(
         library("StarlingServices"),
         library("StarlingCrypto"),
         library("StarlingQUIC"),
+        library("StarlingBitTorrent"),
         // The products of earlier releases.
         .library(name: "DevP2P", targets: ["DevP2P"]),
         .library(name: "NodeCore", targets: ["NodeCore"]),

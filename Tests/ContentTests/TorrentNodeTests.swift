@@ -15,11 +15,13 @@ struct TorrentNodeTests {
 
     /// The second node bootstraps from the first, which has the torrent's files.
     private func withNodes(_ body: (TorrentNode, TorrentNode, Metainfo) async throws -> Void) async throws {
-        try FileManager.default.createDirectory(at: folder.appending(path: "set/sub"), withIntermediateDirectories: true)
+        try FileManager.default.createDirectory(
+            at: folder.appending(path: "set/sub"), withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         try content.write(to: folder.appending(path: "set/sub/file"))
         let first = try await TorrentNode.start(Self.settings())
-        let second = try await TorrentNode.start(Self.settings(bootstrap: [Endpoint(ip: .loopback, port: first.dhtPort ?? 0)]))
+        let second = try await TorrentNode.start(
+            Self.settings(bootstrap: [Endpoint(ip: .loopback, port: first.dhtPort ?? 0)]))
         var failure: (any Error)?
         do { try await body(first, second, Metainfo(contentsOf: folder.path + "/set/")) } catch { failure = error }
         for node in [first, second] { await node.stop() }
@@ -30,7 +32,9 @@ struct TorrentNodeTests {
         try await withNodes { first, second, torrent in
             try await first.seed(torrent, from: folder.path)
             var last: TorrentStatus?
-            let received = try await second.download(MagnetLink(infoHash: torrent.infoHash), to: folder.path + "/out") { last = $0 }
+            let received = try await second.download(MagnetLink(infoHash: torrent.infoHash), to: folder.path + "/out") {
+                last = $0
+            }
             #expect(received.files.map(\.path) == ["set/sub/file"] && last?.verifiedBytes == 700_000)
             #expect(try Data(contentsOf: folder.appending(path: "out/set/sub/file")) == content)
         }
@@ -48,12 +52,15 @@ struct TorrentNodeTests {
     @Test func aSymbolicLinkInTheTargetIsNotFollowed() async throws {
         try await withNodes { first, second, torrent in
             let (link, victim) = (folder.appending(path: "out/set/sub/file"), folder.appending(path: "victim"))
-            try FileManager.default.createDirectory(at: link.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try FileManager.default.createDirectory(
+                at: link.deletingLastPathComponent(), withIntermediateDirectories: true)
             try Data([1]).write(to: victim)
             try FileManager.default.createSymbolicLink(at: link, withDestinationURL: victim)
             try await first.seed(torrent, from: folder.path)
-            let error = await #expect(throws: TorrentError.self) { try await second.download(torrent, to: folder.path + "/out") }
-            #expect(error?.description.contains("out/set/sub/file can't be written") == true)
+            let error = await #expect(throws: TorrentError.self) {
+                try await second.download(torrent, to: folder.path + "/out")
+            }
+            #expect(error?.description.contains("it is a symbolic link") == true)
             #expect(error?.description.contains("database") == false)
             #expect(try Data(contentsOf: victim) == Data([1]))
         }
@@ -88,7 +95,9 @@ struct TorrentNodeTests {
 
     @Test func aPortInUseIsReported() async throws {
         try await withNodes { first, _, _ in
-            let error = await #expect(throws: TorrentError.self) { try await TorrentNode.start(Self.settings(port: first.port)) }
+            let error = await #expect(throws: TorrentError.self) {
+                try await TorrentNode.start(Self.settings(port: first.port))
+            }
             #expect(error?.description.hasPrefix("TCP port \(first.port) on 127.0.0.1 is in use") == true)
         }
     }

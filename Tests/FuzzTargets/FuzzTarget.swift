@@ -71,6 +71,12 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "webtransport", "the HTTP/3 streams of a browser", maxBytes: 9000, seeds: Seeds.webTransport,
             run: fuzzWebTransport),
+        FuzzTarget("bencode", "bencoded values", maxBytes: 4096, seeds: Seeds.bencode, run: fuzzBencode),
+        FuzzTarget(
+            "metainfo", "torrent files and magnet links", maxBytes: 4096, seeds: Seeds.metainfo, run: fuzzMetainfo),
+        FuzzTarget(
+            "bittorrent", "a BitTorrent client and its peers", maxBytes: 4096, seeds: Seeds.peerWire, run: fuzzPeerWire),
+        FuzzTarget("dht", "a DHT node and its datagrams", maxBytes: 4096, seeds: Seeds.dht, run: fuzzDHT),
         FuzzTarget("node", "a whole node and all its inputs", maxBytes: 2048, seeds: Seeds.node, run: fuzzNode),
     ]
 }

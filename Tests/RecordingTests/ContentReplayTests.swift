@@ -14,10 +14,12 @@ struct ContentReplayTests {
     @Test func aDownloadReplaysWithoutItsFiles() async throws {
         let desk = try Desk()
         defer { desk.remove() }
-        try Data((0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 251) }).write(to: URL(filePath: desk.folder + "/file"))
+        try Data((0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 251) }).write(
+            to: URL(filePath: desk.folder + "/file"))
         let torrent = try Metainfo(contentsOf: desk.folder + "/file")
         // The recorded node has the first piece already.
-        try DiskFiles().write(DiskFiles().read(desk.folder + "/file", at: 0, count: 300_000)[...], to: desk.folder + "/out/file", at: 0)
+        try DiskFiles().write(
+            DiskFiles().read(desk.folder + "/file", at: 0, count: 300_000)[...], to: desk.folder + "/out/file", at: 0)
         var settings = TorrentSettings()
         settings.bindHost = "127.0.0.1"
         let seed = try await TorrentNode.start(settings)

@@ -18,6 +18,7 @@ import RLP
 import RLPx
 import Reach
 import StarlingAdmission
+import StarlingDHT
 import Storage
 import TestChains
 import Testing
@@ -191,7 +192,7 @@ struct FieldTests {
         let counts: [(Any, Int)] = [
             (node, 21), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2), (node.addresses, 3),
             (node.peerSources, 2), (chain, 15), (chain.pool, 17),
-            (chain.pool.unchecked, 5),
+            (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]
         for (value, count) in counts {

@@ -25,6 +25,8 @@ package struct InputKind: Hashable, Sendable {
     /// Enode URLs, records and node lists. The largest list in DNS has 50,000 records of at most 404 characters.
     package static let nodes = InputKind("the node list", maxBytes: 64 << 20)
     package static let peerDatabase = InputKind("the peer database", maxBytes: 64 << 20)
+    /// Above the limit of `Metainfo`, which has a more precise message.
+    package static let torrent: InputKind = InputKind("the torrent file", maxBytes: 32 << 20)
     package static let zone = InputKind("the zone file", maxBytes: 128 << 20)
     package static let scenario = InputKind("the scenario", maxBytes: 1 << 20)
     package static let settings = InputKind("the configuration file", maxBytes: 1 << 20)

@@ -43,7 +43,7 @@ package struct ContentProtocol: SocketProtocol {
     package init(torrents: TorrentOptions, dht: DHTOptions?) {
         (torrentOptions, dhtOptions) = (torrents, dht)
         client = TorrentClient(options: torrents)
-        self.dht = dht.map { DHTNode(options: $0) }
+        self.dht = dht.map { DHTNode($0) }
     }
 
     package var deadline: Instant? {

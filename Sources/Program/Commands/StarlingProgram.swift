@@ -91,7 +91,7 @@ struct RootCommand: AsyncParsableCommand {
         subcommands: [
             NodeCommand.self, DevCommand.self, DatabaseCommand.self, ClusterCommand.self, SimulateCommand.self,
             LoadCommand.self, PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, ReplayCommand.self,
-            AppCommand.self, CredentialCommand.self,
+            AppCommand.self, CredentialCommand.self, TorrentCommands.self, DHTCommands.self, CIDCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
             GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self,
             ChaosCommand.self,

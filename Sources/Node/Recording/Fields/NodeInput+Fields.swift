@@ -7,6 +7,8 @@ import NodeRecord
 import Primitives
 import Reach
 import StarlingAdmission
+import StarlingContent
+import StarlingSockets
 
 extension NodeInput {
     /// Why the input can't be written; nil if it can. A command is a value of any type, and only some have an encoding.
@@ -15,7 +17,8 @@ extension NodeInput {
         let kind: Any.Type = type(of: command)
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
             || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
-            || kind == AdmissionGate.Command.self || kind == RecordEntry.self
+            || kind == AdmissionGate.Command.self || kind == RecordEntry.self || kind == SocketInput.self
+            || kind == ContentCommand.self
         {
             return nil
         }
@@ -47,6 +50,8 @@ extension NodeInput {
         case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
         case .command(_, let command as AdmissionGate.Command): out.byte(34).put(command)
         case .command(_, let entry as RecordEntry): out.byte(35).put(entry.key).bytes(entry.rlp)
+        case .command(_, let input as SocketInput): out.byte(36).put(input)
+        case .command(_, let command as ContentCommand): out.byte(37).put(command)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -84,6 +89,8 @@ extension NodeInput {
         case 33: try .command(fields.take(), fields.take(CheckedSubmission.self))
         case 34: try .command(AdmissionGate.name, fields.take(AdmissionGate.Command.self))
         case 35: try .command(RecordEntry.name, RecordEntry(fields.take(), rlp: fields.bytes()))
+        case 36: try .command(.sockets, fields.take(SocketInput.self))
+        case 37: try .command(.sockets, fields.take(ContentCommand.self))
         default: throw MalformedField()
         }
     }

@@ -1,6 +1,7 @@
 import DevP2P
 import EthNode
 import NodeCore
+import StarlingContent
 
 /// A host of the recorded node.
 indirect enum RecordedHost: Field {
@@ -9,12 +10,14 @@ indirect enum RecordedHost: Field {
     case sidecar(CapabilityName, messageCount: UInt8)
     /// A host whose code and settings the replaying program must have.
     case own([CapabilityName])
+    case content(ContentProtocol)
 
     init(_ host: any HostConfiguration) throws(RecordError) {
         switch host {
         case let chain as EthConfiguration: self = .chain(try RecordedChain(chain))
         case let relay as CapabilityConfiguration<Relay<RawMessage>> where relay.capability.attachment == nil:
             self = .sidecar(relay.capability.descriptor.name, messageCount: relay.capability.descriptor.messageCount)
+        case let sockets as SocketHostConfiguration<ContentProtocol>: self = .content(sockets.hosted)
         default: self = .own(host.capabilities)
         }
     }
@@ -24,6 +27,7 @@ indirect enum RecordedHost: Field {
         case .chain(let chain): out.byte(0).put(chain)
         case .sidecar(let name, let count): out.byte(1).put(name).byte(count)
         case .own(let names): out.byte(2).put(names)
+        case .content(let hosted): out.byte(3).put(hosted)
         }
     }
 
@@ -32,6 +36,7 @@ indirect enum RecordedHost: Field {
         case 0: try .chain(fields.take())
         case 1: try .sidecar(fields.take(), messageCount: fields.byte())
         case 2: try .own(fields.take())
+        case 3: try .content(fields.take())
         default: throw MalformedField()
         }
     }

@@ -59,7 +59,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         entries.asker = RecordFormat.home
         defer { handled([], deadline: nil) }
         return try NodeCore(
-            node, hosts: hosts.map(recordingClock), store: RecordingStore(store, to: entries),
+            node, hosts: hosts.map(recordingClock).map(recordingFiles), store: RecordingStore(store, to: entries),
             random: header.random(node.key), now: now)
     }
 
@@ -78,6 +78,12 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         }
         chain.executor = executor
         return chain
+    }
+
+    private func recordingFiles(of host: any HostConfiguration) -> any HostConfiguration {
+        guard var sockets = host as? any SocketHosting else { return host }
+        sockets.files = RecordingFiles(files: sockets.files, entries: entries)
+        return sockets
     }
 
     package func handle(_ input: NodeInput, now: Instant, by core: inout NodeCore) {

@@ -104,7 +104,7 @@ final class RecordingStore: KeyValueStore {
 
 extension EntryWriter {
     /// Calls the store, and records the result if this thread is in a step.
-    fileprivate func ask<Value>(
+    func ask<Value>(
         _ question: @autoclosure () -> Question, _ call: () throws(StorageError) -> Value,
         keeping write: (Value, FieldWriter) -> Void = { _, _ in }
     ) throws(StorageError) -> Value {

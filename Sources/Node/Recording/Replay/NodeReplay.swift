@@ -6,6 +6,7 @@ package import NodeCore
 import NodeNIO
 import Primitives
 import SansIO
+import StarlingContent
 
 /// Runs a recorded node again, on one thread, without sockets, clock and database.
 ///
@@ -41,6 +42,7 @@ package struct NodeReplay {
             case .sidecar(let name, let count):
                 let descriptor = CapabilityDescriptor(name: name, messageCount: count, limits: .standard)
                 hosts.append(CapabilityConfiguration(Relay<RawMessage>(descriptor)))
+            case .content(let hosted): hosts.append(SocketHostConfiguration(hosted, files: store))
             case .own(let names):
                 guard let host = own.first(where: { $0.capabilities == names }) else {
                     throw .lacking("the capability " + names.map(\.description).joined(separator: ", "))

@@ -1,10 +1,11 @@
 import KeyValue
+import StarlingSockets
 import Synchronization
 
 /// The world of a replayed node. It has no tables, only the recorded answers to the step that runs.
 ///
 /// To a question without an answer it is a closed store, which every step must be able to meet.
-final class ReplayedStore: KeyValueStore {
+final class ReplayedStore: KeyValueStore, FileAccess {
     private struct State {
         var answers = Answers()
         /// The first question that the recorded step didn't ask.
@@ -61,6 +62,14 @@ final class ReplayedStore: KeyValueStore {
     var failure: StorageError? {
         do throws(StorageError) { try expect(.failure) } catch { return error }
         return nil
+    }
+
+    func read(_ path: String, at offset: UInt64, count: Int) throws(StorageError) -> [UInt8] {
+        try answer(.readFile(path, offset: offset, count: count)) { try $0.bytes() }
+    }
+
+    func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: UInt64) throws(StorageError) {
+        try expect(.writeFile(path, offset: offset, bytes: bytes))
     }
 
     private func expect(_ question: Question) throws(StorageError) { try answer(question) { _ in } }

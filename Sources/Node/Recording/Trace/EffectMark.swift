@@ -5,6 +5,7 @@ import NodeLists
 import PeerBook
 import Primitives
 import SansIO
+import StarlingSockets
 import Storage
 import Sync
 
@@ -68,6 +69,7 @@ extension EffectMark {
         case .offence(let peer, let offence): out.byte(3).put(peer.id).put(offence)
         case .peerBook(let decision): out.byte(4).put(decision.kind.rawValue).put(decision.node).put(decision.score)
         case .capability(_, let event as EthNodeEvent): write(event, to: out.byte(5))
+        case .capability(_, let effect as SocketEffect): effect.mark(in: out.byte(13))
         case .capability(let name, _): out.byte(6).put(name)
         case .sidecar(let name, let isAttached): out.byte(7).put(name).put(isAttached)
         case .peersForgotten: out.byte(8)

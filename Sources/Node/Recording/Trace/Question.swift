@@ -1,7 +1,7 @@
 import KeyValue
 import Primitives
 
-/// What a step asks of the world outside the machine: the store, and the clock of a block's maker. A record has the digest of each
+/// What a step asks of the world outside the machine: the store, files, and the clock of a block's maker. A record has the digest of each
 /// question, and its answer.
 enum Question: CustomStringConvertible {
     case get(Column, key: [UInt8])
@@ -15,6 +15,8 @@ enum Question: CustomStringConvertible {
     case compact(Column)
     case failure
     case isLate
+    case readFile(String, offset: UInt64, count: Int)
+    case writeFile(String, offset: UInt64, bytes: ArraySlice<UInt8>)
 
     var digest: UInt64 {
         let digest =
@@ -32,6 +34,10 @@ enum Question: CustomStringConvertible {
             case .compact(let column): Self.begin(7, column)
             case .failure: Digest().adding(8)
             case .isLate: Digest().adding(9)
+            case .readFile(let path, let offset, let count):
+                Digest().adding(10).adding(path).adding(offset).adding(UInt64(truncatingIfNeeded: count))
+            case .writeFile(let path, let offset, let bytes):
+                Digest().adding(11).adding(path).adding(offset).adding(bytes.withUnsafeBytes(Digest.of))
             }
         return digest.value
     }
@@ -64,6 +70,8 @@ enum Question: CustomStringConvertible {
         case .compact(let column): "compacts the table \(column.name)"
         case .failure: "checks whether the store can be written"
         case .isLate: "checks the time limit for building a block"
+        case .readFile(let path, let offset, let count): "reads \(count) bytes at offset \(offset) of \(path)"
+        case .writeFile(let path, let offset, let bytes): "writes \(bytes.count) bytes at offset \(offset) of \(path)"
         }
     }
 }

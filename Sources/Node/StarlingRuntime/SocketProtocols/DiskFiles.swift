@@ -18,7 +18,7 @@ package struct DiskFiles: FileAccess {
         // Without O_NONBLOCK, opening a named pipe would block the worker thread.
         let file: Int32 = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard file >= 0 else {
-            guard errno == ENOENT else { throw Self.failure(path, "read") }
+            guard errno == ENOENT else { throw Self.lastError }
             return []
         }
         defer { close(file) }
@@ -26,7 +26,7 @@ package struct DiskFiles: FileAccess {
         let done: Int? = bytes.withUnsafeMutableBytes { buffer in
             Self.transfer(count, at: offset) { pread(file, buffer.baseAddress?.advanced(by: $0), count - $0, $1) }
         }
-        guard let done else { throw Self.failure(path, "read") }
+        guard let done else { throw Self.lastError }
         bytes.removeLast(count - done)
         return bytes
     }
@@ -39,14 +39,14 @@ package struct DiskFiles: FileAccess {
             do throws(FileError) { try Folder.make(String(path[..<slash])) } catch { throw .failed(reason: "\(error)") }
             file = open(path, flags, 0o666)
         }
-        guard file >= 0 else { throw Self.failure(path, "written") }
+        guard file >= 0 else { throw Self.lastError }
         defer { close(file) }
         let done: Int? = bytes.withUnsafeBytes { buffer in
             Self.transfer(buffer.count, at: offset) {
                 pwrite(file, buffer.baseAddress?.advanced(by: $0), buffer.count - $0, $1)
             }
         }
-        guard done == bytes.count else { throw Self.failure(path, "written") }
+        guard done == bytes.count else { throw Self.lastError }
     }
 
     /// Repeats a system call until it has transferred `count` bytes, or the file has ended. Returns nil after an error.
@@ -62,9 +62,9 @@ package struct DiskFiles: FileAccess {
         return done
     }
 
-    private static func failure(_ path: String, _ verb: String) -> StorageError {
+    private static var lastError: StorageError {
         let code: Int32 = errno
-        let reason: String = "\(path) can't be \(verb): \(String(cString: strerror(code)))"
+        let reason: String = code == ELOOP ? "it is a symbolic link; remove it" : String(cString: strerror(code))
         return code == ENOSPC || code == EDQUOT ? .diskFull(reason: reason) : .failed(reason: reason)
     }
 }

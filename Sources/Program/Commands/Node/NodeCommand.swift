@@ -29,6 +29,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
     @OptionGroup(title: "NAT traversal and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
+    @OptionGroup(title: "BitTorrent") var torrent: TorrentFlags
     @OptionGroup(title: "Database") var database: CacheOptions
     @OptionGroup(title: "Transaction pool") var pool: PoolOptions
     @OptionGroup(title: "JSON-RPC") var http: HTTPOptions
@@ -65,12 +66,17 @@ struct NodeCommand: AsyncParsableCommand {
         try recording.validate(self)
         try sentry.validate(self)
         try transports.validate(self)
+        guard !usesTorrents || reach.proxy == nil else {
+            throw ValidationError("--proxy can't be used with BitTorrent, which would bypass it")
+        }
         guard http.isEnabled || !metrics.metrics || metrics.ownPort != nil else {
             throw ValidationError("--metrics needs the JSON-RPC server; remove --no-http, or add --metrics.port")
         }
     }
 
     var usesDiscovery: Bool { !peers.nodiscover && sentry.sentries == nil }
+
+    var usesTorrents: Bool { torrent.port != nil || torrent.bootstrap != nil }
 
     /// The ports without which the node doesn't start, in the order in which it opens them.
     var ports: [ChosenPort] {

@@ -16,6 +16,7 @@ import Primitives
 import Recording
 import RocksStore
 import SansIO
+import StarlingBitTorrent
 import Storage
 
 /// A node with its database and its RPC server, from start to stop.
@@ -24,6 +25,8 @@ struct NodeRun {
     private let http: HTTPOptions
     private let engine: EngineOptions
     private let transports: TransportFlags
+    /// Nil unless the node uses BitTorrent.
+    private let torrents: TorrentSettings?
     /// Nil outside a cluster.
     private let faults: FaultReceiver?
     private let metrics: MetricsOptions
@@ -46,6 +49,7 @@ struct NodeRun {
         states = command.history.states
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
+        torrents = command.usesTorrents ? try await command.torrent.settings(isServer: true) : nil
     }
 
     /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
@@ -70,7 +74,9 @@ struct NodeRun {
             try await service.register(setup.chain)
             for capability in StarlingProgram.capabilities { try await service.register(capability) }
             for reservation in setup.reservations { try await service.register(reservation) }
+            let content: TorrentNode? = try await registerTorrents(in: service)
             try await service.start()
+            try await content?.waitUntilListening()
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
             let server = try await startRPC(service, node, allowlist)
@@ -79,6 +85,7 @@ struct NodeRun {
             log.started(
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
             transports.log(to: log.logger)
+            if let content { log.logger.info("BitTorrent on \(content.portsText)") }
             if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }
@@ -107,6 +114,13 @@ struct NodeRun {
         await reporting?.value
         log.stopped()
         if hasFailed(store) { throw ExitCode.failure }
+    }
+
+    private func registerTorrents(in service: NodeService) async throws -> TorrentNode? {
+        guard var settings = torrents else { return nil }
+        settings.bindHost = setup.node.bindHost
+        settings.onWarning = { [log] in log.logger.warning("\($0)") }
+        return try await TorrentNode(in: service, settings)
     }
 
     /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.

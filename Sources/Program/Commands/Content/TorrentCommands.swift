@@ -1,0 +1,222 @@
+import ArgumentParser
+import Files
+import Foundation
+import Primitives
+import StarlingBitTorrent
+import Synchronization
+
+struct TorrentCommands: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "torrent",
+        abstract: "Create, seed and download torrents (BitTorrent v1).",
+        discussion: """
+            No DHT node, tracker or mirror is contacted unless an option names it. To share a chain's blocks, use \
+            '\(StarlingProgram.name) history' instead.
+            """,
+        subcommands: [Create.self, Seed.self, Fetch.self])
+
+    struct Create: ParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Write the .torrent file of a file or directory, and print its magnet link.")
+
+        @Argument(help: "The file or directory.", completion: .file())
+        var path: String
+
+        @Option(help: ArgumentHelp("The file to write. Default: NAME.torrent.", valueName: "file"), completion: .file())
+        var out: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "Piece size in KiB, a power of two from 16 to 16384. Default: chosen from the total size.",
+                valueName: "size"))
+        var pieceSize: UInt16?
+
+        @Option(help: ArgumentHelp("HTTP mirror to list in the file. Repeatable.", valueName: "url"))
+        var mirror: [String] = []
+
+        @Option(help: ArgumentHelp("Tracker to list in the file. Repeatable.", valueName: "url"))
+        var tracker: [String] = []
+
+        func run() throws {
+            do {
+                var torrent: Metainfo = try Metainfo(hashing: path, pieceLength: pieceSize.map { Int($0) << 10 })
+                (torrent.mirrors, torrent.trackers) = (mirror, tracker)
+                try AtomicFile.write(torrent.encoded, to: out ?? torrent.name + ".torrent", replacing: false)
+                print(MagnetLink(infoHash: torrent.infoHash, name: torrent.name, mirrors: mirror, trackers: tracker))
+            } catch {
+                throw CleanExit.failure("starling: \(error)")
+            }
+        }
+    }
+
+    struct Seed: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Share a file or directory until Ctrl-C, and print its magnet link.")
+
+        @Argument(help: "The file or directory.", completion: .file())
+        var path: String
+
+        @Option(
+            help: ArgumentHelp("Seed this existing torrent of the path, instead of creating one.", valueName: "file"),
+            completion: .file())
+        var torrent: String?
+
+        @OptionGroup(title: "Sources") var sources: SourceFlags
+        @OptionGroup(title: "Network") var network: StandaloneTorrentFlags
+
+        func run() async throws {
+            let url: URL = URL(fileURLWithPath: path).standardized
+            let metainfo: Metainfo
+            do { metainfo = try torrent.map(Metainfo.init(file:)) ?? Metainfo(hashing: path) } catch {
+                throw CleanExit.failure("starling: \(error)")
+            }
+            guard metainfo.name == url.lastPathComponent else {
+                throw CleanExit.failure(
+                    "starling: the torrent's content is named \(metainfo.name); rename \(path) to that")
+            }
+            let chosen: TorrentSources = try await sources.resolve(listed: metainfo.mirrors, metainfo.trackers)
+            try await network.withNode(isServer: true) { node in
+                let progress: TransferProgress = TransferProgress()
+                defer { progress.end() }
+                try await node.seed(
+                    metainfo, from: url.deletingLastPathComponent().path, sources: chosen, onStatus: progress.show)
+                progress.end()
+                OutputDescriptor.standardOutput.writeLine(
+                    "\(MagnetLink(infoHash: metainfo.infoHash, name: metainfo.name))")
+                try await node.keepSeeding(metainfo)
+            }
+        }
+    }
+
+    struct Fetch: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Download a torrent, and verify each piece.",
+            discussion: "After an interruption, run the same command again. Verified pieces aren't downloaded twice.")
+
+        @Argument(help: "A .torrent file, a magnet link or an info hash.", completion: .file())
+        var torrent: String
+
+        @Option(help: ArgumentHelp("The directory for the files.", valueName: "directory"), completion: .directory)
+        var dir: String = "."
+
+        @Flag(help: "Keep seeding after the download, until Ctrl-C.")
+        var seed: Bool = false
+
+        @OptionGroup(title: "Sources") var sources: SourceFlags
+        @OptionGroup(title: "Network") var network: StandaloneTorrentFlags
+
+        func run() async throws {
+            let (link, known): (MagnetLink, Metainfo?) = try read()
+            let chosen: TorrentSources = try await sources.resolve(listed: link.mirrors, link.trackers)
+            let isReachable: Bool = network.torrent.port != nil || network.torrent.bootstrap != nil
+            guard isReachable || !(link.peers + chosen.peers).isEmpty || !(chosen.mirrors + chosen.trackers).isEmpty
+            else {
+                let listed: String = (link.mirrors + link.trackers).isEmpty ? "" : "--listed-sources, "
+                throw ValidationError(
+                    "the download has no source; add \(listed)--peer, --dht.bootstrap, --mirror or --tracker")
+            }
+            let resume: String = "Interrupted. Run the same command again to resume."
+            try await network.withNode(isServer: seed, interrupted: resume) { [dir, seed] node in
+                let progress: TransferProgress = TransferProgress()
+                defer { progress.end() }
+                let metainfo: Metainfo
+                if let known {
+                    try await node.download(known, to: dir, sources: chosen, onStatus: progress.show)
+                    metainfo = known
+                } else {
+                    metainfo = try await node.download(link, to: dir, sources: chosen, onStatus: progress.show)
+                }
+                progress.end()
+                let received: String = TransferProgress.size(node.status(of: link.infoHash)?.downloadedBytes ?? 0)
+                OutputDescriptor.standardOutput.writeLine(
+                    "Verified \(dir)/\(metainfo.name): \(TransferProgress.size(metainfo.totalLength)), \(received) downloaded."
+                )
+                if seed { try await node.keepSeeding(metainfo) }
+            }
+        }
+
+        private func read() throws -> (MagnetLink, Metainfo?) {
+            do {
+                if torrent.lowercased().hasPrefix("magnet:") { return (try MagnetLink(torrent), nil) }
+                if let infoHash = Hash20(hex: torrent) { return (MagnetLink(infoHash: infoHash), nil) }
+                let known: Metainfo = try Metainfo(file: torrent)
+                return (MagnetLink(infoHash: known.infoHash, mirrors: known.mirrors, trackers: known.trackers), known)
+            } catch {
+                throw CleanExit.failure("starling: \(error)")
+            }
+        }
+    }
+}
+
+struct SourceFlags: ParsableArguments {
+    @Option(help: ArgumentHelp("Peer to connect to. Repeatable.", valueName: "host:port"))
+    var peer: [String] = []
+
+    @Option(help: ArgumentHelp("HTTP or HTTPS mirror (BEP 19). Repeatable.", valueName: "url"))
+    var mirror: [String] = []
+
+    @Option(help: ArgumentHelp("HTTP or HTTPS tracker. Repeatable.", valueName: "url"))
+    var tracker: [String] = []
+
+    @Flag(help: "Also contact the HTTP and HTTPS mirrors and trackers that the torrent or magnet link lists.")
+    var listedSources: Bool = false
+
+    func validate() throws {
+        for (option, urls) in [("--mirror", mirror), ("--tracker", tracker)] {
+            guard let url = urls.first(where: { !Self.isHTTP($0) }) else { continue }
+            throw ValidationError("\(option) \(url): only http:// and https:// URLs are supported")
+        }
+    }
+
+    func resolve(listed mirrors: [String], _ trackers: [String]) async throws -> TorrentSources {
+        var sources: TorrentSources = TorrentSources(mirrors: mirror, trackers: tracker)
+        for text in peer { sources.peers += try await Endpoint.resolve(text, option: "--peer") }
+        guard listedSources else { return sources }
+        for url in mirrors + trackers where !Self.isHTTP(url) {
+            warn("\(url) is skipped: only HTTP and HTTPS are supported")
+        }
+        sources.mirrors += mirrors.filter(Self.isHTTP)
+        sources.trackers += trackers.filter(Self.isHTTP)
+        return sources
+    }
+
+    private static func isHTTP(_ url: String) -> Bool {
+        ["http://", "https://"].contains(where: url.lowercased().hasPrefix)
+    }
+}
+
+extension Metainfo {
+    fileprivate init(file path: String) throws {
+        let bytes: [UInt8] = try InputFile.bytes(path, .torrent)
+        do throws(MetainfoError) { try self.init(bytes) } catch { throw SetupError("\(path): \(error)") }
+    }
+
+    /// Shows progress meanwhile.
+    fileprivate init(hashing path: String, pieceLength: Int? = nil) throws {
+        let progress: Mutex<(line: ProgressLine, bytes: Int)> = Mutex((ProgressLine(), 0))
+        defer { progress.withLock { $0.line.end() } }
+        try self.init(contentsOf: path, pieceLength: pieceLength) { count in
+            progress.withLock { progress in
+                progress.bytes += count
+                if progress.bytes > 100_000_000 {
+                    progress.line.show("hashing, \(TransferProgress.size(progress.bytes))")
+                }
+            }
+        }
+    }
+}
+
+extension TorrentNode {
+    /// Shows the upload until Ctrl-C, and then its total.
+    fileprivate func keepSeeding(_ torrent: Metainfo) async throws {
+        let (progress, output): (TransferProgress, OutputDescriptor) = (TransferProgress(), .standardError)
+        output.writeLine("Seeding \(TransferProgress.size(torrent.totalLength)) on \(portsText). Ctrl-C stops.")
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            // A warning has given the reason.
+            guard let status = status(of: torrent.infoHash) else { throw ExitCode.failure }
+            if output.isScreen || status.uploadRate > 0 { progress.show(status) }
+        }
+        progress.end()
+        output.writeLine("Sent \(TransferProgress.size(status(of: torrent.infoHash)?.uploadedBytes ?? 0)).")
+    }
+}

@@ -1,0 +1,36 @@
+import Files
+import Foundation
+import StarlingBitTorrent
+
+/// Shows a torrent's status as a progress bar on a terminal, and otherwise as a line every ten seconds.
+struct TransferProgress {
+    private let bar: ProgressBar = ProgressBar(isShown: true)
+    private let line: ProgressLine = ProgressLine()
+
+    func show(_ status: TorrentStatus) {
+        let peers: String = status.peerCount == 1 ? "1 peer" : "\(status.peerCount) peers"
+        let done: String = "\(Self.size(status.verifiedBytes)) of \(Self.size(status.totalBytes))"
+        let activity: String =
+            switch status.phase {
+            case .metadata: "fetching the metadata, \(peers)"
+            case .checking: "checking existing files, \(done)"
+            case .downloading: "\(done), \(Self.size(status.downloadRate))/s, \(peers)"
+            case .seeding:
+                "seeding, \(Self.size(status.uploadedBytes)) sent, \(Self.size(status.uploadRate))/s, \(peers)"
+            }
+        let text: String = ([activity] + status.stallReasons).joined(separator: "; ")
+        if OutputDescriptor.standardError.isScreen, status.phase != .seeding, status.stallReasons.isEmpty {
+            bar.update(done: status.verifiedBytes, of: status.totalBytes, text)
+        } else {
+            line.show(text)
+        }
+    }
+
+    func end() { bar.clear() }
+
+    static func size(_ bytes: some BinaryInteger) -> String {
+        let (unit, factor): (String, Double) =
+            bytes < 1_000_000 ? ("kB", 1e3) : bytes < 1_000_000_000 ? ("MB", 1e6) : ("GB", 1e9)
+        return String(format: "%.1f ", Double(bytes) / factor) + unit
+    }
+}
