@@ -5,8 +5,9 @@ import StarlingSockets
 /// Decides which peers of a torrent may download from this client.
 ///
 /// Every ten seconds the slots go to the interested peers that upload the most to this client, and one to a random peer,
-/// for 30 s (BEP 3). A seed gives them to those that have waited longest. Between these rounds, a slot that its peer
-/// doesn't use is given away at once, so the uplink never idles while a peer wants data.
+/// for 30 s (BEP 3). Ties, as on a seed, go to peers that have uploaded earlier, and then to those that have waited longest.
+/// Between these rounds, a slot that its peer doesn't use is given away at once, so the uplink never idles while a peer
+/// wants data.
 struct Choker: Sendable {
     private static let roundTime: Duration = .seconds(10)
     /// How long a peer keeps its slot without a queued request.
@@ -58,10 +59,10 @@ struct Choker: Sendable {
                     .map { peers[$0].stream }
             }
             (nextRound, roundCount) = (nil, roundCount + 1)
-        } else if contenders.contains(where: { peers[$0].rate.bytesPerSecond == 0 && peers[$0].stream != optimistic }) {
-            // A peer that gives nothing doesn't keep a slot from one that reciprocates until the next round.
+        } else if contenders.contains(where: { peers[$0].rate.total == 0 && peers[$0].stream != optimistic }) {
+            // A peer that has given nothing doesn't keep a slot from one that reciprocates until the next round.
             contenders += peers.indices.filter {
-                peers[$0].isChoked && peers[$0].isInterested && peers[$0].rate.bytesPerSecond > 0
+                peers[$0].isChoked && peers[$0].isInterested && peers[$0].rate.total > 0
             }
         }
         nextRound = nextRound ?? now + Self.roundTime
@@ -80,11 +81,10 @@ struct Choker: Sendable {
     }
 
     private func ranked(_ indices: [Int], _ peers: [TorrentPeer]) -> [Int] {
-        func key(_ index: Int) -> (Int, Int, Instant, Int) {
-            (
-                peers[index].stream == optimistic ? 0 : 1, -peers[index].rate.bytesPerSecond, peers[index].lastServed,
-                index
-            )
+        func key(_ index: Int) -> (Int, Int, Int, Instant, Int) {
+            let rate: TransferRate = peers[index].rate
+            let isOptimistic: Bool = peers[index].stream == optimistic
+            return (isOptimistic ? 0 : 1, -rate.bytesPerSecond, rate.total > 0 ? 0 : 1, peers[index].lastServed, index)
         }
         return indices.sorted { key($0) < key($1) }
     }
