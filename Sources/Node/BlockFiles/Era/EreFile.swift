@@ -1,5 +1,5 @@
 import Chain
-package import Primitives
+import Primitives
 import RLP
 import Trie
 
@@ -12,14 +12,10 @@ import Trie
 package struct EreFile: Sendable {
     private let file: FileBytes
     private let layout: EreLayout
-    /// The number of the first block.
-    package let first: UInt64
-    /// The hash of the last block, which commits to all blocks of the file.
-    package let lastHash: Hash32
     private var readCount: Int = 0
 
     /// The number of blocks.
-    package var count: Int { layout[.header].count }
+    private var count: Int { layout[.header].count }
 
     var progress: Double { Double(readCount) / Double(count) }
 
@@ -57,14 +53,13 @@ package struct EreFile: Sendable {
             last = (header, total)
         }
         guard let last = last?.header else { throw reader.error("it has no blocks") }
-        (first, lastHash) = (last.number - UInt64(layout[.header].count - 1), last.hash)
         if let position = layout[.accumulator].first, !records.isEmpty {
             reader.position = position
             guard Hash32(try reader.read(.accumulator, limit: 32)) == HeaderAccumulator(preMerge: records).root else {
                 throw reader.error("its accumulator doesn't match its blocks")
             }
         }
-        try layout.checkIndex(of: file, first: first)
+        try layout.checkIndex(of: file, first: last.number - UInt64(count - 1))
     }
 
     /// Reads the next block, and verifies its body and receipts against the header; nil at the end.
