@@ -49,6 +49,14 @@ struct TorrentNodeTests {
         }
     }
 
+    @Test func aLongerFileIsNeitherVerifiedNorTruncated() async throws {
+        try await withNodes { first, _, torrent in
+            try (content + [1]).write(to: folder.appending(path: "set/sub/file"))
+            let error = await #expect(throws: TorrentError.self) { try await first.download(torrent, to: folder.path) }
+            #expect(error?.description.contains("is longer than the torrent's file of 700000 bytes") == true)
+        }
+    }
+
     @Test func aSymbolicLinkInTheTargetIsNotFollowed() async throws {
         try await withNodes { first, second, torrent in
             let (link, victim) = (folder.appending(path: "out/set/sub/file"), folder.appending(path: "victim"))

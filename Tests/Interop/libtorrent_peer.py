@@ -47,14 +47,20 @@ def torrent(options: argparse.Namespace) -> None:
     time.sleep(3600)
 
 
+def has_nodes(session: libtorrent.session) -> bool:
+    session.post_dht_stats()
+    return any(bucket["num_nodes"] for bucket in wait(session, libtorrent.dht_stats_alert).routing_table)
+
+
 def dht(options: argparse.Namespace) -> None:
     categories = libtorrent.alert.category_t
     mask = categories.dht_notification | categories.dht_operation_notification | categories.stats_notification
-    # All nodes of the test are in one /8, and the clients ask in quick succession.
+    # All nodes of the test are in 11.0.0.0/8, which libtorrent ignores by default, and the clients ask in quick succession.
     limits = {"dht_restrict_routing_ips": False, "dht_restrict_search_ips": False, "dht_block_ratelimit": 1000}
+    limits["dht_ignore_dark_internet"] = False
     session = libtorrent.session(SETTINGS | limits | {"alert_mask": mask, "dht_read_only": bool(options.do)})
     print("ready", flush=True)
-    while not options.do or session.status().dht_nodes == 0:
+    while not options.do or not has_nodes(session):
         for node in options.nodes:
             session.add_dht_node(node)
         time.sleep(0.5 if options.do else 2)

@@ -30,6 +30,15 @@ extension Metainfo {
         }
     }
 
+    /// Throws if an existing file is too long. Its pieces could all match, and truncating it could destroy other data.
+    func checkLengths(in directory: String) throws(TorrentError) {
+        for file in files where !file.isPadding {
+            let path: String = URL(fileURLWithPath: directory).appendingPathComponent(file.path).path
+            guard (try? DiskFiles().read(path, at: file.length, count: 1))?.isEmpty == false else { continue }
+            throw TorrentError("\(path) is longer than the torrent's file of \(file.length) bytes; move it away")
+        }
+    }
+
     private static func content(at path: String) throws -> Content {
         func length(_ path: String) throws -> UInt64? {
             let attributes: [FileAttributeKey: Any] = try FileManager.default.attributesOfItem(atPath: path)

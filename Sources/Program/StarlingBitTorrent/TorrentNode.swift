@@ -141,6 +141,7 @@ public final class TorrentNode: Sendable {
         _ infoHash: Hash20, _ known: Metainfo?, _ directory: String, _ sources: TorrentSources,
         _ onStatus: (TorrentStatus) throws(TorrentError) -> Void
     ) async throws(TorrentError) -> Metainfo {
+        try known?.checkLengths(in: directory)
         let events: AsyncStream<ContentEvent> = router.subscribe(to: .torrent(infoHash))
         let request: TorrentRequest = TorrentRequest(
             infoHash: infoHash, metainfo: known?.encoded, directory: directory, peers: sources.peers,
@@ -151,7 +152,9 @@ public final class TorrentNode: Sendable {
             for await case .torrent(let event) in events {
                 switch event {
                 case .status(_, let status): try onStatus(status)
-                case .metadataReceived(let received): metainfo = received
+                case .metadataReceived(let received):
+                    try received.checkLengths(in: directory)
+                    metainfo = received
                 case .completed: if let metainfo { return metainfo }
                 case .failed(_, let reason): throw TorrentError(reason)
                 case .listening, .bindFailed, .peerBanned, .needsPeers: break

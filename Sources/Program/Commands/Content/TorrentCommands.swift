@@ -207,7 +207,7 @@ extension Metainfo {
 }
 
 extension TorrentNode {
-    /// Shows the upload until Ctrl-C, and then its total.
+    /// Shows the upload until Ctrl-C.
     fileprivate func keepSeeding(_ torrent: Metainfo) async throws {
         let (progress, output): (TransferProgress, OutputDescriptor) = (TransferProgress(), .standardError)
         output.writeLine("Seeding \(TransferProgress.size(torrent.totalLength)) on \(portsText). Ctrl-C stops.")
@@ -217,6 +217,5 @@ extension TorrentNode {
             if output.isScreen || status.uploadRate > 0 { progress.show(status) }
         }
         progress.end()
-        output.writeLine("Sent \(TransferProgress.size(status(of: torrent.infoHash)?.uploadedBytes ?? 0)).")
     }
 }

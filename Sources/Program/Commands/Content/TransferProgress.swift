@@ -3,11 +3,15 @@ import Foundation
 import StarlingBitTorrent
 
 /// Shows a torrent's status as a progress bar on a terminal, and otherwise as a line every ten seconds.
-struct TransferProgress {
+final class TransferProgress {
     private let bar: ProgressBar = ProgressBar(isShown: true)
-    private let line: ProgressLine = ProgressLine()
+    private var line: ProgressLine = ProgressLine()
+    private var stallReasons: [String] = []
 
     func show(_ status: TorrentStatus) {
+        guard status.phase != .seeding || status.uploadedBytes > 0 else { return }
+        // A stalled status doesn't change again, so it must not fall into the pause between two lines.
+        if status.stallReasons != stallReasons { (line, stallReasons) = (ProgressLine(), status.stallReasons) }
         let peers: String = status.peerCount == 1 ? "1 peer" : "\(status.peerCount) peers"
         let done: String = "\(Self.size(status.verifiedBytes)) of \(Self.size(status.totalBytes))"
         let activity: String =
