@@ -153,6 +153,9 @@ public struct EthNode: CapabilityHosting {
             case let batch as SubmissionBatch: transactions.submit(batch, &node)
             case let submission as CheckedSubmission: transactions.submit(submission, &node)
             case let command as DevelopmentCommand: handle(command)
+            case is HistoryStored:
+                downloads.backfill.restart(now: node.now)
+                recordsStored()
             case let event as PieceEvent:
                 if let block = pieces?.handle(event, pool: transactions.pool, &node) {
                     intake.received(block, chain, &node)

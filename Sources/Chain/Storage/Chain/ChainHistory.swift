@@ -46,6 +46,17 @@ package struct ChainHistory: Sendable {
         batch.put(gaps)
     }
 
+    /// Turns the pruned blocks from `first` on into a gap, so that their history can be stored again. No node may be running.
+    package func reopen(from first: UInt64) throws(StorageError) {
+        let (first, start): (UInt64, UInt64) = (max(1, first), try chain.historyStart())
+        guard first < start, let head = try chain.head() else { return }
+        var (gaps, batch): (HistoryGaps, WriteBatch) = (try adopt(head: head), WriteBatch())
+        gaps.insert(first..<start)
+        batch.put(gaps)
+        batch.put(.metadata, Schema.historyKey, Schema.numberKey(first > 1 ? first : 0))
+        try chain.store.write(batch, durable: false)
+    }
+
     /// Indexes the transactions of backfilled blocks, newest first, and removes those blocks from the gaps.
     ///
     /// - Returns: false if it stopped at a block without body or receipts.

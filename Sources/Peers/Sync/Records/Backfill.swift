@@ -25,7 +25,7 @@ package struct Backfill: Sendable {
         return true
     }
 
-    /// Looks up the whole range again, because a reorganization has replaced some of its blocks.
+    /// Looks up the whole range again, because a reorganization has replaced some of its blocks, or a file has supplied them.
     package mutating func restart(now: Instant) { update(restarts: true, now) }
 
     private mutating func update(restarts: Bool, _ now: Instant) {
