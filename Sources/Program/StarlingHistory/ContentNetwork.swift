@@ -1,0 +1,29 @@
+package import Primitives
+package import StarlingBencode
+package import StarlingDHT
+package import StarlingTorrent
+
+/// The BitTorrent and DHT operations that history needs.
+package protocol ContentNetwork: Sendable {
+    /// Shares a complete torrent until `remove`.
+    func seed(_ metainfo: Metainfo, from directory: String) async throws
+
+    /// Downloads a torrent, and shares it until `remove`. It waits for peers until the task is cancelled.
+    ///
+    /// - Parameter progress: gets the number of bytes that have arrived, and the size of the content once that is known (otherwise 0).
+    func download(
+        _ infoHash: Hash20, into directory: String,
+        progress: @escaping @Sendable (_ bytes: UInt64, _ total: UInt64) -> Void
+    ) async throws -> Metainfo
+
+    func remove(_ infoHash: Hash20) async
+
+    /// Whether the DHT lists a peer for the torrent.
+    func hasProviders(_ infoHash: Hash20) async -> Bool
+
+    /// Stores a value in the DHT, and republishes it from then on, even if this first attempt throws.
+    func publish(_ value: SignedValue) async throws
+
+    /// Returns the newest value of a key whose signature is valid.
+    func resolve(_ publicKey: Hash32) async throws -> SignedValue?
+}

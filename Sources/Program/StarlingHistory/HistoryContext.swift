@@ -1,0 +1,58 @@
+import Foundation
+import Primitives
+import StarlingBencode
+import StarlingTorrent
+
+/// What seeding and fetching both work with.
+package struct HistoryContext: Sendable {
+    package let directory: HistoryDirectory
+    let network: any ContentNetwork
+    package let report: HistoryEvent.Handler
+    var timing: HistoryTiming = HistoryTiming()
+
+    package init(directory: HistoryDirectory, network: any ContentNetwork, report: @escaping HistoryEvent.Handler) {
+        (self.directory, self.network, self.report) = (directory, network, report)
+    }
+
+    /// Downloads a torrent of one file, and doesn't share it afterwards.
+    ///
+    /// - Parameter maxBytes: a larger torrent is refused as soon as its size is known.
+    /// - Returns: the file's path.
+    func download(
+        _ infoHash: Hash20, to area: HistoryDirectory.Area, maxBytes: UInt64,
+        progress: @escaping @Sendable (UInt64) -> Void
+    ) async throws -> String {
+        let folder: String = directory.path(area, infoHash.hex)
+        let (excess, sizes): (AsyncStream<UInt64>, AsyncStream<UInt64>.Continuation) = AsyncStream.makeStream()
+        let result: Result<Metainfo?, any Error> = await withThrowingTaskGroup(of: Metainfo?.self) { group in
+            group.addTask {
+                try await network.download(infoHash, into: folder) { bytes, total in
+                    if total > maxBytes { sizes.finish() } else { progress(bytes) }
+                }
+            }
+            group.addTask {
+                for await _ in excess {}
+                try Task.checkCancellation()
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.nextResult() ?? .success(nil)
+        }
+        await network.remove(infoHash)
+        guard let metainfo = try result.get(), metainfo.totalLength <= maxBytes,
+            metainfo.files.map(\.path) == [metainfo.name]
+        else {
+            try? FileManager.default.removeItem(atPath: folder)
+            throw HistoryError.invalid(
+                "torrent \(infoHash) isn't one file of at most \(maxBytes) bytes: report this to the name's publisher")
+        }
+        return "\(folder)/\(metainfo.name)"
+    }
+
+    /// Reports an error that a long-running task survives, unless it repeats the last one.
+    func warn(_ error: any Error, last: inout String?) {
+        guard !Task.isCancelled, last != "\(error)" else { return }
+        last = "\(error)"
+        report(.warning("\(error)"))
+    }
+}

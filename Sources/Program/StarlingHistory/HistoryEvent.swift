@@ -1,0 +1,14 @@
+/// A report for the operator. Its text may contain names from a stranger's manifest.
+package enum HistoryEvent: Hashable, Sendable {
+    package typealias Handler = @Sendable (HistoryEvent) -> Void
+
+    case info(String)
+    case warning(String)
+    /// The current activity, or what is being waited for. It is sent several times a second.
+    case progress(done: UInt64, total: UInt64, String)
+}
+
+extension Range<UInt64> {
+    /// Such as `blocks 0 to 8191`.
+    package var blockText: String { "blocks \(lowerBound) to \(upperBound - 1)" }
+}

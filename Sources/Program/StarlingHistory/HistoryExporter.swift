@@ -1,0 +1,133 @@
+import BlockFiles
+import Chain
+import Files
+import Foundation
+import KeyValue
+import Primitives
+import StarlingArchives
+import StarlingBencode
+import StarlingRuntime
+import StarlingSnapshots
+import StarlingTorrent
+package import Storage
+
+/// Writes the final blocks of a chain to files, and reuses those of earlier runs.
+package struct HistoryExporter: Sendable {
+    /// A file on disk.
+    struct Export: Sendable {
+        let file: HistoryManifest.File
+        let metainfo: Metainfo
+    }
+
+    /// On a chain without finality, blocks this far below the head are exported. Pruning nodes keep at least twice as many.
+    package static let defaultDepth: UInt64 = 64
+
+    let chain: ChainStore
+    package let layout: HistoryManifest.Layout
+    private let network: String
+    private let depth: UInt64
+
+    /// - Parameter network: the start of the file names.
+    package init(_ chain: ChainStore, network: String, layout: HistoryManifest.Layout, depth: UInt64) {
+        (self.chain, self.network, self.layout, self.depth) = (chain, network, layout, depth)
+    }
+
+    /// The block after the last one that may be exported.
+    func end() throws -> UInt64 {
+        if let finalized = try chain.newest(.finalized) { return finalized.number + 1 }
+        let end: UInt64 = (try chain.head()?.number ?? 0) + 1
+        return end - min(end, depth)
+    }
+
+    func manifest(_ files: [HistoryManifest.File], snapshot: HistoryManifest.File? = nil) throws -> HistoryManifest {
+        HistoryManifest(genesis: try chain.canonicalHash(0) ?? .zero, layout: layout, files: files, snapshot: snapshot)
+    }
+
+    /// Returns the file that an earlier run recorded under this key, if it is intact and its blocks are still canonical.
+    func recorded(_ key: String, in directory: HistoryDirectory) throws -> Export? {
+        guard let bytes = HistoryDirectory.smallFile(directory.path(.entries, key)),
+            let record = try? HistoryManifest(decoding: bytes),
+            record.layout == layout, let file = record.files.first, try isCanonical(file),
+            let metainfo = try? Metainfo.ofFile(file.name, in: directory.filesPath), metainfo.infoHash == file.infoHash
+        else { return nil }
+        return Export(file: file, metainfo: metainfo)
+    }
+
+    func isCanonical(_ file: HistoryManifest.File) throws -> Bool {
+        try chain.canonicalHash(file.blocks.upperBound - 1) == file.lastHash
+    }
+
+    func export(_ blocks: Range<UInt64>, as key: String, _ context: HistoryContext, progress: (Double) -> Void) throws
+        -> Export
+    {
+        var writer: EreWriter = try EreWriter(ClosedRange(blocks), of: chain)
+        let scratch: String = try context.directory.scratch()
+        let lastHash: Hash32 = try chain.canonicalHash(blocks.upperBound - 1) ?? .zero
+        let output: OutputFile = try OutputFile(scratch + "/export")
+        while let bytes = try writer.next() {
+            try Task.checkCancellation()
+            try output.write(bytes)
+            progress(writer.progress)
+        }
+        try output.finish()
+        return try record(
+            scratch + "/export", name: writer.name(network: network), blocks, lastHash, as: key, context.directory)
+    }
+
+    func exportState(after number: UInt64, as key: String, _ context: HistoryContext) throws -> Export {
+        let path: String = try context.directory.scratch() + "/export"
+        let block: BlockID = try StateSnapshot.export(from: chain, block: number, to: path) { _, share, _ in
+            context.report(
+                .progress(done: UInt64(share * 1_000), total: 1_000, "exporting the state of block \(number)"))
+            return !Task.isCancelled
+        }.block
+        let name: String = "\(network)-state-\(number)-\(block.hash.hex.prefix(8)).snapshot"
+        return try record(path, name: name, number..<number + 1, block.hash, as: key, context.directory)
+    }
+
+    /// Gives a new file its name, hashes it, and records the result.
+    private func record(
+        _ temporary: String, name: String, _ blocks: Range<UInt64>, _ lastHash: Hash32, as key: String,
+        _ directory: HistoryDirectory
+    ) throws -> Export {
+        let path: String = directory.path(.files, name)
+        try Folder.make(directory.filesPath)
+        guard rename(temporary, path) == 0 else { throw FileError(errno, path) }
+        let metainfo: Metainfo = try Metainfo.ofFile(name, in: directory.filesPath)
+        var file: HistoryManifest.File = HistoryManifest.File(
+            name: name, blocks: blocks, lastHash: lastHash, size: metainfo.totalLength, infoHash: metainfo.infoHash,
+            cid: try CID(ofFile: path) { _ in !Task.isCancelled }.description, shards: [])
+        // The publisher keeps no shards. Hashing a few at a time needs only as much space as the file.
+        for first in stride(from: 0, to: layout.totalShards, by: layout.dataShards) {
+            file.shards += try shardHashes(
+                Array(first..<min(layout.totalShards, first + layout.dataShards)), of: file, directory)
+        }
+        try directory.keep(only: [], in: .scratch)
+        try directory.write(manifest([file]).encoded, as: key, in: .entries)
+        return Export(file: file, metainfo: metainfo)
+    }
+
+    private func shardHashes(_ indices: [Int], of file: HistoryManifest.File, _ directory: HistoryDirectory) throws
+        -> [Hash20]
+    {
+        let scratch: String = try directory.scratch()
+        var (sizes, failure): ([Int: UInt64], (any Error)?) = ([:], nil)
+        do {
+            // Unlike `writeShards`, this doesn't wait for the disk.
+            try layout.code.encode(directory.path(.files, file.name), indices: indices) { _ in
+                failure == nil && !Task.isCancelled
+            } output: { index, bytes in
+                do {
+                    try DiskFiles().write(bytes[...], to: "\(scratch)/\(file.shardName(index))", at: sizes[index] ?? 0)
+                } catch {
+                    failure = error
+                }
+                sizes[index, default: 0] += UInt64(bytes.count)
+            }
+        } catch {
+            throw failure ?? error
+        }
+        if let failure { throw failure }
+        return try indices.map { try Metainfo.ofFile(file.shardName($0), in: scratch).infoHash }
+    }
+}

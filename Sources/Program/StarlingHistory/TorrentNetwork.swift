@@ -1,0 +1,35 @@
+package import Primitives
+package import StarlingBencode
+package import StarlingBitTorrent
+package import StarlingDHT
+package import StarlingTorrent
+
+/// The real network.
+package struct TorrentNetwork: ContentNetwork {
+    private let node: TorrentNode
+
+    package init(_ node: TorrentNode) { self.node = node }
+
+    package func seed(_ metainfo: Metainfo, from directory: String) async throws {
+        try await node.seed(metainfo, from: directory)
+    }
+
+    package func download(
+        _ infoHash: Hash20, into directory: String, progress: @escaping @Sendable (UInt64, UInt64) -> Void
+    ) async throws -> Metainfo {
+        try await node.download(MagnetLink(infoHash: infoHash), to: directory) {
+            // Received bytes count too, because one piece can take long on a slow link.
+            progress(min($0.totalBytes, max($0.verifiedBytes, $0.downloadedBytes)), $0.totalBytes)
+        }
+    }
+
+    package func remove(_ infoHash: Hash20) async { await node.remove(infoHash) }
+
+    package func hasProviders(_ infoHash: Hash20) async -> Bool {
+        (try? await node.findProviders(infoHash))?.isEmpty == false
+    }
+
+    package func publish(_ value: SignedValue) async throws { try await node.put(value, republishing: true) }
+
+    package func resolve(_ publicKey: Hash32) async throws -> SignedValue? { try await node.get(publicKey: publicKey) }
+}
