@@ -1,0 +1,43 @@
+import Files
+import Logging
+import StarlingHistory
+import Synchronization
+
+/// Shows the events of seeding or fetching: with a progress bar on a terminal, and otherwise with a line every ten seconds.
+final class HistoryReporter: Sendable {
+    private struct Progress {
+        let bar: ProgressBar = ProgressBar(isShown: true)
+        var shownAt: ContinuousClock.Instant = .now
+    }
+
+    private let logger: Logger?
+    private let progress: Mutex<Progress> = Mutex(Progress())
+
+    /// - Parameter logger: a node's log; nil for a command's own output.
+    init(logger: Logger? = nil) { self.logger = logger }
+
+    @Sendable func report(_ event: HistoryEvent) {
+        let hasBar: Bool = logger == nil && OutputDescriptor.standardError.isScreen
+        progress.withLock { progress in
+            switch event {
+            case .info(let text):
+                if hasBar { progress.bar.clear() }
+                inform(text, on: .standardOutput)
+            case .warning(let text):
+                if hasBar { progress.bar.clear() }
+                if let logger { logger.warning("history: \(text)") } else { warn(text) }
+            case .progress(let done, let total, let text):
+                guard progress.shownAt + (hasBar ? .milliseconds(100) : .seconds(10)) <= .now else { return }
+                progress.shownAt = .now
+                guard !hasBar else { return progress.bar.update(done: done, of: total, text) }
+                inform(total > 1 ? "\(Int(Double(done) / Double(total) * 100)) %, \(text)" : text, on: .standardError)
+            }
+        }
+    }
+
+    func end() { progress.withLock { $0.bar.clear() } }
+
+    private func inform(_ text: String, on output: OutputDescriptor) {
+        if let logger { logger.info("history: \(text)") } else { output.writeLine(text) }
+    }
+}
