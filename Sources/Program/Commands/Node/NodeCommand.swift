@@ -29,6 +29,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
     @OptionGroup(title: "NAT traversal and proxies") var reach: ReachFlags
     @OptionGroup(title: "History") var history: HistoryOptions
+    @OptionGroup(title: "History over BitTorrent") var sharing: HistorySharingFlags
     @OptionGroup(title: "BitTorrent") var torrent: TorrentFlags
     @OptionGroup(title: "Database") var database: CacheOptions
     @OptionGroup(title: "Transaction pool") var pool: PoolOptions
@@ -65,6 +66,7 @@ struct NodeCommand: AsyncParsableCommand {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try recording.validate(self)
         try sentry.validate(self)
+        try sharing.validate(self)
         try transports.validate(self)
         guard !usesTorrents || reach.proxy == nil else {
             throw ValidationError("--proxy can't be used with BitTorrent, which would bypass it")
@@ -76,7 +78,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     var usesDiscovery: Bool { !peers.nodiscover && sentry.sentries == nil }
 
-    var usesTorrents: Bool { torrent.port != nil || torrent.bootstrap != nil }
+    var usesTorrents: Bool { torrent.port != nil || torrent.bootstrap != nil || sharing.isEnabled }
 
     /// The ports without which the node doesn't start, in the order in which it opens them.
     var ports: [ChosenPort] {

@@ -33,6 +33,8 @@ struct NodeRun {
     private let recording: RecordingOptions
     private let database: RocksOptions
     private let states: StateHistoryOptions
+    private let sharing: HistorySharingFlags
+    private let network: NetworkOptions
     private let log: NodeLog
     /// The ports without which the node doesn't start.
     private let ports: [ChosenPort]
@@ -46,7 +48,7 @@ struct NodeRun {
         recording = command.recording
         database = command.database.options(
             isPublic: command.network.isPublic, isClusterMember: command.clusterMember != nil)
-        states = command.history.states
+        (states, sharing, network) = (command.history.states, command.sharing, command.network)
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
         torrents = command.usesTorrents ? try await command.torrent.settings(isServer: true) : nil
@@ -62,6 +64,7 @@ struct NodeRun {
         configuration.logger = log.logger(of: .sockets)
         guard let store = try openStore(until: signals) else { return }
         _ = try states.apply(to: ChainStore(store))
+        let history: NodeHistory? = try NodeHistory(sharing, network, setup, ChainStore(store))
         let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store), logger: log.logger)
         configuration.transports = transports.all
         let service = NodeService(configuration: configuration, store: store)
@@ -99,8 +102,13 @@ struct NodeRun {
                 watching, listening, try await decide(service), allowlist.map { watch in Task { await watch.run() } },
             ]
             defer { for task in tasks { task?.cancel() } }
+            let sharing: Task<Void, Never>? = try content.flatMap {
+                try history?.start($0, beside: service, logger: log.logger)
+            }
             await signals.wait()
             log.stopping()
+            sharing?.cancel()
+            await sharing?.value
             await engine?.server.stop()
             await server?.server.stop()
             await metrics?.close()

@@ -73,7 +73,8 @@ struct NodeSetup {
             throw SetupError("--sync headers: \(network.name) needs block bodies for execution; use --sync full")
         }
         chain.sync = command.following.sync(isFollowing: choice.isFollowing)
-        chain.history = command.history.length
+        // Files have the pre-merge history too, which the node otherwise doesn't ask its peers for.
+        chain.history = command.history.length ?? (command.sharing.historyFetch == nil ? nil : .max)
         chain.stateHistory = command.history.states.length ?? chain.stateHistory
         chain.newestEth = peers.ethVersion
         hasEngine = try command.engine.isWanted(chain.trust)
