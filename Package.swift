@@ -56,7 +56,7 @@ let skipLoopPasses: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(loopPassFlag
 /// Modules that do little of a running program's work. They compile three times faster without optimization.
 let coldModules: Set = [
     "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Trials", "Scenarios", "Cluster", "Commands",
-    "StarlingBitTorrent", "StarlingArchives",
+    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory",
 ]
 
 /// With one compiler job per module, its declarations are compiled only once.
@@ -378,6 +378,12 @@ let program = layer(
             StarlingContent NodeCore StarlingRuntime
             """),
         module(
+            "StarlingHistory",
+            """
+            Primitives SansIO KeyValue EthCrypto Chain Storage StarlingBencode StarlingTorrent StarlingDHT Consensus \
+            Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
+            """),
+        module(
             "Cluster",
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
@@ -390,7 +396,7 @@ let program = layer(
             Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
             StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
             StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging \
-            StarlingBrowserPeers StarlingQUIC StarlingBitTorrent StarlingArchives StarlingSnapshots
+            StarlingBrowserPeers StarlingQUIC StarlingBitTorrent StarlingArchives StarlingSnapshots StarlingHistory
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
         module(
@@ -479,7 +485,7 @@ let allTests = [
         "ExamplesTests",
         """
         StarlingExampleCalculator StarlingExampleCrawler StarlingExampleKeyValue StarlingExampleLottery StarlingServices \
-        StarlingExampleUnixSocket CoreMetrics MetricsTestKit InMemoryTracing
+        StarlingExampleUnixSocket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
         """,
         publicOnly: true
     ),
@@ -489,6 +495,7 @@ let allTests = [
     tests("FormatTests", "Commands"),
     tests("FuzzReplayTests", "FuzzTargets"),
     tests("GossipTests", "Gossip"),
+    tests("HistoryTests", "StarlingHistory TestChains"),
     tests("KeyValueTests", "SansIO RocksStore"),
     tests("LinksTests", "Links"),
     tests("NamesTests", "StarlingExampleNames", publicOnly: true),

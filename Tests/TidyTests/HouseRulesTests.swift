@@ -10,7 +10,7 @@ struct HouseRulesTests {
         "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
         "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
         "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
-        "StarlingBitTorrent", "StarlingArchives",
+        "StarlingBitTorrent", "StarlingArchives", "StarlingHistory",
     ]
 
     static let belowDrivers = Checkout.sources.filter { !drivers.contains($0.module) }

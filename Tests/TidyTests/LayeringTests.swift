@@ -88,9 +88,9 @@ struct LayeringTests {
             for module in Module.all where closure.contains(module.name) { closure.formUnion(module.imports) }
         }
         let expected = """
-            CKeccak CLibCrypto CResolver CRouters CSecp256k1 CSnappy CSpawn DequeModule DevP2P Discovery EthCrypto Faults \
-            Files HeapModule KeyValue Logging NIOCore NIOPosix NodeCore NodeLists NodeRecord PeerBook Primitives RLP RLPx \
-            Reach SansIO Sidecar StarlingAdmission StarlingMessaging StarlingP2P StarlingRuntime Topics
+            CCurl CKeccak CLibCrypto CResolver CRouters CSecp256k1 CSnappy CSpawn DequeModule DevP2P Discovery EthCrypto \
+            Faults Files HeapModule KeyValue Logging NIOCore NIOPosix NodeCore NodeLists NodeRecord PeerBook Primitives RLP RLPx \
+            Reach SansIO Sidecar StarlingAdmission StarlingMessaging StarlingP2P StarlingRuntime StarlingSockets Topics
             """
         #expect(closure.sorted().joined(separator: " ") == expected)
         let files = Checkout.sources.filter { closure.contains($0.module) && $0.imports.contains("Foundation") }

@@ -89,7 +89,8 @@ struct RootCommand: AsyncParsableCommand {
             """,
         version: Version.full,
         subcommands: [
-            NodeCommand.self, DevCommand.self, DatabaseCommand.self, HistoryCommand.self, ClusterCommand.self, SimulateCommand.self,
+            NodeCommand.self, DevCommand.self, DatabaseCommand.self, HistoryCommand.self, ClusterCommand.self,
+            SimulateCommand.self,
             LoadCommand.self, PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, ReplayCommand.self,
             AppCommand.self, CredentialCommand.self, TorrentCommands.self, DHTCommands.self, CIDCommand.self,
             RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,

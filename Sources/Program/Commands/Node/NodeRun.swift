@@ -74,12 +74,7 @@ struct NodeRun {
         let allowlist: AllowlistWatch? = AllowlistWatch(setup.admission, of: service, logger: log.logger)
         var reporting: Task<Void, Never>?
         do {
-            try await service.register(setup.chain)
-            for capability in StarlingProgram.capabilities { try await service.register(capability) }
-            for reservation in setup.reservations { try await service.register(reservation) }
-            let content: TorrentNode? = try await registerTorrents(in: service)
-            try await service.start()
-            try await content?.waitUntilListening()
+            let content: TorrentNode? = try await start(service)
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
             let server = try await startRPC(service, node, allowlist)
@@ -92,15 +87,7 @@ struct NodeRun {
             if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }
-            let watching = Task { [log] in
-                for await warning in StandstillWatch.warnings(of: service) { log.logger.warning("\(warning)") }
-            }
-            let listening: Task<Void, Never> = Task { [log] in
-                await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
-            }
-            let tasks: [Task<Void, Never>?] = [
-                watching, listening, try await decide(service), allowlist.map { watch in Task { await watch.run() } },
-            ]
+            let tasks: [Task<Void, Never>?] = try await startWatches(service, node, allowlist)
             defer { for task in tasks { task?.cancel() } }
             let sharing: Task<Void, Never>? = try content.flatMap {
                 try history?.start($0, beside: service, logger: log.logger)
@@ -122,6 +109,30 @@ struct NodeRun {
         await reporting?.value
         log.stopped()
         if hasFailed(store) { throw ExitCode.failure }
+    }
+
+    /// Registers the node's protocols, and starts it. Returns its BitTorrent client, if it has one.
+    private func start(_ service: NodeService) async throws -> TorrentNode? {
+        try await service.register(setup.chain)
+        for capability in StarlingProgram.capabilities { try await service.register(capability) }
+        for reservation in setup.reservations { try await service.register(reservation) }
+        let content: TorrentNode? = try await registerTorrents(in: service)
+        try await service.start()
+        try await content?.waitUntilListening()
+        return content
+    }
+
+    /// Starts the tasks that run until the node stops.
+    private func startWatches(
+        _ service: NodeService, _ node: RunningNode, _ allowlist: AllowlistWatch?
+    ) async throws -> [Task<Void, Never>?] {
+        let stalls: Task<Void, Never> = Task { [log] in
+            for await warning in StandstillWatch.warnings(of: service) { log.logger.warning("\(warning)") }
+        }
+        let clients: Task<Void, Never> = Task { [log] in
+            await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
+        }
+        return [stalls, clients, try await decide(service), allowlist.map { watch in Task { await watch.run() } }]
     }
 
     private func registerTorrents(in service: NodeService) async throws -> TorrentNode? {

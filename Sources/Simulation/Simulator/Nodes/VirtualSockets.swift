@@ -153,7 +153,9 @@ final class VirtualSockets {
         node.traffic.bytesSent &+= UInt64(bytes.count)
         var left: Instant = simulation.network.leave(bytes.count, from: node.index, to: far, now: now)
         if simulation.network.model.isMeasured {
-            left = left + simulation.network.wait(for: bytes.count, in: &stream.window, from: node.index, to: far, now: now)
+            left =
+                left
+                + simulation.network.wait(for: bytes.count, in: &stream.window, from: node.index, to: far, now: now)
         }
         let arrival: Instant = simulation.network.carryStream(bytes.count, from: node.index, to: far, left: left)
         stream.lastArrival = max(arrival, stream.lastArrival)
