@@ -77,8 +77,7 @@ def make_content(network: Network, sizes: dict[str, int]) -> tuple[Path, Path, s
     for name, size in sizes.items():
         (path / name).parent.mkdir(parents=True, exist_ok=True)
         with open(path / name, "wb") as file:
-            for start in range(0, size, 1 << 20):
-                file.write(dice.randbytes(min(1 << 20, size - start)))
+            file.writelines(dice.randbytes(min(1 << 20, size - start)) for start in range(0, size, 1 << 20))
     torrent = path.with_suffix(".torrent")
     link = subprocess.run([network.starling, "torrent", "create", path, "--out", torrent], check=True, capture_output=True, text=True)
     return path, torrent, link.stdout.strip()

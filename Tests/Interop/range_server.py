@@ -10,10 +10,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, unquote, urlsplit
 
+PEERS: set[bytes] = set()
+
 
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    peers: set[bytes] = set()
 
     def do_GET(self) -> None:
         url = urlsplit(self.path)
@@ -27,8 +28,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def announce(self, query: dict) -> None:
         peer = socket.inet_aton(self.client_address[0]) + int(query["port"][0]).to_bytes(2, "big")
-        others = b"".join(self.peers - {peer})
-        (self.peers.discard if query.get("event") == ["stopped"] else self.peers.add)(peer)
+        others = b"".join(PEERS - {peer})
+        (PEERS.discard if query.get("event") == ["stopped"] else PEERS.add)(peer)
         self.respond(200, b"d8:intervali60e5:peers%d:%se" % (len(others), others))
 
     def respond(self, status: int, body: bytes, content_range: str | None = None) -> None:
