@@ -43,7 +43,8 @@ final class LocalSwarm: Sendable {
         }
 
         func download(
-            _ infoHash: Hash20, into directory: String, progress: @escaping @Sendable (UInt64, UInt64) -> Void
+            _ infoHash: Hash20, into directory: String, peers: [Endpoint],
+            progress: @escaping @Sendable (UInt64, UInt64) -> Void
         ) async throws -> Metainfo {
             while true {
                 if let (metainfo, source) = swarm.state.withLock({ $0.seeds[infoHash]?.values.first }),
@@ -61,7 +62,10 @@ final class LocalSwarm: Sendable {
 
         func remove(_ infoHash: Hash20) { swarm.state.withLock { $0.seeds[infoHash]?[id] = nil } }
 
-        func hasProviders(_ infoHash: Hash20) -> Bool { swarm.state.withLock { $0.announced.contains(infoHash) } }
+        func providers(of infoHash: Hash20) -> [Endpoint] {
+            swarm.state.withLock { $0.announced.contains(infoHash) }
+                ? [Endpoint("192.0.2.1:6881")].compactMap(\.self) : []
+        }
 
         func publish(_ value: SignedValue) {
             swarm.state.withLock {

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """History over BitTorrent, on real nodes in a network namespace.
 
-    Tests/Interop/history.py STARLING [--blocks COUNT] [--file-blocks COUNT] [--holders COUNT] [--seed NUMBER]
+    Tests/Interop/history.py STARLING [--blocks COUNT] [--file-blocks COUNT] [--holders COUNT] [--seed NUMBER] [--abrupt]
 
 A validator publishes its history. Holders prune their own, and keep an eighth of each file as shards. The publisher leaves, all holders
-restart, and 30 % of them are killed. Then a new node and `history fetch` each get the whole history from the remaining shards.
+are killed, and only 70 % of them restart. Then a new node and `history fetch` each get the whole history from the remaining shards.
+
+With --abrupt, the 30 % vanish after the restart instead. They stay in the DHT's routing tables and provider records, so lookups are slow.
 """
 
 import argparse
@@ -122,18 +124,18 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     seed, name, transactions = publish(cluster, options)
     holders = [network.new_node(f"holder{index}") for index in range(options.holders)]
 
-    def hold(bootstrap: list[Node]) -> None:
-        for holder in holders:
+    def hold(nodes: list[Node], bootstrap: list[Node]) -> None:
+        for holder in nodes:
             share = ["--history", str(KEPT), "--history-fetch", name, "--history-share", "1/8"]
             cluster.start(holder, *share, *cluster.torrent(holder, bootstrap))
-        for holder in holders:
+        for holder in nodes:
             logged(holder, r"seeding shard \d+ of 64 for all")
 
     for holder in holders:
         # The seed only reads its database, so a copy is consistent.
         shutil.copytree(Path(seed.folder, "chain"), Path(holder.folder, "chain"))
         Path(holder.folder, "nodekey").write_text(chance.randbytes(32).hex())
-    hold([seed])
+    hold(holders, [seed])
     wait_for(lambda: all(holder.is_up() and is_pruned(holder) for holder in holders), "all holders have pruned block 1")
     whole, kept = (sum(path.stat().st_size for path in Path(node.folder, "history").rglob("*.ere*")) for node in (seed, holders[0]))
     assert whole / 8 < kept < whole / 7, (whole, kept)
@@ -143,12 +145,12 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     assert seed.process.returncode == 0
     for holder in holders:
         holder.kill()
-    hold(holders[:3])
     vanished = chance.sample(holders, math.ceil(len(holders) * 0.3))
     survivors = [holder for holder in holders if holder not in vanished]
+    hold(holders if options.abrupt else survivors, survivors[:3])
     for holder in vanished:
         holder.kill()
-    network.ok(f"the seed is gone, all holders have restarted, and {len(vanished)} of them have vanished")
+    network.ok(f"the seed is gone, {len(vanished)} holders have vanished, and the others have restarted")
 
     new, empty = network.new_node("new"), network.new_node("empty")
     peers = ",".join(holder.enode for holder in survivors[:3] if wait_for(holder.is_up, "the holder is up"))
@@ -178,6 +180,7 @@ def main() -> None:
     parser.add_argument("--file-blocks", type=int, default=80)
     parser.add_argument("--holders", type=int, default=16)
     parser.add_argument("--seed", type=int, default=1, help="chooses the holders' keys, and those that vanish")
+    parser.add_argument("--abrupt", action="store_true")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:

@@ -10,16 +10,18 @@ package protocol ContentNetwork: Sendable {
 
     /// Downloads a torrent, and shares it until `remove`. It waits for peers until the task is cancelled.
     ///
-    /// - Parameter progress: gets the number of bytes that have arrived, and the size of the content once that is known (otherwise 0).
+    /// - Parameters:
+    ///   - peers: dialed at once, before the DHT has been searched.
+    ///   - progress: gets the number of bytes that have arrived, and the size of the content once that is known (otherwise 0).
     func download(
-        _ infoHash: Hash20, into directory: String,
+        _ infoHash: Hash20, into directory: String, peers: [Endpoint],
         progress: @escaping @Sendable (_ bytes: UInt64, _ total: UInt64) -> Void
     ) async throws -> Metainfo
 
     func remove(_ infoHash: Hash20) async
 
-    /// Whether the DHT lists a peer for the torrent.
-    func hasProviders(_ infoHash: Hash20) async -> Bool
+    /// Returns the peers that the DHT lists for a torrent; none if the lookup fails.
+    func providers(of infoHash: Hash20) async -> [Endpoint]
 
     /// Stores a value in the DHT, and republishes it from then on, even if this first attempt throws.
     func publish(_ value: SignedValue) async throws

@@ -7,13 +7,17 @@ import StarlingTorrent
 struct FileRetriever {
     private enum Step: Sendable {
         case tick
-        case located(shard: Int, hasProviders: Bool)
+        case located(shard: Int, [Endpoint])
         case downloaded(SourcePlan.Source, path: String)
     }
+
+    private static let maxPeersPerShard: Int = 8
 
     private let context: HistoryContext
     /// The shards that restored the previous file; empty if it came as a whole.
     private var recent: [Int] = []
+    /// The last known holders of each shard index. They save a DHT lookup for each file, which takes seconds if nodes have left.
+    private var holders: [Int: [Endpoint]] = [:]
 
     init(_ context: HistoryContext) { self.context = context }
 
@@ -51,15 +55,17 @@ struct FileRetriever {
         for area in [HistoryDirectory.Area.downloads, .scratch] { try context.directory.keep(only: [], in: area) }
     }
 
-    private func download(
+    private mutating func download(
         _ file: HistoryManifest.File, _ layout: HistoryManifest.Layout, _ plan: inout SourcePlan,
         _ paths: inout [SourcePlan.Source: String], _ progress: (UInt64, String) -> Void
     ) async throws {
         let (context, start): (HistoryContext, ContinuousClock.Instant) = (context, .now)
         let shardSize: UInt64 = UInt64(try layout.code.shardSize(forFileSize: Int(file.size)))
         let received: ByteCounts = ByteCounts()
-        @Sendable func fetch(_ source: SourcePlan.Source, _ hash: Hash20, _ size: UInt64) async throws -> Step {
-            let path: String = try await context.download(hash, to: .downloads, maxBytes: size) { bytes in
+        @Sendable func fetch(_ source: SourcePlan.Source, _ hash: Hash20, _ size: UInt64, _ peers: [Endpoint] = [])
+            async throws -> Step
+        {
+            let path: String = try await context.download(hash, to: .downloads, maxBytes: size, peers: peers) { bytes in
                 received.set(bytes, for: source)
             }
             return .downloaded(source, path: path)
@@ -72,8 +78,9 @@ struct FileRetriever {
                 let now: Duration = start.duration(to: .now)
                 for (source, bytes) in received.all { plan.progressed(source, to: bytes, now: now) }
                 switch step {
-                case .located(let index, let hasProviders):
-                    plan.located(shard: index, hasProviders: hasProviders, now: now)
+                case .located(let index, let peers):
+                    holders[index] = Array(peers.shuffled().prefix(Self.maxPeersPerShard))
+                    plan.located(shard: index, hasProviders: !peers.isEmpty, now: now)
                 case .downloaded(let source, let path):
                     paths[source] = path
                     if case .shard(let index) = source { plan.completed(shard: index) }
@@ -93,11 +100,12 @@ struct FileRetriever {
                     }
                 }
                 for action in paths[.whole] == nil ? plan.takeActions(now: now) : [] {
-                    group.addTask {
+                    group.addTask { [holders] in
                         switch action {
-                        case .download(let index): try await fetch(.shard(index), file.shards[index], shardSize)
+                        case .download(let index):
+                            try await fetch(.shard(index), file.shards[index], shardSize, holders[index] ?? [])
                         case .locate(let index):
-                            .located(shard: index, hasProviders: await context.network.hasProviders(file.shards[index]))
+                            .located(shard: index, await context.network.providers(of: file.shards[index]))
                         }
                     }
                 }

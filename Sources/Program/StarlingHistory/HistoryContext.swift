@@ -19,14 +19,14 @@ package struct HistoryContext: Sendable {
     /// - Parameter maxBytes: a larger torrent is refused as soon as its size is known.
     /// - Returns: the file's path.
     func download(
-        _ infoHash: Hash20, to area: HistoryDirectory.Area, maxBytes: UInt64,
+        _ infoHash: Hash20, to area: HistoryDirectory.Area, maxBytes: UInt64, peers: [Endpoint] = [],
         progress: @escaping @Sendable (UInt64) -> Void
     ) async throws -> String {
         let folder: String = directory.path(area, infoHash.hex)
         let (excess, sizes): (AsyncStream<UInt64>, AsyncStream<UInt64>.Continuation) = AsyncStream.makeStream()
         let result: Result<Metainfo?, any Error> = await withThrowingTaskGroup(of: Metainfo?.self) { group in
             group.addTask {
-                try await network.download(infoHash, into: folder) { bytes, total in
+                try await network.download(infoHash, into: folder, peers: peers) { bytes, total in
                     if total > maxBytes { sizes.finish() } else { progress(bytes) }
                 }
             }

@@ -15,9 +15,10 @@ package struct TorrentNetwork: ContentNetwork {
     }
 
     package func download(
-        _ infoHash: Hash20, into directory: String, progress: @escaping @Sendable (UInt64, UInt64) -> Void
+        _ infoHash: Hash20, into directory: String, peers: [Endpoint],
+        progress: @escaping @Sendable (UInt64, UInt64) -> Void
     ) async throws -> Metainfo {
-        try await node.download(MagnetLink(infoHash: infoHash), to: directory) {
+        try await node.download(MagnetLink(infoHash: infoHash, peers: peers), to: directory) {
             // Received bytes count too, because one piece can take long on a slow link.
             progress(min($0.totalBytes, max($0.verifiedBytes, $0.downloadedBytes)), $0.totalBytes)
         }
@@ -25,8 +26,8 @@ package struct TorrentNetwork: ContentNetwork {
 
     package func remove(_ infoHash: Hash20) async { await node.remove(infoHash) }
 
-    package func hasProviders(_ infoHash: Hash20) async -> Bool {
-        (try? await node.findProviders(infoHash))?.isEmpty == false
+    package func providers(of infoHash: Hash20) async -> [Endpoint] {
+        (try? await node.findProviders(infoHash)) ?? []
     }
 
     package func publish(_ value: SignedValue) async throws { try await node.put(value, republishing: true) }
