@@ -163,10 +163,15 @@ package struct HistoryFetcher {
         progress: (UInt64, String) -> Void
     ) async throws {
         do {
-            let path: String = try await retriever.retrieve(
-                file, layout, held: holder?.paths(of: file) ?? [:], progress: progress)
+            // The download and the import each count as half of the file's progress.
+            let path: String = try await retriever.retrieve(file, layout, held: holder?.paths(of: file) ?? [:]) {
+                progress(hasBlocks ? $0 / 2 : $0, $1)
+            }
             if hasBlocks {
-                try importer.store(file, at: path) { progress(file.size, "verifying block \($0)") }
+                try importer.store(file, at: path) { number in
+                    let done: UInt64 = file.size * (number - file.blocks.lowerBound) / UInt64(file.blocks.count)
+                    progress((file.size + done) / 2, "verifying block \(number)")
+                }
                 try await importer.index(file.blocks)
                 stored.insert(file.infoHash)
                 context.report(

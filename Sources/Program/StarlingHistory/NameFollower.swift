@@ -78,7 +78,7 @@ struct NameFollower {
         guard manifest.genesis == genesis else {
             throw HistoryError.invalid(
                 "the name belongs to the chain with genesis block \(manifest.genesis), and this one has \(genesis): choose "
-                    + "the chain with --network or --genesis")
+                    + "the chain with --network or --genesis, and its data directory with --datadir")
         }
         try await signed.share(replacing: current, context)
         current = signed
