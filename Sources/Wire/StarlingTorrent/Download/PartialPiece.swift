@@ -14,7 +14,7 @@ struct PartialPiece: Sendable {
     let index: Int
     let started: Instant
     /// Whether all blocks must come from the owner, because a copy from several peers was corrupt.
-    let isExclusive: Bool
+    var isExclusive: Bool
     /// The peer that is asked for its blocks. Others help only when they have nothing else to send.
     private(set) var owner: StreamID?
     private(set) var bytes: [UInt8]
@@ -37,6 +37,14 @@ struct PartialPiece: Sendable {
     }
 
     var isComplete: Bool { missingCount == 0 }
+
+    /// Whether the peer may continue this piece. Another peer would restart an exclusive one, so a large one waits for its
+    /// sender to unchoke again; otherwise seeds that take turns would never complete it.
+    func isAvailable(to peer: TorrentPeer, now: Instant) -> Bool {
+        guard owner == nil, openCount > 0, peer.pieces[index] else { return false }
+        let isLarge: Bool = (requests.count - missingCount) * BlockRange.maxLength >= 1 << 20
+        return !isExclusive || !isLarge || source == .peer(peer.identity) || now >= lastActivity + .seconds(45)
+    }
 
     mutating func assign(to peer: TorrentPeer, now: Instant) {
         if isExclusive, let source, source != .peer(peer.identity) {

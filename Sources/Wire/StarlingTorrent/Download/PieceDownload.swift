@@ -135,6 +135,12 @@ struct PieceDownload: Sendable {
         if isComplete { availability = [] }
     }
 
+    /// Lets peers share the suspect pieces again, after a ban that probably explains them.
+    mutating func clearSuspicion() {
+        suspect = []
+        for place in partials.indices { partials[place].isExclusive = false }
+    }
+
     /// Frees the memory of pieces that no peer has continued for a minute.
     mutating func discardIdle(_ resources: inout TorrentResources) {
         for place in partials.indices.reversed()
@@ -167,7 +173,7 @@ struct PieceDownload: Sendable {
         }
         let maxHolders: Int32 = peer.isOrigin ? maxHoldersForOrigins ?? .max : .max
         let begun: Int? = partials.firstIndex {
-            $0.owner == nil && $0.openCount > 0 && peer.pieces[$0.index] && holders(of: $0.index) <= maxHolders
+            $0.isAvailable(to: peer, now: resources.now) && holders(of: $0.index) <= maxHolders
         }
         let new: Int? = rarest(of: peer.pieces, &resources).flatMap { holders(of: $0) <= maxHolders ? $0 : nil }
         // Begun pieces come first, unless that would spend the upload of a piece's only holder on a common piece.

@@ -78,6 +78,7 @@ struct PeerGroup: Sendable {
     mutating func ban(_ identity: Endpoint, reason: String, _ resources: inout TorrentResources) {
         if resources.connections.ban(identity, now: resources.now) {
             resources.metrics.bans += 1
+            download?.clearSuspicion()
             resources.context.events.append(.peerBanned(resources.current.infoHash, identity, reason: reason))
         }
         for index in peers.indices where resources.connections.isBanned(peers[index].identity) {
