@@ -55,8 +55,11 @@ struct Choker: Sendable {
         if now >= nextRound ?? now + Self.roundTime {
             contenders = peers.indices.filter { peers[$0].isInterested }
             if roundCount % 3 == 0 || !contenders.contains(where: { peers[$0].stream == optimistic }) {
-                optimistic = contenders.filter { peers[$0].isChoked }.randomElement(using: &resources.context.random)
-                    .map { peers[$0].stream }
+                // Peers with few pieces are likelier to win, because they have nothing to reciprocate with yet.
+                let drawn: [Int] = contenders.filter { peers[$0].isChoked }.shuffled(using: &resources.context.random)
+                optimistic = drawn.prefix(3).min { peers[$0].pieces.count < peers[$1].pieces.count }.map {
+                    peers[$0].stream
+                }
             }
             (nextRound, roundCount) = (nil, roundCount + 1)
         } else if contenders.contains(where: { peers[$0].rate.total == 0 && peers[$0].stream != optimistic }) {
