@@ -168,7 +168,11 @@ struct ScriptedPeerTests {
         bench.send([bench.block(ranges[1])], on: honest)
         #expect(bench.banned.isEmpty && (bench.context.files as? MemoryFiles)?["data/file"] == nil)
         #expect(bench.requests(liar) == ranges && bench.requests(honest).isEmpty)
-        // The liar's half doesn't carry over to the next peer.
+        // The liar's half carries over to the next peer once, but not after a second failure.
+        bench.send([bench.block(ranges[0], isCorrupt: true), .choke, .unchoke], on: liar)
+        #expect(bench.requests(honest) == [ranges[1]] && bench.requests(liar).isEmpty)
+        bench.send([bench.block(ranges[1])], on: honest)
+        #expect(bench.banned.isEmpty && bench.requests(liar) == ranges)
         bench.send([bench.block(ranges[0], isCorrupt: true), .choke, .unchoke], on: liar)
         #expect(bench.requests(honest) == ranges && bench.requests(liar).isEmpty)
         bench.send([.choke], on: honest)
@@ -177,6 +181,44 @@ struct ScriptedPeerTests {
             bench.banned == [Bench.ip(1)] && bench.isClosed(liar) && bench.isClosed(bench.accept(from: Bench.ip(1))))
         bench.send([.unchoke] + ranges.map { bench.block($0) }, on: honest)
         #expect(bench.events.last == .completed(bench.sample.metainfo.infoHash))
+    }
+
+    @Test(arguments: [true, false]) func aFreeRiderGetsOnlyUnusedSlots(hasWantedPiece: Bool) throws {
+        let bench = Bench(try Sample(bytes: 256 << 10, pieceLength: 128 << 10))
+        let source = bench.join(.have(0), .unchoke)
+        let ranges = bench.requests(source)
+        bench.send(ranges.map { bench.block($0) }, on: source)
+        let requests = ranges.map { PeerWireMessage.request($0) }
+        let taker = bench.join(hasWantedPiece ? .have(1) : .keepAlive, .interested)
+        for _ in 0..<2 {
+            bench.send(requests, on: taker)
+            bench.wait(seconds: 11)
+            #expect(bench.read(taker).contains(bench.block(ranges[7])))
+            bench.handle(.sent(taker, bytes: 128 << 10))
+        }
+        bench.grantsUploads = false
+        bench.send(requests, on: taker)
+        for _ in 0..<3 { _ = bench.join(.interested, requests[0]) }
+        let newcomer = bench.join(.interested)
+        #expect(!bench.read(newcomer).contains(.unchoke))
+        bench.wait(seconds: 1)
+        // A peer that has nothing to give isn't a free rider.
+        #expect(bench.read(taker).contains(.choke) == hasWantedPiece)
+        #expect(bench.read(newcomer).contains(.unchoke) == hasWantedPiece)
+    }
+
+    @Test func aFirstUploadIsAnsweredDespiteFasterPeers() throws {
+        let bench = Bench(try Sample(bytes: 5 * 32_768))
+        let request = PeerWireMessage.request(BlockRange(piece: 0, offset: 0, length: 16_384))
+        let faster = (0..<4).map { bench.join(.have($0), .unchoke, .interested) }
+        for peer in faster { bench.send(bench.requests(peer).map { bench.block($0) }, on: peer) }
+        for peer in faster { bench.send([request], on: peer) }
+        bench.grantsUploads = false
+        for peer in faster { bench.send([request], on: peer) }
+        let slower = bench.join(.have(4), .unchoke, .interested)
+        bench.send(bench.requests(slower).prefix(1).map { bench.block($0) }, on: slower)
+        bench.wait(seconds: 1)
+        #expect(bench.read(slower).contains(.unchoke))
     }
 
     @Test func uploadsWaitForGrantsAndForTheSocket() throws {

@@ -13,8 +13,8 @@ enum PieceSource: Hashable, Sendable {
 struct PartialPiece: Sendable {
     let index: Int
     let started: Instant
-    /// Whether all blocks must come from the owner, because a copy from several peers was corrupt.
-    var isExclusive: Bool
+    /// The number of its copies from several peers that were corrupt.
+    var failures: Int
     /// The peer that is asked for its blocks. Others help only when they have nothing else to send.
     private(set) var owner: StreamID?
     private(set) var bytes: [UInt8]
@@ -29,8 +29,8 @@ struct PartialPiece: Sendable {
     /// No block before this one is open.
     private var firstOpen: Int = 0
 
-    init(index: Int, length: Int, isExclusive: Bool, now: Instant) {
-        (self.index, self.isExclusive, started, lastActivity) = (index, isExclusive, now, now)
+    init(index: Int, length: Int, failures: Int, now: Instant) {
+        (self.index, self.failures, started, lastActivity) = (index, failures, now, now)
         bytes = [UInt8](repeating: 0, count: length)
         requests = [UInt8?](repeating: 0, count: (length - 1) / BlockRange.maxLength + 1)
         (openCount, missingCount) = (requests.count, requests.count)
@@ -38,17 +38,23 @@ struct PartialPiece: Sendable {
 
     var isComplete: Bool { missingCount == 0 }
 
-    /// Whether the peer may continue this piece. Another peer would restart an exclusive one, so a large one waits for its
-    /// sender to unchoke again; otherwise seeds that take turns would never complete it.
+    /// Whether only the owner is asked for blocks, so that another corrupt copy is likely to have one sender.
+    var isExclusive: Bool { failures > 0 }
+
+    /// Whether a new owner starts over. One failure isn't enough, because in a busy swarm few unchokes last a whole piece.
+    private var restarts: Bool { failures > 1 }
+
+    /// Whether the peer may continue this piece. A large one that would restart waits for its sender to unchoke again;
+    /// otherwise seeds that take turns would never complete it.
     func isAvailable(to peer: TorrentPeer, now: Instant) -> Bool {
         guard owner == nil, openCount > 0, peer.pieces[index] else { return false }
         let isLarge: Bool = (requests.count - missingCount) * BlockRange.maxLength >= 1 << 20
-        return !isExclusive || !isLarge || source == .peer(peer.identity) || now >= lastActivity + .seconds(45)
+        return !restarts || !isLarge || source == .peer(peer.identity) || now >= lastActivity + .seconds(45)
     }
 
     mutating func assign(to peer: TorrentPeer, now: Instant) {
-        if isExclusive, let source, source != .peer(peer.identity) {
-            self = PartialPiece(index: index, length: bytes.count, isExclusive: true, now: now)
+        if restarts, let source, source != .peer(peer.identity) {
+            self = PartialPiece(index: index, length: bytes.count, failures: failures, now: now)
         }
         owner = peer.stream
     }

@@ -18,8 +18,8 @@ struct PieceDownload: Sendable {
     private var claimed: Bitfield = Bitfield()
     private var hashing: Set<Int> = []
     private var mirrored: Set<Int> = []
-    /// The pieces of which a copy from several peers was corrupt.
-    private var suspect: Set<Int> = []
+    /// For each piece, the number of copies from several peers that were corrupt.
+    private var suspect: [Int: Int] = [:]
     private var partials: [PartialPiece] = []
     /// The number of peers that have each piece. It is empty while none has any, and when all pieces are verified.
     private var availability: [Int32] = []
@@ -122,14 +122,14 @@ struct PieceDownload: Sendable {
     mutating func hashEnded(_ piece: Int, isSuspect: Bool, _ resources: inout TorrentResources) {
         resources.release(metainfo.length(ofPiece: piece))
         hashing.remove(piece)
-        if isSuspect { suspect.insert(piece) }
+        if isSuspect { suspect[piece, default: 0] += 1 }
         updateClaim(piece)
     }
 
     mutating func markVerified(_ piece: Int, _ resources: inout TorrentResources) {
         verified[piece] = true
         verifiedBytes += UInt64(metainfo.length(ofPiece: piece))
-        suspect.remove(piece)
+        suspect[piece] = nil
         if let place = place(of: piece) { discard(at: place, &resources) }
         updateClaim(piece)
         if isComplete { availability = [] }
@@ -137,8 +137,8 @@ struct PieceDownload: Sendable {
 
     /// Lets peers share the suspect pieces again, after a ban that probably explains them.
     mutating func clearSuspicion() {
-        suspect = []
-        for place in partials.indices { partials[place].isExclusive = false }
+        suspect = [:]
+        for place in partials.indices { partials[place].failures = 0 }
     }
 
     /// Frees the memory of pieces that no peer has continued for a minute.
@@ -182,7 +182,7 @@ struct PieceDownload: Sendable {
         if prefersNew, let new, partials.count < Self.maxPartials, reserve(new, evicting: begun == nil, &resources) {
             let length: Int = metainfo.length(ofPiece: new)
             partials.append(
-                PartialPiece(index: new, length: length, isExclusive: suspect.contains(new), now: resources.now))
+                PartialPiece(index: new, length: length, failures: suspect[new] ?? 0, now: resources.now))
             updateClaim(new)
             chosen = partials.count - 1
         }

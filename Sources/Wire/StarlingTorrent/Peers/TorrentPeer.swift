@@ -41,6 +41,9 @@ struct TorrentPeer: Sendable {
     var isChoked: Bool = true
     /// When it was last unchoked or sent a block.
     var lastServed: Instant = Instant(nanoseconds: 0)
+    var hasBeenServed: Bool = false
+    /// The bytes that it was sent while it withheld pieces that this client wanted.
+    var deficit: UInt64 = 0
     var requestedBlocks: Deque<BlockRange> = []
     var requestedMetadata: [Int] = []
 

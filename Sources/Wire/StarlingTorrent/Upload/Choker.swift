@@ -5,10 +5,32 @@ import StarlingSockets
 /// Decides which peers of a torrent may download from this client.
 ///
 /// Every ten seconds the slots go to the interested peers that upload the most to this client, and one to a random peer,
-/// for 30 s (BEP 3). Ties, as on a seed, go to peers that have uploaded earlier, and then to those that have waited longest.
+/// for 30 s (BEP 3). Ties, as on a seed, go by `Standing`, and then to the peers that have waited longest.
 /// Between these rounds, a slot that its peer doesn't use is given away at once, so the uplink never idles while a peer
 /// wants data.
 struct Choker: Sendable {
+    /// What a peer has given and taken on its connection, best first.
+    private enum Standing: Comparable {
+        /// It has uploaded, and has had nothing in return. It gets a slot at once, or else it would take this client for
+        /// a free rider.
+        case owed
+        case uploader
+        case untried
+        /// It has taken data while it withheld wanted pieces, and has never uploaded. It gets only slots that nobody else
+        /// uses: having few pieces, it would otherwise win the optimistic slots that newcomers depend on.
+        case freeRider
+
+        private static let maxDeficit: UInt64 = 128 << 10
+
+        init(_ peer: TorrentPeer) {
+            if peer.rate.total > 0 {
+                self = peer.hasBeenServed ? .uploader : .owed
+            } else {
+                self = peer.deficit < Self.maxDeficit ? .untried : .freeRider
+            }
+        }
+    }
+
     private static let roundTime: Duration = .seconds(10)
     /// How long a peer keeps its slot without a queued request.
     private static let grace: Duration = .milliseconds(300)
@@ -52,26 +74,32 @@ struct Choker: Sendable {
         let (now, slots): (Instant, Int) = (resources.now, resources.options.uploadSlots)
         recent = recent.filter { now < $0.value.at + Self.spreadTime }
         var contenders: [Int] = active(peers, now: now)
-        if now >= nextRound ?? now + Self.roundTime {
+        let isRound: Bool = now >= nextRound ?? now + Self.roundTime
+        let holder: Standing? = peers.first { $0.stream == optimistic && $0.isInterested }.map(Standing.init)
+        if holder == .freeRider || isRound && (roundCount % 3 == 0 || holder == nil) { draw(from: peers, &resources) }
+        if isRound {
             contenders = peers.indices.filter { peers[$0].isInterested }
-            if roundCount % 3 == 0 || !contenders.contains(where: { peers[$0].stream == optimistic }) {
-                // Peers with few pieces are likelier to win, because they have nothing to reciprocate with yet.
-                let drawn: [Int] = contenders.filter { peers[$0].isChoked }.shuffled(using: &resources.context.random)
-                optimistic = drawn.prefix(3).min { peers[$0].pieces.count < peers[$1].pieces.count }.map {
-                    peers[$0].stream
-                }
-            }
             (nextRound, roundCount) = (nil, roundCount + 1)
-        } else if contenders.contains(where: { peers[$0].rate.total == 0 && peers[$0].stream != optimistic }) {
-            // A peer that has given nothing doesn't keep a slot from one that reciprocates until the next round.
+        } else {
+            // A peer doesn't keep a slot from one of better standing until the next round.
+            let worst: Standing =
+                contenders.filter { peers[$0].stream != optimistic }.map { Standing(peers[$0]) }.max() ?? .owed
             contenders += peers.indices.filter {
-                peers[$0].isChoked && peers[$0].isInterested && peers[$0].rate.total > 0
+                let peer: TorrentPeer = peers[$0]
+                return peer.isChoked && peer.isInterested && (Standing(peer) < worst || peer.stream == optimistic)
             }
         }
         nextRound = nextRound ?? now + Self.roundTime
         for (rank, index) in ranked(contenders, peers).enumerated() {
             Self.setChoked(rank >= slots, &peers[index], &resources)
         }
+    }
+
+    /// Chooses the optimistic peer. Those with few pieces are likelier to win, because they can't reciprocate yet.
+    private mutating func draw(from peers: [TorrentPeer], _ resources: inout TorrentResources) {
+        let drawn: [TorrentPeer] = peers.filter { $0.isChoked && $0.isInterested && Standing($0) != .freeRider }
+            .shuffled(using: &resources.context.random)
+        optimistic = drawn.prefix(3).min { $0.pieces.count < $1.pieces.count }?.stream
     }
 
     /// The peers that use a slot.
@@ -84,10 +112,10 @@ struct Choker: Sendable {
     }
 
     private func ranked(_ indices: [Int], _ peers: [TorrentPeer]) -> [Int] {
-        func key(_ index: Int) -> (Int, Int, Int, Instant, Int) {
-            let rate: TransferRate = peers[index].rate
-            let isOptimistic: Bool = peers[index].stream == optimistic
-            return (isOptimistic ? 0 : 1, -rate.bytesPerSecond, rate.total > 0 ? 0 : 1, peers[index].lastServed, index)
+        func key(_ index: Int) -> (Int, Int, Standing, Instant, Int) {
+            let standing: Standing = Standing(peers[index])
+            let isFirst: Bool = peers[index].stream == optimistic || standing == .owed
+            return (isFirst ? 0 : 1, -peers[index].rate.bytesPerSecond, standing, peers[index].lastServed, index)
         }
         return indices.sorted { key($0) < key($1) }
     }

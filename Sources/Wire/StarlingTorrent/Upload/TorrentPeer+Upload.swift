@@ -53,7 +53,8 @@ extension TorrentPeer {
         }
         guard !batch.isEmpty else { return requestGrant(wanted, &resources) }
         requestedBlocks.removeFirst(batch.count)
-        lastServed = resources.now
+        (lastServed, hasBeenServed) = (resources.now, true)
+        if isInteresting, isChoking { deficit += UInt64(cost) }
         resources.uploads.spend(cost, endsPiece: requestedBlocks.first?.piece != piece, now: resources.now)
         read(batch, from: download, &resources)
         return true
