@@ -7,7 +7,7 @@ import Synchronization
 
 /// Passes the events of a `ContentProtocol` from the node's event loop to the tasks that wait for them.
 final class EventRouter: Sendable {
-    /// What an event refers to.
+    /// The subject of an event.
     enum Subject: Hashable {
         case ports
         case torrent(Hash20)
@@ -68,7 +68,7 @@ final class EventRouter: Sendable {
             forget(infoHash)
         case .torrent(.peerBanned(let infoHash, let peer, let reason)):
             warn("banned the peer \(peer) of torrent \(infoHash): \(reason)")
-        case .torrent(.needsPeers): break
+        case .torrent(.needsPeers), .peerSearchFailed(.notRunning): break
         case .peerSearchFailed(let error):
             let isDue: Bool = state.withLock { state in
                 guard state.lastSearchWarning.map({ $0 + .seconds(300) <= .now }) ?? true else { return false }
