@@ -76,8 +76,9 @@ extension HistoryCommand {
             guard !choice.isFollowing || trustPublisher else { return nil }
             var chain: ChainStore = session.chain
             chain.statesKept = try StateRetention(chain).required(requested: StateHead.rowsKept)
+            let rules: any ConsensusRules = choice.consensus.rules
             return ChainImporter(
-                chain: chain, config: genesis.config, rules: choice.consensus.rules.forTrustedSource,
+                chain: chain, config: genesis.config, rules: trustPublisher ? rules.forTrustedSource : rules,
                 executor: state ? nil : choice.executor)
         }
     }
