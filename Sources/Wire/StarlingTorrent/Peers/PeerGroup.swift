@@ -254,7 +254,9 @@ struct PeerGroup: Sendable {
         case .peerExchange:
             guard !isPrivate, !isComplete else { return }
             let sender: IPAddress = peers[index].remote.ip
+            // All receivers get the same list. Dialing it in order would leave the peers at its end with few neighbors.
             let named: [Endpoint] = peers[index].exchange.receive(message, from: sender, now: resources.now)
+                .shuffled(using: &resources.context.random)
             guard !named.isEmpty else { return }
             addresses.add(named, from: .peer(ConnectionTable.owner(of: sender)), now: resources.now)
             addresses.dial(beside: peers, &resources)
