@@ -260,6 +260,14 @@ struct ScriptedPeerTests {
         #expect(closed.dials.isEmpty && !closed.events.contains(.needsPeers(closed.sample.metainfo.infoHash)))
     }
 
+    @Test func dialsExchangedAddressesInRandomOrder() throws {
+        let bench = Bench(try Sample(bytes: 100))
+        let named = (100..<150).map { Endpoint(ip: Bench.ip($0), port: 6881) }
+        let message = Bencode(["added": .bytes(named.flatMap(\.compact))])
+        _ = bench.join(.extended(id: TorrentPeer.Extension.peerExchange.rawValue, message.encoded[...]))
+        #expect(bench.dials.count == 16 && bench.dials.contains(where: named.suffix(20).contains))
+    }
+
     @Test func limitsConnectionsPerAddress() throws {
         let bench = Bench(try Sample(bytes: 100))
         #expect((0..<20).map { _ in bench.join(from: Bench.ip(1)) }.count(where: bench.isClosed) == 4)
