@@ -1,4 +1,5 @@
 import DevP2P
+import EthCrypto
 import Foundation
 import KeyValue
 import NodeCore
