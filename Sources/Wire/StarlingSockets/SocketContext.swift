@@ -1,7 +1,7 @@
 package import DevP2P
 package import SansIO
 
-/// What a `SocketProtocol` can access during one call, and the output of that call.
+/// The time, randomness and files for one call of a `SocketProtocol`, and the output of that call.
 package struct SocketContext<Event: Sendable>: Sendable {
     package let now: Instant
     package var random: NodeRandom

@@ -43,7 +43,7 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
     }
 }
 
-/// What a `SocketHost` passes to the node core.
+/// The output of a `SocketHost` to the node core.
 package enum SocketHostOutput: Sendable {
     case effect(SocketEffect)
     case event(any Sendable)

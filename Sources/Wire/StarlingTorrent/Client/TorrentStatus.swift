@@ -26,6 +26,6 @@ public struct TorrentStatus: Hashable, Sendable {
     public internal(set) var uploadRate: Int = 0
     /// The number of connected peers.
     public internal(set) var peerCount: Int = 0
-    /// What a stalled download waits for, such as "no peer has pieces 3-5, 9"; empty while it makes progress.
+    /// The reasons why a download has stalled, such as "no peer has pieces 3-5, 9"; empty while it makes progress.
     public internal(set) var stallReasons: [String] = []
 }

@@ -3,7 +3,7 @@ import StarlingBencode
 package import StarlingSockets
 
 extension Metainfo {
-    /// What a new torrent consists of.
+    /// The files of a new torrent.
     package enum Content: Hashable, Sendable {
         /// The file `directory/name`.
         case file(length: UInt64)

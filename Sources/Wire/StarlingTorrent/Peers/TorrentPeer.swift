@@ -54,7 +54,7 @@ struct TorrentPeer: Sendable {
     var nextMetadataAttempt: Instant = Instant(nanoseconds: 0)
     var exchange: PeerExchange = PeerExchange()
 
-    /// What a ban applies to.
+    /// The address that a ban applies to.
     var identity: Endpoint { listener ?? remote }
 
     /// Applies an extension handshake. A later one changes only the entries that it has.
