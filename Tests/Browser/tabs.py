@@ -18,7 +18,6 @@ OPTIONS = [
     "--disable-background-networking",
     "--no-proxy-server",
     "--remote-debugging-port=0",
-    f"--host-resolver-rules=MAP {INSECURE_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
     # WebRTC has to work on a machine that has only a loopback interface, and without multicast DNS.
     # Without the media permission, Chromium would use only the interface of the default route.
     "--use-fake-ui-for-media-stream",
@@ -82,12 +81,14 @@ class Tab:
 class Chromium:
     """The browser, for the duration of a `with` statement."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, reachable="127.0.0.1"):
+        """It can contact only loopback and the address `reachable`."""
+        self.rules = f"--host-resolver-rules=MAP {INSECURE_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE {reachable}"
         self.profile = Path(directory) / "profile"
         self.tabs = []
 
     def __enter__(self):
-        command = ["chromium", *OPTIONS, f"--user-data-dir={self.profile}", "about:blank"]
+        command = ["chromium", *OPTIONS, self.rules, f"--user-data-dir={self.profile}", "about:blank"]
         self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         return self
 

@@ -12,6 +12,9 @@ import os
 import subprocess
 import sys
 import tempfile
+import threading
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from geth import SIGNER, genesis
@@ -23,7 +26,7 @@ from tabs import Chromium
 
 QUIC = ["--quic.port", "30304"]
 FOLLOW = """
-    const { BrowserPeer } = await import("/peer.js");
+    const { BrowserPeer } = await import(options.url + "peer.js");
     const peer = new BrowserPeer(options);
     await peer.connect();
     const first = peer.head.number;
@@ -49,7 +52,7 @@ def run(network: Network, count: int) -> None:
     nodes += [start(f"node{index}", sites[index], *boot, *(QUIC if index % 4 != 3 else [])) for index in range(2, count)]
     hidden = start("hidden", Site(network, "port-restricted"), *boot, *QUIC)
     has_quic = {node.call("admin_nodeInfo")["id"]: "--quic.port" in node.command for node in nodes}
-    wait_for(lambda: all(node.height >= 170 for node in [*nodes, hidden]), "all nodes reach block 170", 400, 2)
+    wait_for(lambda: all(node.height >= 140 for node in [*nodes, hidden]), "all nodes reach block 140", 400, 2)
 
     sessions = [
         (has_quic[own] and has_quic[other], transport)
@@ -64,13 +67,14 @@ def run(network: Network, count: int) -> None:
 
     # A node that has found itself unreachable needs TCP connections, so that peers can introduce it for hole punching.
     assert hidden.reach()["reachable"] is False, hidden.reach()
-    old = set(transports(hidden))
-    for peer in old:
-        if has_quic.get(peer):
-            dropped = nodes[list(has_quic).index(peer)]
-            dropped.call("admin_removePeer", hidden.enode)
-    fresh = wait_for(lambda: [kind for peer, kind in transports(hidden).items() if has_quic.get(peer) and peer not in old], "new peers")
-    assert "quic" not in fresh, fresh
+    for node in nodes:
+        node.call("admin_removePeer", hidden.enode)
+
+    def dialed() -> set[str]:
+        peers = [peer for peer in hidden.call("admin_peers") if has_quic.get(peer["id"]) and not peer["network"]["inbound"]]
+        return {peer["network"]["transport"] for peer in peers}
+
+    wait_for(lambda: dialed() == {"tcp"}, "the node dials QUIC nodes over TCP")
     network.ok("a node behind a NAT dials its new peers over TCP")
 
     record, target = nodes[2].call("admin_nodeInfo")["enr"], nodes[2]
@@ -84,11 +88,16 @@ def run(network: Network, count: int) -> None:
 
     wait_for(lambda: "pruned" in nodes[1].host.run(BODY_REQUEST), "the gateway has pruned block 1")
     # Browsers offer WebTransport only to a secure context, such as a page from localhost.
-    local = network.start_starling("page", f"{network.folder}/genesis.json", "--nodiscover", "--browser.port", "8600")
-    with Chromium(network.folder) as browser:
+    site = Path(network.folder, "site")
+    site.mkdir()
+    (site / "index.html").write_text("<!doctype html><title>Another site</title>")
+    server = ThreadingHTTPServer(("127.0.0.1", 8000), partial(SimpleHTTPRequestHandler, directory=site))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    genesis_hash = nodes[0].block("0x0")["hash"]
+    with Chromium(network.folder, reachable=sites[1].v4) as browser:
         for transport in ("websocket", "webtransport"):
-            tab = browser.new_tab().open("http://127.0.0.1:8600/")
-            options = {"url": f"http://{sites[1].v4}:8600/", "genesisHash": local.block("0x0")["hash"], "transport": transport}
+            tab = browser.new_tab().open("http://127.0.0.1:8000/")
+            options = {"url": f"http://{sites[1].v4}:8600/", "genesisHash": genesis_hash, "transport": transport}
             assert tab.run(FOLLOW, options=options) > height
             assert transport in transports(nodes[1]).values()
     network.ok("Chromium follows a pruned node at a public address, over WebSocket and WebTransport")
