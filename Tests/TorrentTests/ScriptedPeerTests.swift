@@ -15,6 +15,8 @@ private final class Bench {
     var effects: [SocketEffect] = []
     var events: [TorrentEvent] = []
     var grantsUploads = true
+    /// Nil while jobs complete at once.
+    var heldJobs: [Job]?
     private var readers: [StreamID: PeerWireReader] = [:]
     private var count: UInt64 = 0
 
@@ -43,7 +45,11 @@ private final class Bench {
         for case .requestUpload(let bytes) in output.effects where grantsUploads {
             handle(.uploadGranted(bytes: bytes))
         }
-        for job in output.jobs {
+        if heldJobs == nil { complete(output.jobs) } else { heldJobs? += output.jobs }
+    }
+
+    func complete(_ jobs: [Job]) {
+        for job in jobs {
             job.work()
             handle(.jobCompleted(ticket: job.ticket))
         }
@@ -117,6 +123,24 @@ struct ScriptedPeerTests {
         #expect(bench.requests(bench.join(.bitfield([0xff]), .unchoke)).prefix(2).map(\.piece) == [5, 1])
         #expect(!bench.isClosed(common))
         #expect(bench.isClosed(bench.join(.have(8))) && bench.isClosed(bench.join(.bitfield([0, 0x80]))))
+    }
+
+    @Test func aSlowDiskPausesRequestsInsteadOfFillingMemory() throws {
+        let bench = Bench(try Sample(bytes: 16 << 20, pieceLength: 1 << 20))
+        let seed = bench.join(.bitfield([0xff, 0xff]), .unchoke)
+        func answerAll() {
+            while case let ranges = bench.requests(seed), !ranges.isEmpty {
+                bench.send(ranges.map { bench.block($0) }, on: seed)
+            }
+        }
+        bench.heldJobs = []
+        answerAll()
+        // Four pieces wait for the disk, and the pipeline of 250 blocks spans at most five more.
+        let waiting = bench.heldJobs.take() ?? []
+        #expect((4...9).contains(waiting.count))
+        bench.complete(waiting)
+        answerAll()
+        #expect(bench.events.contains(.completed(bench.sample.metainfo.infoHash)))
     }
 
     @Test func begunPiecesComeFirst() throws {

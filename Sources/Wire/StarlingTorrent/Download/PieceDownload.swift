@@ -9,6 +9,8 @@ struct PieceDownload: Sendable {
     private static let maxPartials: Int = 512
     /// One job of the initial check hashes about this much, so that it shares the workers and reports progress.
     private static let checkBytes: Int = 8 << 20
+    /// No further piece starts while this much waits to be hashed and written, so a fast link can't outrun the disk.
+    private static let maxHashingBytes: Int = 4 << 20
 
     let metainfo: Metainfo
     let storage: TorrentStorage
@@ -215,6 +217,7 @@ struct PieceDownload: Sendable {
 
     /// Reserves memory for a piece, if necessary at the cost of one that no peer is asked for.
     private mutating func reserve(_ piece: Int, evicting: Bool = true, _ resources: inout TorrentResources) -> Bool {
+        guard hashing.count < max(2, Self.maxHashingBytes / metainfo.pieceLength) else { return false }
         let length: Int = metainfo.length(ofPiece: piece)
         if resources.reserve(length) { return true }
         let idleSince: Instant = resources.now + .seconds(-5)
