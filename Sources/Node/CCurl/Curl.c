@@ -50,7 +50,7 @@ static int report_progress(transfer *active, int64_t expected, int64_t received,
 
 bool starling_curl_get(
     void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context, long *status,
-    char message[STARLING_CURL_MESSAGE_LENGTH]) {
+    char message[CURL_MESSAGE_LENGTH]) {
     transfer active = {receiver, context};
     const long numbers[][2] = {
         {OPTION_PROTOCOLS, HTTP_AND_HTTPS}, {OPTION_REDIR_PROTOCOLS, HTTP_AND_HTTPS}, {OPTION_FOLLOWLOCATION, 1},

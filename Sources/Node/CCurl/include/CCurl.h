@@ -2,7 +2,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define STARLING_CURL_MESSAGE_LENGTH 256
+#define CURL_MESSAGE_LENGTH 256
 
 // Receives the next bytes of the response body. It is also called with no bytes, at least once a second. Returning false
 // aborts the request.
@@ -18,4 +18,4 @@ void starling_curl_session_free(void *_Nonnull session);
 // Performs a GET request, and returns whether it succeeded. `range` is "FIRST-LAST". `status` is 0 without a response.
 bool starling_curl_get(
     void *_Nonnull session, const char *_Nonnull url, const char *_Nullable range, starling_curl_receiver _Nonnull receiver,
-    void *_Nonnull context, long *_Nonnull status, char message[_Nonnull STARLING_CURL_MESSAGE_LENGTH]);
+    void *_Nonnull context, long *_Nonnull status, char message[_Nonnull CURL_MESSAGE_LENGTH]);

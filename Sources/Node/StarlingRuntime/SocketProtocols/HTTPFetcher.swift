@@ -47,7 +47,7 @@ final class HTTPFetcher: Sendable {
         defer { idleSessions.withLock { $0.append(session) } }
         guard request.range?.isEmpty != true else { return [] }
         var transfer: Transfer = Transfer(fetcher: self, maxBytes: request.maxBytes)
-        var message: [CChar] = [CChar](repeating: 0, count: Int(STARLING_CURL_MESSAGE_LENGTH))
+        var message: [CChar] = [CChar](repeating: 0, count: Int(CURL_MESSAGE_LENGTH))
         var status: Int = 0
         let range: String? = request.range.map { "\($0.lowerBound)-\($0.upperBound - 1)" }
         let hasSucceeded: Bool = withUnsafeMutablePointer(to: &transfer) {
