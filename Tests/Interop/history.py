@@ -154,7 +154,9 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
 
     new, empty = network.new_node("new"), network.new_node("empty")
     peers = ",".join(holder.enode for holder in survivors[:3] if wait_for(holder.is_up, "the holder is up"))
-    cluster.start(new, "--sync", "snap", "--staticnodes", peers, "--history-fetch", name, *cluster.torrent(new, survivors[:2]))
+    recording = os.path.join(network.folder, "new.recording")
+    backfill = ["--history-fetch", name, *cluster.torrent(new, survivors[:2])]
+    cluster.start(new, "--sync", "snap", "--staticnodes", peers, *backfill, "--record", recording, "--record-keys")
     fetch = ["history", "fetch", name, *cluster.torrent(empty, survivors[:2])]
     logged(cluster.spawn(empty, *fetch), "stored blocks 0 to")
     empty.process.send_signal(signal.SIGKILL)
@@ -171,6 +173,8 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     new.stop()
     cluster.verify(new, options.blocks)
     network.ok(f"a new node gets all {options.blocks} blocks, serves their receipts, and passes 'db verify'")
+    assert "recording has stopped" not in new.text(), new.tail()
+    network.ok(f"its recording replays: {cluster.run('replay', recording).splitlines()[-1]}")
 
 
 def main() -> None:

@@ -18,7 +18,7 @@ extension NodeInput {
         if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
             || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
             || kind == AdmissionGate.Command.self || kind == RecordEntry.self || kind == SocketInput.self
-            || kind == ContentCommand.self
+            || kind == ContentCommand.self || kind == HistoryStored.self
         {
             return nil
         }
@@ -52,6 +52,7 @@ extension NodeInput {
         case .command(_, let entry as RecordEntry): out.byte(35).put(entry.key).bytes(entry.rlp)
         case .command(_, let input as SocketInput): out.byte(36).put(input)
         case .command(_, let command as ContentCommand): out.byte(37).put(command)
+        case .command(let name, is HistoryStored): out.byte(38).put(name)
         case .command: preconditionFailure("the recorder stops at other commands")
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
@@ -91,6 +92,7 @@ extension NodeInput {
         case 35: try .command(RecordEntry.name, RecordEntry(fields.take(), rlp: fields.bytes()))
         case 36: try .command(.sockets, fields.take(SocketInput.self))
         case 37: try .command(.sockets, fields.take(ContentCommand.self))
+        case 38: try .command(fields.take(), HistoryStored())
         default: throw MalformedField()
         }
     }

@@ -31,7 +31,7 @@ struct HistorySharingFlags: ParsableArguments {
 
     var isEnabled: Bool { historySeed || historyFetch != nil }
 
-    func validate(_ node: NodeCommand) throws {
+    func validate() throws {
         guard historyShare == nil || historyFetch != nil else {
             throw ValidationError("--history-share needs the name of the history in --history-fetch")
         }
@@ -40,10 +40,6 @@ struct HistorySharingFlags: ParsableArguments {
         }
         guard !historySeed || historyFetch == nil else {
             throw ValidationError("a node can't use both --history-seed and --history-fetch; run 'history fetch' first")
-        }
-        guard node.recording.file == nil || historyFetch == nil else {
-            throw ValidationError(
-                "--record can't capture the blocks that --history-fetch stores; remove one of the two options")
         }
     }
 

@@ -66,7 +66,6 @@ struct NodeCommand: AsyncParsableCommand {
         guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try recording.validate(self)
         try sentry.validate(self)
-        try sharing.validate(self)
         try transports.validate(self)
         guard !usesTorrents || reach.proxy == nil else {
             throw ValidationError("--proxy can't be used with BitTorrent, which would bypass it")
