@@ -1,3 +1,4 @@
+import ArgumentParser
 import Chain
 import DevP2P
 import EthCrypto
@@ -7,6 +8,7 @@ import PeerBook
 import Testing
 
 @testable import Cluster
+@testable import Commands
 @testable import Scenarios
 
 @Suite("The laboratory of a cluster; Tests/Interop/laboratory.py has its commands on processes")
@@ -57,6 +59,26 @@ struct LaboratoryTests {
             receiver.witness(.offence(id, .protocolBreach, score: 100), .standard)
         }
         #expect(FaultReceiver.cases(in: folder.path).map(\.of) == [1, 1, 2, 2])
+    }
+
+    @Test func eachNodeHasABitTorrentPortThatLinkFaultsReach() throws {
+        var options = try ClusterCommand.parse(
+            ["--nodes", "2", "--", "--torrent.port", "0", "--dht.bootstrap", "10.0.0.5:6881"]
+        ).clusterOptions()
+        let layout = try options.layout()
+        defer { layout.folder.remove() }
+        let ports = layout.nodes.compactMap(\.torrentPort)
+        try #require(Set(ports).count == 2)
+        let second = try NodeCommand.parse(Array(layout.arguments(of: layout.nodes[1], options).dropFirst())).torrent
+        #expect(second.port == ports[1])
+        #expect(second.bootstrap == "10.0.0.5:6881,127.0.0.1:\(ports[0]),127.0.0.1:\(ports[1])")
+
+        var laboratory = Laboratory(layout, options)
+        try laboratory.apply(.add(FaultOrder(.isolate, nodes: ["2"])), at: Date())
+        #expect(laboratory.sheet(of: 0).links[Int(ports[1])]?.outbound.isCut == true)
+
+        options.isIPv6 = true
+        #expect { try options.layout() } throws: { "\($0)".contains("can't use BitTorrent with --ipv6") }
     }
 
     @Test func whatOnlyTheSimulatorCanIsRefusedByName() throws {

@@ -6,12 +6,13 @@ import Testing
 @Suite("The ports of a cluster")
 struct PortPlanTests {
     static func plan(
-        _ nodes: Int, base: Int? = nil, rpcBase: Int? = nil, kept: PortPlan? = nil, taken: Set<UInt16> = [],
-        hasStandard: Bool = false, range: Range<Int> = 10_000..<10_100
+        _ nodes: Int, base: Int? = nil, rpcBase: Int? = nil, torrentBase: Int? = nil, kept: PortPlan? = nil,
+        taken: Set<UInt16> = [], hasStandard: Bool = false, range: Range<Int> = 10_000..<10_100
     ) throws -> PortPlan {
         var random = SystemRandomNumberGenerator()
         return try PortPlan(
-            nodes: nodes, base: base, rpcBase: rpcBase, kept: kept, hasStandard: hasStandard, range: range,
+            nodes: nodes, base: base, rpcBase: rpcBase, torrentBase: torrentBase, kept: kept, hasStandard: hasStandard,
+            range: range,
             random: &random
         ) { taken.contains($0) ? .inUse : nil }
     }
@@ -106,6 +107,17 @@ struct PortPlanTests {
 
     @Test func bothSidesCannotHaveOnePort() {
         #expect { try Self.plan(4, base: 10_000, rpcBase: 10_003) } throws: { "\($0)".contains("port 10003") }
+    }
+
+    @Test func bitTorrentHasPortsOnlyIfItIsUsed() throws {
+        let kept = try Self.plan(3, torrentBase: 0)
+        #expect(try Set(kept.p2p + kept.rpc + #require(kept.torrent)).count == 9)
+        #expect(try Self.plan(3, torrentBase: 0, kept: kept) == kept)
+        #expect(try Self.plan(3, torrentBase: 7000, kept: kept).torrent == [7000, 7001, 7002])
+        #expect(try Self.plan(3, kept: kept).torrent == nil)
+        #expect { try Self.plan(4, rpcBase: 10_000, torrentBase: 10_003) } throws: {
+            "\($0)".contains("--http.port and --torrent.port: port 10003")
+        }
     }
 
     @Test func noFreePortsIsAnError() {

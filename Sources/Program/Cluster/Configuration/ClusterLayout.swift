@@ -32,6 +32,12 @@ struct ClusterLayout {
         let neighbours: [Int]?
         /// Whether it accepts QUIC, on the UDP port with the number of its JSON-RPC port.
         var hasQUIC: Bool = false
+        /// The TCP and UDP port of BitTorrent and its DHT; nil if the node doesn't use them.
+        var torrentPort: UInt16?
+
+        /// The ports through which other nodes reach this one.
+        var peerPorts: [UInt16] { [port, torrentPort].compactMap(\.self) }
+        var torrentEndpoint: String? { torrentPort.map { "\(Endpoint(ip: ip, port: $0))" } }
 
         var enode: String { enode(port: port) }
 
@@ -92,8 +98,9 @@ struct ClusterLayout {
             let ip: IPAddress = options.hasPublicAddresses ? .v4(0) : record.address
             standardPorts = (options.baseHTTPPort ?? 0) == 0 ? StandardPorts() : nil
             let ports = try PortPlan(
-                nodes: record.nodes, base: options.basePort, rpcBase: options.baseHTTPPort, kept: record.ports,
-                hasStandard: standardPorts != nil, random: &random
+                nodes: record.nodes, base: options.basePort, rpcBase: options.baseHTTPPort,
+                torrentBase: options.baseTorrentPort, kept: record.ports, hasStandard: standardPorts != nil,
+                random: &random
             ) { port in
                 // JSON-RPC is at 127.0.0.1 in each cluster.
                 probe(port, .loopback) ?? (ip == .loopback ? nil : probe(port, ip))
@@ -170,6 +177,9 @@ struct ClusterLayout {
         guard options.geth == nil || record.applications == nil else {
             throw .options("go-ethereum can't follow a chain with applications")
         }
+        guard options.baseTorrentPort == nil || record.address.isV4 else {
+            throw .options("the nodes can't use BitTorrent with --ipv6, because its DHT needs IPv4")
+        }
         let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         guard neighbours == nil || options.bootnodes.isEmpty else {
             throw .options("--bootnodes: with --topology \(record.wiring) discovery is disabled")
@@ -218,7 +228,8 @@ struct ClusterLayout {
                     log: "\(root)/\(name).log",
                     ip: options.hasPublicAddresses ? Scenario.publicAddress(of: index) : record.address,
                     port: ports.p2p[index], httpPort: ports.rpc[index],
-                    sidecars: sidecars, neighbours: neighbours?[index], hasQUIC: options.transport.hasQUIC(index)))
+                    sidecars: sidecars, neighbours: neighbours?[index], hasQUIC: options.transport.hasQUIC(index),
+                    torrentPort: ports.torrent?[index]))
         }
         return nodes
     }
@@ -278,6 +289,10 @@ struct ClusterLayout {
         let names = options.nodeOptionNames
         for (name, value) in own where !names.contains(name) { arguments += [name, value] }
         if options.metrics, !names.contains("--metrics") { arguments.append("--metrics") }
-        return arguments + (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
+        arguments += (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
+        guard let torrentPort = node.torrentPort else { return arguments }
+        let bootstrap: [String] = options.dhtBootstrap + nodes.prefix(3).compactMap(\.torrentEndpoint)
+        // These come last, to override the same options in `nodeOptions`.
+        return arguments + ["--torrent.port", "\(torrentPort)", "--dht.bootstrap", bootstrap.joined(separator: ",")]
     }
 }

@@ -72,6 +72,10 @@ public struct ClusterOptions: Sendable {
     public var basePort: Int?
     /// The first node's JSON-RPC port, like `basePort`. If this is nil, a new cluster has 8545 if that port is free.
     public var baseHTTPPort: Int?
+    /// The first node's BitTorrent port, like `basePort`; nil if the nodes don't use BitTorrent.
+    package var baseTorrentPort: Int?
+    /// DHT nodes outside the cluster, as `HOST:PORT`. The nodes join through these and through the cluster's first nodes.
+    package var dhtBootstrap: [String] = []
     /// The `--verbosity` of each node.
     public var verbosity = 3
     /// The executable that runs a node: `starling` itself.

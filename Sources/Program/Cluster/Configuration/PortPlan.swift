@@ -1,17 +1,26 @@
-/// The ports of each node of a cluster, for peers and for JSON-RPC.
+/// The ports of each node of a cluster, for peers, JSON-RPC and BitTorrent.
 struct PortPlan: Codable, Equatable {
     /// The TCP port of each node, which is also its UDP port for discovery.
     var p2p: [UInt16]
     /// The JSON-RPC port of each node.
     var rpc: [UInt16]
+    /// The BitTorrent and DHT port of each node; nil if the nodes don't use BitTorrent.
+    var torrent: [UInt16]?
     /// True if the JSON-RPC ports are the standard ones and nobody has asked for them; otherwise nil.
     var isStandard: Bool?
 
-    enum Side: String {
+    enum Side: String, CaseIterable {
         case p2p = "p2p"
         case rpc = "JSON-RPC"
+        case torrent = "BitTorrent"
 
-        var option: String { self == .p2p ? "--port" : "--http.port" }
+        var option: String {
+            switch self {
+            case .p2p: "--port"
+            case .rpc: "--http.port"
+            case .torrent: "--torrent.port"
+            }
+        }
     }
 
     /// Chooses the ports of a cluster, and checks that each can be opened.
@@ -19,26 +28,29 @@ struct PortPlan: Codable, Equatable {
     /// - Parameters:
     ///   - base: the first node's port; nil or 0 for free ports.
     ///   - rpcBase: the same for JSON-RPC; nil for the standard ports if the first of them is free.
+    ///   - torrentBase: the same for BitTorrent; nil for no ports.
     ///   - kept: the ports that the cluster had before.
     ///   - hasStandard: whether the cluster may use the standard ports.
     ///   - probe: returns the reason why a port can't be opened; nil if it can.
     init(
-        nodes: Int, base: Int?, rpcBase: Int?, kept: PortPlan?, hasStandard: Bool = false,
+        nodes: Int, base: Int?, rpcBase: Int?, torrentBase: Int? = nil, kept: PortPlan?, hasStandard: Bool = false,
         range: Range<Int> = FreePorts.range, random: inout some RandomNumberGenerator,
         probe: (UInt16) -> FreePorts.Refusal?
     ) throws(ClusterError) {
         var asked: [Side: [UInt16]] = [:]
         asked[.p2p] = try Self.sequence(nodes, from: base, .p2p)
         asked[.rpc] = try Self.sequence(nodes, from: rpcBase, .rpc)
-        if let p2p = asked[.p2p], let rpc = asked[.rpc], let both = p2p.first(where: rpc.contains) {
+        asked[.torrent] = try Self.sequence(nodes, from: torrentBase, .torrent)
+        for (side, other) in [(Side.p2p, Side.rpc), (.p2p, .torrent), (.rpc, .torrent)] {
+            guard let both = asked[side]?.first(where: (asked[other] ?? []).contains) else { continue }
             throw .ports(
-                "--port and --http.port: port \(both) would be a node's p2p port and a node's JSON-RPC port; "
-                    + "choose base ports at least \(nodes) apart")
+                "\(side.option) and \(other.option): port \(both) would be a node's \(side.rawValue) port and a node's "
+                    + "\(other.rawValue) port; choose base ports at least \(nodes) apart")
         }
         // Ports in the options take precedence over those that the cluster had before.
-        for (side, ports, other) in [(Side.p2p, kept?.p2p, Side.rpc), (.rpc, kept?.rpc, .p2p)] where asked[side] == nil
-        {
-            if let ports, ports.count == nodes, !ports.contains(where: (asked[other] ?? []).contains) {
+        let previous: [[UInt16]?] = [kept?.p2p, kept?.rpc, torrentBase == nil ? nil : kept?.torrent]
+        for (side, ports) in zip(Side.allCases, previous) where asked[side] == nil {
+            if let ports, ports.count == nodes, Set(ports).isDisjoint(with: asked.values.joined()) {
                 asked[side] = ports
             }
         }
@@ -48,12 +60,12 @@ struct PortPlan: Codable, Equatable {
             asked[.rpc] = nil
             isStandard = nil
         }
-        for side in [Side.p2p, .rpc] {
+        for side in Side.allCases {
             for (node, port) in (asked[side] ?? []).enumerated() {
                 if let refusal = probe(port) { throw .portRefused(refusal, port, node: "node\(node + 1)", side) }
             }
         }
-        var taken = Set((asked[.p2p] ?? []) + (asked[.rpc] ?? []))
+        var taken = Set(asked.values.joined())
         func free() throws(ClusterError) -> [UInt16] {
             let found = try Self.free(nodes, in: range, without: taken, &random, probe)
             taken.formUnion(found)
@@ -65,6 +77,7 @@ struct PortPlan: Codable, Equatable {
             isStandard = true
         }
         rpc = if let ports = asked[.rpc] { ports } else { try free() }
+        if torrentBase != nil { torrent = if let ports = asked[.torrent] { ports } else { try free() } }
     }
 
     /// The consecutive ports from a base; nil if no base is given.

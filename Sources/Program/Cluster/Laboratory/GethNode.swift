@@ -43,7 +43,7 @@ final class GethNode: Sendable {
 
     init(_ executable: String, _ layout: ClusterLayout, peers: [String]) throws(ClusterError) {
         let folder = "\(layout.root)/\(Self.name)"
-        let taken = Set(layout.nodes.flatMap { [$0.port, $0.httpPort] })
+        let taken = Set(layout.nodes.flatMap { $0.peerPorts + [$0.httpPort] })
         var random = SystemRandomNumberGenerator()
         let ports = try PortPlan(nodes: 1, base: 0, rpcBase: 0, kept: nil, hasStandard: false, random: &random) {
             taken.contains($0) ? .inUse : FreePorts.probe($0)

@@ -109,7 +109,7 @@ struct Laboratory {
         process?.send(FaultReceiver.signal)
     }
 
-    private func sheet(of index: Int) -> FaultSheet {
+    func sheet(of index: Int) -> FaultSheet {
         let disruptions = faults.disruptions
         var sheet = FaultSheet()
         guard geography != nil || !disruptions.isEmpty else { return sheet }
@@ -119,7 +119,7 @@ struct Laboratory {
             let link = FaultSheet.Link(
                 outbound: way.adding(disruptions.link(from: index, to: other)),
                 inbound: way.adding(disruptions.link(from: other, to: index)))
-            if link != FaultSheet.Link() { sheet.links[Int(node.port)] = link }
+            for port in node.peerPorts where link != FaultSheet.Link() { sheet.links[Int(port)] = link }
         }
         return sheet
     }

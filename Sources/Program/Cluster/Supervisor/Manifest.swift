@@ -21,6 +21,8 @@ struct Manifest: Encodable {
         let signer: String?
         /// The URL of the node's metrics; missing without `--metrics`.
         let metrics: String?
+        /// The address of the node's BitTorrent client and DHT node; missing if it has none.
+        let torrent: String?
         /// The Unix sockets for programs that serve a capability, by `NAME/VERSION/COUNT`.
         let sidecars: [String: String]
     }
@@ -51,7 +53,7 @@ struct Manifest: Encodable {
             return Node(
                 name: node.name, enode: node.enode, enr: enrs[index], rpc: node.rpcURL, pid: pids[index],
                 datadir: node.datadir, log: node.log, signer: node.signerKey?.publicKey.address.checksummed,
-                metrics: metrics ? node.rpcURL + "/metrics" : nil,
+                metrics: metrics ? node.rpcURL + "/metrics" : nil, torrent: node.torrentEndpoint,
                 sidecars: Dictionary(
                     node.sidecars.map { ($0.capability, $0.socket) }, uniquingKeysWith: { first, _ in first }))
         }

@@ -266,7 +266,10 @@ struct ClusterCommand: AsyncParsableCommand {
         options.metrics = metrics
         options.sidecars = sidecar
         options.nodeOptions = namedNodeOptions + nodeOptions
-        options.applications = try NodeCommand.parse(options.nodeOptions).network.applications.names
+        let node: NodeCommand = try NodeCommand.parse(options.nodeOptions)
+        options.applications = node.network.applications.names
+        options.baseTorrentPort = node.usesTorrents ? Int(node.torrent.port ?? 0) : nil
+        options.dhtBootstrap = HTTPOptions.list(node.torrent.bootstrap ?? "")
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout
