@@ -38,8 +38,8 @@ extension TorrentNode {
 }
 
 extension Task<Never, Never> {
-    /// Calls `tick` once a second until the current task is cancelled.
-    static func untilCancelled(_ tick: () -> Void = {}) async {
-        while (try? await sleep(for: .seconds(1))) != nil { tick() }
+    /// Suspends until the current task is cancelled.
+    static func untilCancelled() async {
+        while (try? await sleep(for: .seconds(3_600))) != nil {}
     }
 }
