@@ -11,9 +11,7 @@ swarm     one seed and 20 downloaders at 1 MB/s each, beside libtorrent
 memory    the peak memory of a download of 100 MB and of 1 GB
 """
 
-import argparse
 import filecmp
-import os
 import random
 import re
 import signal
@@ -24,7 +22,7 @@ import time
 from pathlib import Path
 
 from nodes import Network, wait_for
-from sites import Site
+from sites import Site, run_parts
 
 # Debian's libtorrent bindings belong to the system's interpreter.
 LIBTORRENT = ["/usr/bin/python3", str(Path(__file__).with_name("libtorrent_peer.py"))]
@@ -284,30 +282,5 @@ def memory(network: Network) -> None:
     assert all(large <= 1.25 * small for small, large in zip(*peaks)), peaks
 
 
-PARTS = {part.__name__: part for part in (own, replay, foreign, values, swarm, memory)}
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["bittorrent"])
-    parser.add_argument("--starling", required=True, type=os.path.abspath)
-    parser.add_argument("--only", default=",".join(PARTS), metavar="PART,…")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    if not set(options.only.split(",")) <= set(PARTS):
-        parser.error(f"the parts are {', '.join(PARTS)}")
-    if not options.inside:
-        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
-    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
-    # The sites can't reach a proxy of the host.
-    os.environ["no_proxy"] = "*"
-    for name in ("http_proxy", "https_proxy", "all_proxy"):
-        for spelling in (name, name.upper()):
-            os.environ.pop(spelling, None)
-    for part in options.only.split(","):
-        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling) as network:
-            PARTS[part](network)
-
-
 if __name__ == "__main__":
-    main()
+    run_parts("bittorrent", __doc__, own, replay, foreign, values, swarm, memory)

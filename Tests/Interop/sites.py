@@ -3,10 +3,14 @@
 The process that uses it must be in a network namespace of its own, which is the internet; so no packet leaves the machine.
 """
 
+import argparse
 import json
 import os
 import socket
 import subprocess
+import sys
+import tempfile
+from collections.abc import Callable
 
 from nodes import Network, Node, wait_for
 
@@ -56,7 +60,10 @@ class FarNode(Node):
         with socket.socket(socket.AF_UNIX) as connection:
             connection.connect(self.path)
             connection.sendall(json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode() + b"\n")
-            return json.loads(connection.makefile().readline())["result"]
+            response = json.loads(connection.makefile().readline())
+        if "error" in response:
+            raise RuntimeError(f"{self.name} {method}: {response['error']}")
+        return response["result"]
 
     def get(self, path: str) -> str:
         return self.host.run(f"curl -s --noproxy '*' http://127.0.0.1:8545{path}")
@@ -163,3 +170,27 @@ def rules(kind: str, inner: str, outer: str) -> str:
             meta nfproto ipv4 oifname wan masquerade
         }}
     }}"""
+
+
+def run_parts(what: str, description: str, *functions: Callable[[Network], None]) -> None:
+    """The main function of a script of `Tools/interop`: runs each part on a new `Network`, in a network namespace."""
+    parts = {function.__name__: function for function in functions}
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("what", choices=[what])
+    parser.add_argument("--starling", required=True, type=os.path.abspath)
+    parser.add_argument("--only", default=",".join(parts), metavar="PART,…")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if not set(options.only.split(",")) <= set(parts):
+        parser.error(f"the parts are {', '.join(parts)}")
+    if not options.inside:
+        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
+    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
+    # The sites can't reach a proxy of the host.
+    os.environ["no_proxy"] = "*"
+    for name in ("http_proxy", "https_proxy", "all_proxy"):
+        for spelling in (name, name.upper()):
+            os.environ.pop(spelling, None)
+    for part in options.only.split(","):
+        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling) as network:
+            parts[part](network)
