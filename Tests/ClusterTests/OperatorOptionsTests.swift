@@ -37,6 +37,19 @@ struct OperatorOptionsTests {
         #expect(error.message.contains("--http.port"))
     }
 
+    @Test func bitTorrentNeverBypassesARestrictionSilently() throws {
+        #expect { try NodeCommand.parse(["--sentries", "enode", "--history-seed"]) } throws: {
+            NodeCommand.message(for: $0).contains("BitTorrent can't be used with --sentries")
+        }
+        try withDirectory { root in
+            let (torrent, restriction) = ("--torrent.port 6881", "--netrestrict 10.0.0.0/8")
+            let warned = try [torrent, restriction, torrent + " " + restriction].map { options in
+                try NodeSetup(node("--datadir \(root) \(options)")).warnings.contains { $0.contains("BitTorrent") }
+            }
+            #expect(warned == [false, false, true])
+        }
+    }
+
     @Test func aPublicNetworkHasItsOwnDirectoryUnlessItIsStoredInTheOldOne() throws {
         try withDirectory { root in
             #expect(DefaultDirectory.path(of: "sepolia", in: root) == root + "/sepolia")

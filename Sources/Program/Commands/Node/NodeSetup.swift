@@ -44,6 +44,10 @@ struct NodeSetup {
     /// Nil for a node that admits everyone and has no credential.
     let admission: AdmissionSetup?
 
+    private static let openTorrentPortWarning: String =
+        "the admission policy applies only to devp2p, so any host can download what this node shares over BitTorrent; "
+        + "restrict --torrent.port with a firewall"
+
     init(_ command: NodeCommand) throws {
         network = try Self.network(command.network)
         folder = command.network.folder
@@ -92,6 +96,7 @@ struct NodeSetup {
         warnings =
             [
                 merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
+                command.usesTorrents && admission?.summary != nil ? Self.openTorrentPortWarning : nil,
             ]
             .compactMap(\.self) + (admission?.warnings ?? [])
         reservations = try peers.capability.map(Self.reservation)

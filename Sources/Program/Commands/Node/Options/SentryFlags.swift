@@ -29,6 +29,7 @@ struct SentryFlags: ParsableArguments {
             "--trustednodes": node.peers.trustednodes != nil, "--dns": !node.hearsay.dns.isEmpty,
             "--lan": node.hearsay.lan, "--nat": node.reach.nat != "none", "--relay": node.reach.relay,
             "--private-peers": privatePeers != nil, "--browser.port": node.transports.browserPort != nil,
+            "BitTorrent": node.usesTorrents,
             "--maxpeers": ![0, PeerOptions.defaultMaxPeers].contains(node.peers.maxpeers),
         ]
         guard let option = conflicts.first(where: \.value)?.key else { return }
