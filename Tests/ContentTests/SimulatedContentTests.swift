@@ -116,10 +116,13 @@ struct SimulatedContentTests {
         simulation.run(for: .seconds(5))
         fetch(infoHash, at: downloader)
         simulation.run(for: .seconds(30))
-        #expect(!isComplete(downloader))
+        let wasEarly = isComplete(downloader)
         simulation.run(for: .seconds(25))
-        #expect(isComplete(downloader))
-        let gossip = try #require(downloader.core.host(CapabilityHost<Gossiper>.self)).capability.received
-        #expect(gossip > 75_000 * 56 && source.core.uploadStatus.heldBack.relayDelayed == 0)
+        let isDone = isComplete(downloader)
+        // Swift Testing crashes when it describes a whole node, so the expectations have only plain values.
+        let gossip = downloader.core.host(CapabilityHost<Gossiper>.self)?.capability.received ?? 0
+        let delayed = source.core.uploadStatus.heldBack.relayDelayed
+        #expect(!wasEarly && isDone)
+        #expect(gossip > 75_000 * 56 && delayed == 0)
     }
 }
