@@ -18,6 +18,8 @@ struct BrowserSlotTests {
         for number in UInt64(1)...19 { #expect(rounds.accept(Node(number), isBrowser: true).reason == nil) }
         #expect(rounds.book.peerCount == 0 && rounds.book.lacksDialedPeers)
         #expect(rounds.book.reputations(now: rounds.now).count == 19)
+        // The oldest idle peer is evicted first, so the tabs must be older than the nodes.
+        rounds.now = rounds.now + .seconds(60)
         for number in UInt64(31)...32 { #expect(rounds.accept(Node(number)).reason == nil) }
         #expect(rounds.accept(Node(20), isBrowser: true).reason == nil)
         // Idle peers give way to newcomers, but not to those of the other kind.
