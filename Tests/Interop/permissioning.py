@@ -7,18 +7,15 @@ allowlist   a Besu permissions file is edited, damaged, and changed with perm me
 sentries    a crawler finds no validator of `cluster --topology sentries`, and they propose in turn after losing a sentry each
 """
 
-import argparse
 import json
-import os
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 from geth import SIGNER, genesis
 from nodes import Network, Node, wait_for
 from reach import start_geth
-from sites import FarNode, Site
+from sites import FarNode, Site, run_parts
 
 
 def starling(network: Network, *arguments: str) -> str:
@@ -112,29 +109,8 @@ def sentries(network: Network) -> None:
     network.ok("with one sentry each, all 4 validators propose in turn")
 
 
-PARTS = {part.__name__: part for part in (allowlist, sentries)}
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["permissioning"])
-    parser.add_argument("--starling", required=True, type=os.path.abspath)
-    parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
-    parser.add_argument("--only", default=",".join(PARTS), metavar="PART,…")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    if not set(options.only.split(",")) <= set(PARTS):
-        parser.error(f"the parts are {', '.join(PARTS)}")
-    if not options.inside:
-        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
-    subprocess.run(["sh", "-ec", "ip link set lo up; sysctl -qw net.ipv4.ip_forward=1"], check=True)
-    for part in options.only.split(","):
-        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling, options.geth) as network:
-            PARTS[part](network)
-
-
 if __name__ == "__main__":
     try:
-        main()
+        run_parts("permissioning", __doc__, allowlist, sentries, uses_geth=True)
     except KeyboardInterrupt:
         sys.exit(130)

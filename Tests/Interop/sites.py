@@ -172,12 +172,14 @@ def rules(kind: str, inner: str, outer: str) -> str:
     }}"""
 
 
-def run_parts(what: str, description: str, *functions: Callable[[Network], None]) -> None:
+def run_parts(what: str, description: str, *functions: Callable[[Network], None], uses_geth: bool = False) -> None:
     """The main function of a script of `Tools/interop`: runs each part on a new `Network`, in a network namespace."""
     parts = {function.__name__: function for function in functions}
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("what", choices=[what])
     parser.add_argument("--starling", required=True, type=os.path.abspath)
+    if uses_geth:
+        parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
     parser.add_argument("--only", default=",".join(parts), metavar="PART,…")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -192,5 +194,5 @@ def run_parts(what: str, description: str, *functions: Callable[[Network], None]
         for spelling in (name, name.upper()):
             os.environ.pop(spelling, None)
     for part in options.only.split(","):
-        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling) as network:
+        with tempfile.TemporaryDirectory() as folder, Network(folder, options.starling, vars(options).get("geth")) as network:
             parts[part](network)
