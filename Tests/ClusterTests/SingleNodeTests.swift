@@ -1,4 +1,5 @@
 import Foundation
+import NodeRPC
 import Testing
 
 @testable import Cluster
@@ -44,5 +45,25 @@ struct SingleNodeTests {
         #expect(open.contains("it listens on 0.0.0.0"))
         let closed = try await Self.log(["--addr", "127.0.0.1"], until: "sealed 1 ")
         #expect(!closed.contains(Self.warning))
+    }
+
+    @Test func theDevNodeAppliesTheEVMTimeout() async throws {
+        let log = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
+        defer { try? FileManager.default.removeItem(at: log) }
+        let port = try FreePorts.find(1)[0]
+        let process = try NodeProcess(
+            executable: LocalClusterTests.executable,
+            arguments: ["dev", "--port", "\(port)", "--rpc.evmtimeout", "1ms", "--until-stdin-closes"], log: log.path)
+        defer { process.kill() }
+        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
+        while (try? await client.call("eth_blockNumber")) == nil {
+            try #require(process.termination == nil, "\((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        // JUMPDEST, PUSH0, JUMP: an endless loop.
+        let error = await #expect(throws: RPCClient.Failure.self) {
+            try await client.call("eth_call", json: [["data": "0x5b5f56"]])
+        }
+        #expect(error?.description.contains("execution aborted (timeout = 1ms)") == true, "\(error?.description ?? "")")
     }
 }

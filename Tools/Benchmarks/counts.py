@@ -159,7 +159,8 @@ def profile(run: str, folder: Path) -> Calls:
         (folder / f"{run}.json5").write_text(json.dumps(SCENARIOS[run]), encoding="utf-8")
         command += ["simulate", f"{run}.json5", "--crypto", "real", "--quiet"]
     else:
-        command += ["dev", "--port", "0"]
+        # Under valgrind, the call exceeds the default timeout on a slow machine.
+        command += ["dev", "--port", "0", "--rpc.evmtimeout", "0s"]
     environment, said = ENVIRONMENT | {"LD_PRELOAD": "./sigsuspend.so"}, ""
     with subprocess.Popen(
         command, cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True

@@ -94,6 +94,8 @@ struct DevCommand: AsyncParsableCommand {
             valueName: "origin,…"))
     var corsDomain = ""
 
+    @OptionGroup var evmTimeout: EVMTimeoutOption
+
     @OptionGroup var applications: ApplicationOptions
 
     @OptionGroup var config: ConfigOptions

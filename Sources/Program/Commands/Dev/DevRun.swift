@@ -95,6 +95,7 @@ struct DevRun {
         // Who reaches the chain may do everything, so that tests can.
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
         options.allowedOrigins = HTTPOptions.list(command.corsDomain)
+        options.callTime = command.evmTimeout.duration
         // Containers and other machines call it by names that nobody knows here.
         if IPAddress(command.host)?.isLoopback != true, command.host != "localhost" { options.allowedHosts = ["*"] }
         return options

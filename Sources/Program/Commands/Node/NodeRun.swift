@@ -222,7 +222,7 @@ struct NodeRun {
         options.servesMetrics = metrics.metrics
         options.allowedHosts = HTTPOptions.list(http.virtualHosts)
         options.gasCap = http.gasCap
-        options.callTime = Duration(goText: http.callTime) ?? options.callTime
+        options.callTime = http.evmTimeout.duration
         let (logger, most) = (log.logger, options.maxConnections)
         let server = RPCServer(
             access: node, host: http.address, port: Int(http.port), options: options,

@@ -1,7 +1,6 @@
 import ArgumentParser
 import Foundation
 import NodeRPC
-import SansIO
 
 struct HTTPOptions: ParsableArguments {
     @Flag(name: .customLong("http"), inversion: .prefixedNo, help: "Serve JSON-RPC over HTTP.")
@@ -43,12 +42,7 @@ struct HTTPOptions: ParsableArguments {
         help: ArgumentHelp("Gas cap of eth_call and similar methods; 0 for no limit.", valueName: "gas"))
     var gasCap = RPCOptions().gasCap
 
-    @Option(
-        name: .customLong("rpc.evmtimeout"),
-        help: ArgumentHelp(
-            "Execution timeout of eth_call and similar methods, such as 500ms; 0s for no limit.",
-            valueName: "time"))
-    var callTime = "5s"
+    @OptionGroup var evmTimeout: EVMTimeoutOption
 
     @Flag(
         name: .customLong("rpc.allow-unprotected-txs"),
@@ -74,10 +68,6 @@ struct HTTPOptions: ParsableArguments {
         if let unknown = namespaces?.first(where: { !StarlingProgram.namespaces.contains($0) }) {
             throw ValidationError(
                 "--http.api: '\(unknown)' is unknown; use \(StarlingProgram.namespaces.joined(separator: ", "))")
-        }
-        if Duration(goText: callTime) == nil {
-            throw ValidationError(
-                "--rpc.evmtimeout: '\(callTime)' is not a duration; use a value such as 5s or 500ms, up to 24h")
         }
     }
 }
