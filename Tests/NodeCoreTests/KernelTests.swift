@@ -64,6 +64,17 @@ private struct Greeter: Capability {
     }
 }
 
+/// A capability without versions, which peers never see.
+private struct Unadvertised: Capability {
+    typealias Message = NoMessages
+    typealias Event = Int
+
+    static let name = CapabilityName("local", version: 1)
+    static let versions: [UInt64] = []
+
+    mutating func started(_ node: inout CapabilityContext<Self>) { node.emit(7) }
+}
+
 @Suite("The kernel without a chain")
 struct KernelTests {
     private let now = Instant(unixSeconds: 1_760_000_000)
@@ -144,6 +155,19 @@ struct KernelTests {
         let message = ConnectionEvent.message(capability: 0, id: 0, payload: [0xc1, 7])
         core.handle(.connection(ConnectionID(accepted: 1), [message]), now: now)
         #expect(events(core.takeEffects()) == [.greeted(7)])
+    }
+
+    @Test("a capability without versions reports its events under its name")
+    func eventWithoutVersions() throws {
+        let configuration = NodeConfiguration(key: key(0), clientID: "test", udpPort: 30303, tcpPort: 30303)
+        var core = try NodeCore(
+            configuration: configuration, store: MemoryStore(), random: NodeRandom(seed: 1), now: now)
+        core.register(Unadvertised())
+        core.handle(.start, now: now)
+        let numbers = core.takeEffects().compactMap {
+            if case .event(let event) = $0 { event.event(of: Unadvertised.self) } else { nil }
+        }
+        #expect(numbers == [7])
     }
 
     @Test("the messages of a tick arrive in order, and before their connection ends")

@@ -119,7 +119,7 @@ extension NodeCore {
         case .event(let request as PieceRequest): withHosts { $0.perform(request, of: host, &$1) }
         case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }
         case .event(let output as SocketHostOutput): carryOut(output)
-        case .event(let event): emit(.capability(hosts.registered[host].descriptors[0].name, event))
+        case .event(let event): emit(.capability(hosts.registered[host].eventName, event))
         }
     }
 }

@@ -17,6 +17,8 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     /// One descriptor for each version, ascending.
     public let descriptors: [CapabilityDescriptor]
 
+    public var eventName: CapabilityName { descriptors.first?.name ?? C.eventName }
+
     /// The message counts of each version, in the order of `descriptors`.
     public var metrics: [CapabilityMetrics] { counts }
 

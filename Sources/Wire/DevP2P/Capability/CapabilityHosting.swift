@@ -10,6 +10,10 @@ public protocol CapabilityHosting: Sendable {
     /// One descriptor for each version of each capability that is negotiated with peers.
     var descriptors: [CapabilityDescriptor] { get }
 
+    /// The name under which the node publishes the host's events. Defaults to the name of the first descriptor, so a
+    /// host without descriptors should implement it.
+    var eventName: CapabilityName { get }
+
     /// The number of joined peers for each of `descriptors`.
     var peerCounts: [Int] { get }
 
@@ -46,6 +50,7 @@ public protocol CapabilityHosting: Sendable {
 }
 
 extension CapabilityHosting {
+    public var eventName: CapabilityName { descriptors.first?.name ?? CapabilityName("host", version: 0) }
     public var namedMetrics: [NamedMetric] { [] }
     public var snapshotPart: (any Sendable)? { nil }
     public func answersTalk(of protocolName: String) -> Bool { false }
