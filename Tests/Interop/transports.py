@@ -149,7 +149,8 @@ def mixed(network: Network) -> None:
 def replay(network: Network) -> None:
     port, recording = free_port(), f"{network.folder}/run"
     node = start(network, "node", "--quic.port", str(port), "--browser.port", str(port), "--record", recording, "--record-keys")
-    join(network, node)
+    (peer,) = join(network, node).call("admin_peers")
+    assert peer["network"]["remoteAddress"] == f"127.0.0.1:{port}" and peer["enode"].endswith(f":{node.port}"), peer
     with Peer(node.enode, stream=WebSocket(port)), Peer(node.enode, stream=WebTransport(port)):
         assert transports(node) == ["quic", "websocket", "webtransport"]
     node.stop()

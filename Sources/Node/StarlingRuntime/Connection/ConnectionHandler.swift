@@ -59,6 +59,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     private(set) var localEndpoint: Endpoint?
     /// The name of the transport.
     private(set) var transport: String = "tcp"
+    /// `TransportStream.remote`; nil for TCP.
+    private(set) var streamRemote: Endpoint?
     /// `TransportStream.channelBinding`.
     private var binding: Hash32?
     /// Why the dial failed.
@@ -133,7 +135,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// Takes over a stream of another transport than TCP.
     func begin(on stream: TransportStream) {
-        (transport, binding) = (stream.protocolName ?? transport, stream.channelBinding)
+        (transport, streamRemote, binding) = (stream.protocolName ?? transport, stream.remote, stream.channelBinding)
         // A channel that closes without having become active sends no event.
         stream.channel.closeFuture.whenComplete { _ in self.finish() }
         guard (try? stream.channel.pipeline.syncOperations.addHandler(self)) != nil else { return }

@@ -9,7 +9,7 @@ final class ConnectionInbox: Sendable {
     /// A change in a connection's state, or a batch of its events.
     enum Report: Sendable {
         case accepted(from: Endpoint)
-        case opened(local: Endpoint?, transport: String)
+        case opened(OpenedSocket)
         case events([ConnectionEvent], weight: Int)
         case congested(Bool)
         case closed

@@ -13,7 +13,9 @@ extension NodeDriver: ConnectionOwner {
     }
 
     func connectionOpened(_ connection: ConnectionHandler) {
-        post(.opened(local: connection.localEndpoint, transport: connection.transport), of: connection)
+        let socket: OpenedSocket = OpenedSocket(
+            local: connection.localEndpoint, streamRemote: connection.streamRemote, transport: connection.transport)
+        post(.opened(socket), of: connection)
     }
 
     func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
@@ -46,7 +48,7 @@ extension NodeDriver: ConnectionOwner {
             } else {
                 pass(.accepted(id, from: endpoint))
             }
-        case .opened(let local, let transport): links[id]?.opened = (local, transport)
+        case .opened(let socket): links[id]?.opened = socket
         case .events(let events, _):
             if case .closed(let cause) = events.last {
                 links[id]?.hasEnded = true

@@ -61,8 +61,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// The home loop's state of a connection.
     struct Link {
         let handler: ConnectionHandler
-        /// The local end of the socket and the name of the transport; nil before the connection is open.
-        var opened: (local: Endpoint?, transport: String)?
+        /// Nil before the connection is open.
+        var opened: OpenedSocket?
         /// The address that was dialed; nil for an accepted connection.
         var dialed: IPAddress?
         /// Whether the node was told that the connection has ended.

@@ -18,6 +18,7 @@ extension NodeService {
             var sockets = SocketSnapshot()
             sockets.listening = listening
             sockets.localEndpoints = driver.links.compactMapValues { $0.opened?.local }
+            sockets.streamRemotes = driver.links.compactMapValues { $0.opened?.streamRemote }
             sockets.transports = driver.links.compactMapValues { $0.opened?.transport }
             sockets.failedTransportDials = driver.transports?.failedDialCount ?? 0
             sockets.traffic = driver.measuredTraffic

@@ -9,6 +9,8 @@ public struct SocketSnapshot: Sendable {
     public package(set) var listening: Endpoint?
     /// The local endpoint of each open connection.
     public package(set) var localEndpoints: [ConnectionID: Endpoint] = [:]
+    /// The peer's endpoint for each open connection on a transport other than TCP.
+    package var streamRemotes: [ConnectionID: Endpoint] = [:]
     /// The transport of each open connection: `tcp`, or a `Transport`'s name. Relayed connections have none.
     public package(set) var transports: [ConnectionID: String] = [:]
     /// The number of dials that failed on a `Transport`, and continued on the next one or on TCP.
@@ -19,6 +21,9 @@ public struct SocketSnapshot: Sendable {
     package var localCauses: [String] = []
 
     package init() {}
+
+    /// The peer's end of its connection. For an outbound connection, `Peer.endpoint` has the TCP port on any transport.
+    package func remoteEndpoint(of peer: Peer) -> Endpoint { streamRemotes[peer.connection] ?? peer.endpoint }
 
     /// The name of a peer's transport, as users see it.
     package func transport(of peer: Peer) -> String {

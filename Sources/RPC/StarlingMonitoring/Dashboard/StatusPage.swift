@@ -101,7 +101,7 @@ package struct StatusPage: Sendable {
             let score: String = status.reputation?.score.description ?? "-"
             let cells: [String] = [
                 String(peer.id.hex.prefix(8)), peer.isInbound ? "in" : "out", String(peer.clientID.prefix(64)),
-                peer.endpoint.description, head, score,
+                node.sockets.remoteEndpoint(of: peer).description, head, score,
             ]
             return "<tr>\(cells.map { "<td>\(escape($0))</td>" }.joined())</tr>"
         }

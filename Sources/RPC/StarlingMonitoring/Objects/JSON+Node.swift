@@ -83,7 +83,8 @@ extension JSON {
                 "network",
                 [
                     "localAddress": .string(sockets.localEndpoints[peer.connection]?.description ?? ""),
-                    "remoteAddress": .string(peer.endpoint.description), "inbound": .bool(peer.isInbound),
+                    "remoteAddress": .string(sockets.remoteEndpoint(of: peer).description),
+                    "inbound": .bool(peer.isInbound),
                     "trusted": .bool(status.isTrusted), "static": .bool(status.isStatic),
                     "transport": .string(sockets.transport(of: peer)),
                 ]), Member("protocols", eth.isEmpty ? [:] : ["eth": .object(eth)]),
