@@ -7,6 +7,8 @@ quic.py PATH-OF-STARLING
 import base64
 import datetime
 import hashlib
+import hmac
+import itertools
 import select
 import socket
 import ssl
@@ -39,6 +41,8 @@ GENESIS = str(Path(__file__).resolve().parents[2] / "Genesis" / "devnet" / "gene
 LABEL = b"ENR key binding v1"
 HELLO, DISCONNECT, PING, PONG, STATUS = 0, 1, 2, 3, 16
 TIMEOUT = 30
+# A node rotates its certificate every nine days, and announces the next one a day ahead.
+ROTATION_HOURS = 9 * 24
 
 
 def keep_exporter_secrets() -> None:
@@ -90,6 +94,16 @@ def record_entries(node: Node) -> dict[bytes, bytes]:
 
 def quic_port(node: Node) -> int:
     return int.from_bytes(record_entries(node)[b"quic"], "big")
+
+
+def key_with_rotation_in(hours: int) -> str:
+    """A node key whose next certificate rotation is so many whole hours away. The key sets the phase (`CertificateSchedule`)."""
+    hour = 3600 * 10**9
+    for number in itertools.count(1):
+        key = number.to_bytes(32, "big")
+        phase = hmac.digest(hmac.digest(key, b"QUIC", "sha256"), b"phase", "sha256")[:7]
+        if -(time.time_ns() + int.from_bytes(phase, "big")) // hour % ROTATION_HOURS == hours:
+            return key.hex()
 
 
 def signed_record(key: coincurve.PrivateKey, entries: dict[bytes, bytes | int]) -> str:
@@ -189,7 +203,7 @@ class Peer:
     def __init__(self, stream: Stream, key: coincurve.PrivateKey, node: Node) -> None:
         self.stream, self.is_compressed = stream, False
         entries, binding = record_entries(node), exported_key(stream.connection)
-        assert stream.peer_certificate_hash == entries[b"qh"], "the certificate doesn't match the node's record"
+        assert stream.peer_certificate_hash == entries[b"qh"][:32], "the certificate isn't the first in the node's record"
         own_proof, is_dialer = LABEL + key.sign_recoverable(binding, hasher=None), stream.connection.configuration.is_client
         if is_dialer:
             stream.write(own_proof)
@@ -286,11 +300,15 @@ def accept_node(network: Network, node: Node) -> None:
 def main(program: str) -> None:
     keep_exporter_secrets()
     with tempfile.TemporaryDirectory() as folder, Network(folder, program) as network:
-        node = network.start_starling("node", GENESIS, "--nodiscover", "--quic.port", "0", "--http.api", "admin,eth,net")
-        wait_for(lambda: b"quic" in record_entries(node), "the node record has QUIC entries", TIMEOUT, 0.05)
-        dial_node(network, node)
-        repeat_retired_id(network, node)
-        accept_node(network, node)
+        for hours, hash_count in [(100, 1), (12, 2)]:
+            options = ["--nodiscover", "--quic.port", "0", "--http.api", "admin,eth,net", "--nodekeyhex", key_with_rotation_in(hours)]
+            node = network.start_starling(f"node-{hours}", GENESIS, *options)
+            announced = wait_for(lambda node=node: record_entries(node).get(b"qh"), "the node record has QUIC entries", TIMEOUT, 0.05)
+            assert len(announced) == 32 * hash_count, f"qh has {len(announced)} bytes {hours} hours before a rotation"
+            network.ok(f"{hours} hours before a certificate rotation, qh has {len(announced)} bytes")
+            dial_node(network, node)
+            repeat_retired_id(network, node)
+            accept_node(network, node)
 
 
 if __name__ == "__main__":
