@@ -158,6 +158,47 @@ struct BlockFormTests {
         #expect(rounds.words().isEmpty)
     }
 
+    @Test func aLateResponseHelpsAfterAllRequestsHaveTimedOut() {
+        var rounds = rounds(pooled: 7)
+        rounds.receive(.compactBlock(form(1)), from: peers[0])
+        rounds.wait(.seconds(5))
+        #expect(rounds.words() == ["1: get #1 indices [7]", "1! requestTimeout"])
+        rounds.receive(response(1, [7]), from: peers[0])
+        #expect(rounds.words() == ["block 1 td 9 from 1"])
+    }
+
+    @Test func aLateWholeBlockIsUsedWithoutCredit() {
+        var rounds = rounds(pooled: 8)
+        rounds.receive(.compactBlock(ambiguous()), from: peers[0])
+        rounds.receive(response(1, Array(0..<8)), from: peers[0])
+        rounds.wait(.seconds(5))
+        #expect(rounds.words().suffix(2) == ["1: get #2 whole 1", "1! requestTimeout"])
+        let whole = EncodedList([GossipBlock(block: block, totalDifficulty: 9)])
+        rounds.receive(.blocks(requestID: 2, whole), from: peers[0])
+        #expect(rounds.words() == ["block 1 td 9 from 1"])
+    }
+
+    @Test func overdueFormsHaveTheirOwnShare() {
+        var rounds = rounds(pooled: 7)
+        for number in UInt64(1)...6 {
+            let compact = CompactBlock(makeBlock(number, transactions), totalDifficulty: 9, nonce: 1)
+            rounds.receive(.compactBlock(compact), from: peers[0])
+            rounds.wait(.seconds(1))
+            #expect(rounds.words() == ["1: get #\(number) indices [7]", "1! requestTimeout"])
+        }
+        #expect(rounds.host.capability.assembly.partials.blocks.map(\.number) == [1, 2])
+        rounds.leave(peers[0])
+        #expect(rounds.host.capability.assembly.partials.count == 0)
+    }
+
+    @Test func aPeerWithAnOverdueFormMaySendAnother() {
+        var rounds = rounds(pooled: 7)
+        rounds.receive(.compactBlock(form(1)), from: peers[0])
+        rounds.wait(.seconds(1))
+        rounds.receive(.compactBlock(form(2, prefilled: [7])), from: peers[0])
+        #expect(rounds.words().last == "block 1 td 9 from 1")
+    }
+
     @Test(
         "a peer that was asked for an announced block and sends a form has kept its promise, though the form lacks something"
     )

@@ -125,12 +125,10 @@ struct CompactBlockTests {
         #expect(rounds.words() == ["1! requestTimeout"])
         rounds.receive(.blockTransactions(requestID: 3, EncodedList([Transaction]())), from: peers[2])
         #expect(rounds.words() == ["3! uselessResponse"])
-        #expect(rounds.host.capability.assembly.partials.count == 0)
+        #expect(rounds.host.capability.assembly.partials[block.hash]?.forms.map(\.sender) == [peers[0]])
         // It may come again.
         rounds.receive(compact(block), from: peers[3])
         #expect(rounds.words() == ["4: get #4 indices [5]"])
-        rounds.receive(response(1, [5]), from: peers[0])
-        #expect(rounds.words().isEmpty, "late, and for a form that is gone")
         rounds.receive(response(4, [5]), from: peers[3])
         #expect(blocks(&rounds) == [block])
     }

@@ -52,6 +52,8 @@ package enum FormState: Hashable, Sendable {
     case open
     /// A request to its sender is pending.
     case asked
+    /// The request has timed out. Nothing waits for the response, but it is still used if it arrives.
+    case overdue
     /// Its sender didn't deliver, or can't be asked.
     case spent
     /// False: the sender contradicts itself, or the completed body doesn't match the header.

@@ -7,7 +7,7 @@ package import SansIO
 ///
 ///     a form arrives             -> add                  -> matched by `match`
 ///     it is complete             -> .complete            -> the owner checks the block; if it is wrong: `resume`
-///     transactions are missing   -> .getTransactions     -> receivedTransactions, or the timeout
+///     transactions are missing   -> .getTransactions     -> receivedTransactions, even after the timeout
 ///     all forms are false        -> .getBlock            -> takeResponse, then blockCame or blockFailed
 ///
 /// It doesn't know what a form contains, so a simulation with bare indices runs the same code as a node.
@@ -93,7 +93,7 @@ package struct BlockAssembly<Form: AssemblyForm>: Sendable {
     package mutating func deadlineReached(now: Instant) {
         while let late = requests.popTimedOut(now: now) {
             actions.append(.report(.requestTimeout, late.pending.pending.peer))
-            failed(late.pending.pending, late.id, now: now)
+            timedOut(late.pending.pending, late.id, now: now)
         }
         while let partial = partials.takeDue(now) { proceed(partial, now: now) }
     }
@@ -108,9 +108,10 @@ extension BlockAssembly {
         ask(&partial, now: now)
         if !partial.isUnderway, partial.hasRefuted { askWhole(&partial, now: now) }
         // If no sender is left, another one may still send the block; the refuted forms are kept until then as
-        // evidence.
+        // evidence, and the overdue ones for their responses.
         if !partial.isUnderway { partial.removeSpent() }
-        if partial.isUnderway || partial.hasRefuted { partials.insert(partial, limit: limits.maxPartialBytes) }
+        guard partial.isUnderway || partial.hasRefuted || partial.hasOverdue else { return }
+        partials.insert(partial, limit: limits.maxPartialBytes)
     }
 
     /// Requests the missing transactions of forms from their senders. Indices refer to the form of one sender, so no
@@ -139,6 +140,17 @@ extension BlockAssembly {
             guard let id else { continue }
             return actions.append(.getBlock(requestID: id, partial.hash, of: peer))
         }
+    }
+
+    /// Handles a request that has timed out. Its form is kept within the peer's share, because on a lossy link one TCP
+    /// retransmission can outlast the timeout, and no other peer may have the block.
+    private mutating func timedOut(_ request: BlockRequest, _ id: UInt64, now: Instant) {
+        guard case .transactions = request.kind,
+            partials.count(of: request.peer, overdue: true) < limits.maxPartialPerPeer,
+            var partial = partials.take(askedFor: id, of: request.peer)
+        else { return failed(request, id, now: now) }
+        if let index = partial.form(askedFor: id, of: request.peer) { partial.markOverdue(index) }
+        proceed(partial, now: now)
     }
 
     /// Handles a failed request.
@@ -218,14 +230,14 @@ extension BlockAssembly {
 
     /// Handles a response with whole blocks.
     ///
-    /// - Returns: the hash of the requested block, and when it was requested; nil for an unsolicited response. Call
-    ///   `blockCame` or `blockFailed` next.
+    /// - Returns: the hash of the requested block, and when it was requested unless the response is late; nil for a
+    ///   response that is unsolicited or no longer needed. Call `blockCame` or `blockFailed` next.
     mutating func takeResponse(
         _ id: UInt64, bytes: Int, from peer: Peer, now: Instant
-    ) -> (hash: Hash32, sentAt: Instant)? {
+    ) -> (hash: Hash32, sentAt: Instant?)? {
         switch requests.answer(id, from: peer, bytes: bytes, now: now) {
         case .unsolicited: actions.append(.report(.unsolicitedResponse, peer))
-        case .late: break
+        case .late: return partials.blocks.first { $0.hasAskedWhole(id, of: peer) }.map { ($0.hash, nil) }
         case .expected(let request):
             if case .whole(let hash) = request.pending.kind { return (hash, request.sentAt) }
             actions.append(.report(.protocolBreach, peer))

@@ -17,9 +17,10 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
     package private(set) var forms: [Form] = []
     /// Until then no other sender is asked while requests are pending.
     private var nextAsk: Instant?
-    /// The pending request for the whole block, and the peers that were asked for it.
+    /// The pending request for the whole block.
     private var wholeRequest: UInt64?
-    private var wholeAsked: [Peer] = []
+    /// The peers that were asked for the whole block, with the request id; nil if the request couldn't be sent.
+    private var wholeAsked: [(peer: Peer, id: UInt64?)] = []
 
     init(hash: Hash32, number: UInt64) {
         self.hash = hash
@@ -30,11 +31,11 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
 
     func form(of peer: Peer) -> Int? { forms.firstIndex { $0.sender == peer } }
 
-    /// Whether a peer may send another form. It may if it has none here, or only a refuted one, which is kept as
-    /// evidence.
+    /// Whether a peer may send another form. It may if it has none here, or only one that is overdue, or refuted and
+    /// kept as evidence.
     func takes(from peer: Peer) -> Bool {
         let own = forms.filter { $0.sender == peer }
-        return own.count < 2 && own.allSatisfy { $0.state == .refuted }
+        return own.count < 2 && own.allSatisfy { $0.state == .refuted || $0.state == .overdue }
     }
 
     /// Adds a form. Above the limit, the worst form is removed: a refuted one, or else the one that lacks most.
@@ -103,6 +104,11 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
         if forms[index].state != .refuted { forms[index].state = .spent }
     }
 
+    /// Marks a form whose request has timed out.
+    mutating func markOverdue(_ index: Int) {
+        if forms[index].state == .asked { forms[index].state = .overdue }
+    }
+
     /// The form that a request was for; nil if it is gone.
     func form(askedFor id: UInt64, of peer: Peer) -> Int? {
         forms.firstIndex { $0.sender == peer && $0.request?.id == id }
@@ -124,17 +130,21 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
     func nextForWhole(limit: Int) -> Peer? {
         guard wholeAsked.count < limit else { return nil }
         let ranked = forms.filter { $0.state != .refuted } + forms.filter { $0.state == .refuted }
-        return ranked.map(\.sender).first { !wholeAsked.contains($0) }
+        return ranked.map(\.sender).first { peer in !wholeAsked.contains { $0.peer == peer } }
     }
 
     mutating func askedWhole(_ peer: Peer, _ id: UInt64?) {
-        wholeAsked.append(peer)
+        wholeAsked.append((peer, id))
         wholeRequest = id
     }
+
+    func hasAskedWhole(_ id: UInt64, of peer: Peer) -> Bool { wholeAsked.contains { $0 == (peer, id) } }
 
     mutating func wholeEnded(_ id: UInt64) { if wholeRequest == id { wholeRequest = nil } }
 
     var hasRefuted: Bool { forms.contains { $0.state == .refuted } }
+
+    var hasOverdue: Bool { forms.contains { $0.state == .overdue } }
 
     var hasNew: Bool { forms.contains { $0.state == .new } }
 

@@ -14,8 +14,10 @@ struct PartialBlocks<Form: AssemblyForm>: Sendable {
 
     subscript(hash: Hash32) -> PartialBlock<Form>? { blocks.first { $0.hash == hash } }
 
-    /// The number of a peer's forms.
-    func count(of peer: Peer) -> Int { blocks.count { $0.form(of: peer) != nil } }
+    /// The number of blocks with a form from a peer. Overdue forms are counted separately from the others.
+    func count(of peer: Peer, overdue: Bool = false) -> Int {
+        blocks.count { $0.forms.contains { $0.sender == peer && ($0.state == .overdue) == overdue } }
+    }
 
     /// When to ask another sender about one of them.
     var deadline: Instant? { blocks.isEmpty ? nil : blocks.compactMap { $0.deadline }.min() }

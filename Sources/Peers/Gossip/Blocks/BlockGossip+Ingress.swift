@@ -188,12 +188,12 @@ extension BlockGossip {
             guard list.count <= 1 else { throw .limitExceeded(limit: 1) }
             if let block = try list.decoded().first {
                 guard block.block.hash == hash else { throw .ruleBroken }
-                node.credit(.usefulResponse, to: peer, bytes: bytes, latency: node.now - sentAt)
+                if let sentAt { node.credit(.usefulResponse, to: peer, bytes: bytes, latency: node.now - sentAt) }
                 log.update(hash, number: block.block.number) { $0.copies += 1 }
                 let partial = assembly.blockCame(hash, by: id)
                 return take(block, from: [peer], bytes: bytes, origin: .init(partial: partial, form: nil), &node)
             }
-            node.report(.uselessResponse, by: peer)
+            if sentAt != nil { node.report(.uselessResponse, by: peer) }
         } catch {
             node.report(error.offence, by: peer)
         }

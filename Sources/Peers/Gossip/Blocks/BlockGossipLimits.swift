@@ -14,7 +14,8 @@ public struct BlockGossipLimits: Hashable, Sendable {
     public var maxArrivals = 1_024
 
     /// The maximum number of compact blocks of one peer that wait for transactions. The second may be a rival at the
-    /// same height; a chain with one block per second has no third.
+    /// same height; a chain with one block per second has no third. As many more are kept after their requests have
+    /// timed out.
     public var maxPartialPerPeer = 2
     /// The maximum number of forms of one block: the mesh neighbours each send one.
     public var maxForms = 12
@@ -23,7 +24,6 @@ public struct BlockGossipLimits: Hashable, Sendable {
     public var maxPartialBytes = 8 << 20
     /// The delay before the next sender is asked for missing transactions: as long as most peers need to respond. If we
     /// waited for the first one's timeout, a peer that is first and then deliberately slow would cost a second.
-    /// second.
     public var nextAskDelay = Duration.milliseconds(150)
     /// The timeout of a request for missing transactions: enough for 150 KB at 2 Mbit/s and a round trip of 200 ms.
     public var transactionsTimeout = Duration.seconds(1)
