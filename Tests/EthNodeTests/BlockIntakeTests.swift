@@ -273,4 +273,30 @@ struct BlockIntakeTests {
             OutboundMessage(sealed, version: .eth68, capability: Self.eth68), from: Self.sender, to: 1)
         #expect(asked == 1 && stage.wire.offences.isEmpty)
     }
+
+    @Test("blocks that overtake their parent are imported after it without a download, up to four per peer")
+    func orphansWaitForTheirParent() throws {
+        var stage = try Stage(blocks: 8)
+        try stage.feed(1...2)
+        stage.wire.arrives = { _, _, message in message.id != EthMessageID.getBlockHeaders.rawValue }
+        for number in [5, 4, 7, 6, 8] { try stage.push(stage.blocks[number]) }
+        #expect(stage.head == 2)
+        try stage.feed(3...3)
+        #expect(stage.head == 7 && stage.wire.offences.isEmpty)
+    }
+
+    @Test("orphans that the head has left behind free their peer's share")
+    func oldOrphansAreDiscarded() throws {
+        var stage = try Stage(blocks: 14)
+        try stage.feed(1...2)
+        stage.wire.arrives = { _, _, message in message.id != EthMessageID.getBlockHeaders.rawValue }
+        for fork in UInt64(1)...4 {
+            let unknown = try stage.child(of: stage.blocks[2]) { $0.timestamp += fork }
+            try stage.push(stage.child(of: unknown) { $0.number = 2 + fork % 2 })
+        }
+        try stage.feed(3...12)
+        try stage.push(stage.blocks[14])
+        try stage.feed(13...13)
+        #expect(stage.head == 14)
+    }
 }

@@ -101,6 +101,9 @@ extension EthNode {
         if case .storage(let error)? = result.outcome.failure?.error.reason {
             node.emit(.failed("blocks can't be stored: \(error)"))
         }
+        for child in intake.orphans.takeChildren(of: result.outcome.imported, head: chain.head.number) {
+            enqueue(child)
+        }
         beginChainWork()
     }
 

@@ -133,6 +133,7 @@ extension BlockIntake {
         switch (failure.error.reason, failure.error.cause) {
         case (.unknownParent, _) where checked.source.isPieces: forget(block.hash, checked.source, &node)
         case (.unknownParent, _):
+            orphans.insert(checked)
             let head = PeerHead(hash: block.hash, number: block.number)
             downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
         case (_, .clock(let moment)): delay(checked, until: moment, &chain, &node)

@@ -36,6 +36,7 @@ struct BlockIntake: Sendable {
     private var checking: [Hash32] = []
     private var rates: [ConnectionID: Rates] = [:]
     private var siblings = Siblings()
+    var orphans: OrphanBlocks = OrphanBlocks()
     /// The hashes of blocks that turned out to be invalid.
     private var rejected = RecentSet<Hash32>(capacity: 1_024)
 
@@ -85,7 +86,10 @@ struct BlockIntake: Sendable {
 
     /// Removes a peer. The blocks that it has pushed are still checked, but accepted only if they are better than the
     /// head.
-    mutating func leave(_ connection: ConnectionID) { rates[connection] = nil }
+    mutating func leave(_ connection: ConnectionID) {
+        rates[connection] = nil
+        orphans.removeAll(of: connection)
+    }
 }
 
 /// Limits the blocks of a signer at one height.
