@@ -131,6 +131,8 @@ struct CompactBlockTests {
         #expect(rounds.words() == ["4: get #4 indices [5]"])
         rounds.receive(response(4, [5]), from: peers[3])
         #expect(blocks(&rounds) == [block])
+        rounds.receive(response(1, [5]), from: peers[0])
+        #expect(rounds.words().isEmpty, "late, and for a form that is gone")
     }
 
     @Test("wrong ids: the sender's own transactions don't have them, but fit another form")
