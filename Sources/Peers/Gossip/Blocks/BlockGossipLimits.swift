@@ -14,8 +14,8 @@ public struct BlockGossipLimits: Hashable, Sendable {
     public var maxArrivals = 1_024
 
     /// The maximum number of compact blocks of one peer that wait for transactions. The second may be a rival at the
-    /// same height; a chain with one block per second has no third. As many more are kept after their requests have
-    /// timed out.
+    /// same height; a chain with one block per second has no third. Blocks whose requests have timed out are
+    /// counted separately, against the same limit.
     public var maxPartialPerPeer = 2
     /// The maximum number of forms of one block: the mesh neighbours each send one.
     public var maxForms = 12
