@@ -1,0 +1,114 @@
+"""Rules that ban an API, or restrict it to certain modules."""
+
+import re
+from collections.abc import Iterator
+
+from project import Finding, Project, Rule
+from source import SourceFile
+
+# Modules that may use sockets, clocks, threads and files. All others are sans-IO.
+DRIVERS = {
+    "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios", "Trials",
+    "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
+    "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
+    "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
+    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory",
+}
+IMPURE_APIS = [
+    "import Foundation", "import Dispatch", "import NIO", "import Logging", "import Glibc", "import Darwin",
+    "ContinuousClock", "SuspendingClock", "Date()", "SystemRandomNumberGenerator", ".shuffled()", ".randomElement()",
+    "Task {", "Task.detached", "actor ", "AsyncStream", "DispatchQueue", "NSLock", "print(",
+]
+RAW_OUTPUT_APIS = [
+    "Swift.print(", "fputs(", "FileHandle.standardOutput", "FileHandle.standardError", "standardError.write(",
+]
+OUTPUT_FILES = {"Output.swift", "ProgressBar.swift", "ProgressLine.swift", "Console.swift"}
+# Modules that implement or forward the simulator's plaintext mode.
+PLAINTEXT_MODULES = {"RLPx", "DevP2P", "Discovery", "NodeCore", "Simulator"}
+
+
+def ban(files: list[SourceFile], tokens: list[str], explanation: str) -> Iterator[Finding]:
+    """Reports each line of code with a token, unless the token ends a longer word, like "actor" in "factor"."""
+    for token in tokens:
+        pattern = re.compile((r"(?<![^\W\d_])" if token[0].isalpha() else "") + re.escape(token))
+        for file in files:
+            for line in file.code_with(token):
+                if pattern.search(line.text):
+                    yield Finding(file.path, line.number, f"'{token.strip()}' {explanation}")
+
+
+def sans_io(project: Project) -> Iterator[Finding]:
+    """Protocol code uses no I/O, clocks, concurrency or system randomness."""
+    files = project.sources_outside(*DRIVERS)
+    yield from ban(files, IMPURE_APIS, "is banned in sans-IO modules; take inputs as arguments and return effects")
+    for file in files:
+        for line in file.code_with(".random(in"):
+            if "using:" not in line.text:
+                yield Finding(file.path, line.number, "nondeterministic randomness; pass a generator with 'using:'")
+
+
+def banned_constructs(project: Project) -> Iterator[Finding]:
+    """Production code has no explicit traps, unfinished work or unsafe flags."""
+    yield from ban(project.sources, ["try!", "as!", "fatalError("], "can crash the node; handle or throw the error")
+    yield from ban(project.sources, ["TODO", "FIXME"], "marks unfinished work; finish it or file an issue")
+    yield from ban(project.sources, ["unsafeFlags"], "prevents use as a package dependency; remove it")
+
+
+def sanitized_output(project: Project) -> Iterator[Finding]:
+    """Output can contain untrusted text, so it goes through the functions that escape it."""
+    explanation = "bypasses output sanitization; use Commands/Terminal/Output.swift or OutputDescriptor.writeLine"
+    files = [file for file in project.sources if file.name not in OUTPUT_FILES]
+    yield from ban(files, RAW_OUTPUT_APIS, explanation)
+    for file in files:
+        for line in file.code_with("print("):
+            # Commands shadows `print` with a sanitizing version.
+            if file.module != "Commands" and re.search(r"(?<![\w.])print\(", line.text):
+                yield Finding(file.path, line.number, f"'print(' {explanation}")
+
+
+def tcp_options(project: Project) -> Iterator[Finding]:
+    """TCP options use the TCP level. At SOL_SOCKET, TCP_NODELAY means SO_DEBUG, which only root may set."""
+    yield from ban(project.sources, ["socketOption(.tcp_"], "sets the option at the wrong level; use tcpOption")
+
+
+def terminal_detection(project: Project) -> Iterator[Finding]:
+    """Only OutputDescriptor detects terminals."""
+    files = [file for file in project.sources if file.path != "Sources/Node/Files/OutputDescriptor.swift"]
+    yield from ban(files, ["isatty("], "ignores TERM=dumb; use OutputDescriptor.isScreen")
+
+
+def eth_versions(project: Project) -> Iterator[Finding]:
+    """Only EthWire names versions of the eth protocol, so a new version changes one module."""
+    message = "eth version named outside EthWire; test for a feature, such as EthVersion.hasBlockRange"
+    for file in project.sources_outside("EthWire"):
+        for line in file.code_with(".eth"):
+            if re.search(r"\.eth\d\d\b", line.text):
+                yield Finding(file.path, line.number, message)
+
+
+def plaintext_transports(project: Project) -> Iterator[Finding]:
+    """Only the simulator uses unencrypted sessions and unsigned packets."""
+    for file in project.sources_outside("Simulator"):
+        for line in file.code_with(": PacketSealV4 {"):
+            if "struct SignatureSealV4" not in line.text:
+                yield Finding(file.path, line.number, "custom packet seal outside Simulator; use SignatureSealV4")
+    files = project.sources_outside(*PLAINTEXT_MODULES)
+    yield from ban(files, ["plainWith:", "SealV4"], "can disable cryptography; move this code to Simulator")
+
+
+def mock_signatures(project: Project) -> Iterator[Finding]:
+    """Only Trials replaces the signature scheme."""
+    files = project.sources_outside("Trials")
+    yield from ban(files, ["standIn.withValue"], "accepts forged signatures; move this code to Trials")
+
+
+def shared_results(project: Project) -> Iterator[Finding]:
+    """Only simulated nodes share computed results."""
+    files = project.sources_outside("Simulator")
+    yield from ban(files, ["SharedResults.current.withValue"], "is for simulations; move this code to Simulator")
+
+
+RULES: list[Rule] = [
+    sans_io, banned_constructs, sanitized_output, tcp_options, terminal_detection, eth_versions, plaintext_transports,
+    mock_signatures, shared_results,
+]
