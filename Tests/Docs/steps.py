@@ -4,7 +4,7 @@ Every fenced code block must be one of these:
 
     sh       Commands. Each must exit with status 0. Exported variables and the working directory carry over to the next block.
     text     The expected output of the preceding commands. Its lines must appear in order, and … matches any text.
-    swift    A part of an example. TidyTests checks these blocks.
+    swift    A part of an example. Tools/lint checks these blocks.
 
 HTML comments, which readers don't see, modify the steps:
 

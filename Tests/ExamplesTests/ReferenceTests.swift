@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-/// The examples that the page of `Starling` shows, as they are there; TidyTests compare them.
+/// The snippets in the `Starling` DocC article. Tools/lint checks that the article matches this code.
 @Suite("Examples of the reference", .timeLimit(.minutes(1)))
 struct ReferenceTests {
     /// What one node says, all hear, over any number of hops.
