@@ -1,0 +1,98 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["**"]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  test:
+    # Keep this job on disposable runners: it runs the code of pull requests in a privileged container.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: swift:6.3-bookworm
+      # The tests need network namespaces, mounts, nftables and IPv6 loopback, and an init that reaps orphaned processes.
+      options: >-
+        --privileged --init --shm-size 1g
+        --sysctl net.ipv6.conf.all.disable_ipv6=0 --sysctl net.ipv6.conf.lo.disable_ipv6=0
+    steps:
+      - name: Install system packages
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends ca-certificates curl git iproute2 procps python3 python3-venv
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # The workspace belongs to the runner's user, and the container runs as root.
+      - name: Let Git use the workspace
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Test
+        # Below the job's limit, so that the logs of a hung run are uploaded.
+        timeout-minutes: 110
+        run: .ci/run
+      - uses: actions/upload-artifact@v6
+        if: ${{ !cancelled() }}
+        with:
+          name: test-logs-${{ github.run_attempt }}
+          path: .build/test-logs
+          include-hidden-files: true
+          retention-days: 14
+
+  package:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: swift:6.3-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # The package's version includes the commit.
+      - name: Let Git use the workspace
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Build the Debian package and the archive
+        run: ./Tools/package --output dist
+      - uses: actions/upload-artifact@v6
+        with:
+          name: package
+          path: dist
+          if-no-files-found: error
+          compression-level: 0
+
+  image:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build the image
+        run: |
+          # A Git tag may contain characters that an image tag can't.
+          image="starling:${GITHUB_REF_NAME//[^A-Za-z0-9_.-]/_}"
+          docker build --tag "$image" .
+          docker run --rm --network none "$image" --version
+          docker save "$image" | gzip >starling-image.tar.gz
+      - uses: actions/upload-artifact@v6
+        with:
+          name: image
+          path: starling-image.tar.gz
+          if-no-files-found: error
+          compression-level: 0
