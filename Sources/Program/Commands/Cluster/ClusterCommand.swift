@@ -288,7 +288,9 @@ struct ClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let options = try clusterOptions()
-        try requirePlugin(of: consensus ?? datadir.flatMap { StoredCluster(in: $0)?.consensus })
+        let stored = datadir.flatMap { StoredCluster(in: $0) }
+        try requirePlugin(of: consensus ?? stored?.consensus)
+        if executable == nil, let count = nodes ?? stored?.nodes { DebugBuild.warnAboutSpeed(ofClusterWith: count) }
         let signals = SignalTrap(alsoAtHangUp: true)
         if background.isWanted { throw try background.start(options, signals) }
         do {

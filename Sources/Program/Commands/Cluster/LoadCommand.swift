@@ -115,6 +115,7 @@ struct LoadCommand: AsyncParsableCommand {
     }
 
     private static func run(_ plan: LoadPlan) async throws -> LoadReport {
+        DebugBuild.warnAboutSpeed()
         let signals = SignalTrap()
         let (updates, continuation) = AsyncStream.makeStream(
             of: LoadProgress.self, bufferingPolicy: .bufferingNewest(1))

@@ -100,6 +100,7 @@ struct ChaosCommand: AsyncParsableCommand {
                 warn("the nodes use loopback addresses instead of public ones, \(PublicAddresses.requirement)")
             }
         }
+        DebugBuild.warnAboutSpeed()
         let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
         let cores = ProcessInfo.processInfo.activeProcessorCount
         throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1))

@@ -52,6 +52,7 @@ extension ClusterCommand {
                     "\(option) can't be used with a playbook, which defines its own network and duration")
             }
             if scenario.needsPublicAddresses { PublicAddresses.enter() }
+            if parent.executable == nil { DebugBuild.warnAboutSpeed() }
             let view = PlaybookView(scenario)
             let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")

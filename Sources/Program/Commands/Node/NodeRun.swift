@@ -84,6 +84,7 @@ struct NodeRun {
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
             transports.log(to: log.logger)
             if let content { log.logger.info("BitTorrent on \(content.portsText)") }
+            if network.isPublic, let warning = DebugBuild.warning { log.logger.warning("\(warning)") }
             if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }

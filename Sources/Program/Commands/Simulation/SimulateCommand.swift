@@ -171,6 +171,7 @@ struct SimulateCommand: ParsableCommand {
     func run() throws {
         do {
             if list { return try printList() }
+            if !quiet { DebugBuild.warnAboutSpeed() }
             if scenario == TwinsOptions.name, let plugin { return try twins.run(plugin, seed: seed, quiet: quiet) }
             if scenario == CrawlOptions.name { return try crawl.run(nodes: nodes, seed: seed, quiet: quiet) }
             let scenario = try chosen()

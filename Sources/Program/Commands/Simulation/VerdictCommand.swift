@@ -91,6 +91,7 @@ struct VerdictCommand: ParsableCommand {
     }
 
     private func search(_ contender: Contender, _ command: String) throws {
+        DebugBuild.warnAboutSpeed()
         var plan = ConsensusVerdict.Plan()
         plan.time = (seconds ?? (schedules == nil ? 60 : nil)).map { .seconds($0) }
         (plan.schedules, plan.seed, plan.keepsGoing, plan.isGuided) = (schedules ?? .max, seed, keepGoing, !plain)
