@@ -23,6 +23,12 @@ final class TypedProgram {
 
     func type(_ line: String) throws { try keyboard.fileHandleForWriting.write(contentsOf: Data("\(line)\n".utf8)) }
 
+    /// Whether there is unread output, or the program has exited.
+    var hasOutput: Bool {
+        var request = pollfd(fd: screen.fileHandleForReading.fileDescriptor, events: Int16(POLLIN), revents: 0)
+        return !read.isEmpty || poll(&request, 1, 0) > 0
+    }
+
     /// The next line on the screen.
     func line() throws -> String {
         while true {

@@ -14,8 +14,10 @@ struct TypedProgramTests {
         let second = try TypedProgram("chat", ["\(ports[1])", enode])
         _ = try second.line()
         // Until they are connected, nobody is there to read it.
-        try await Task.sleep(for: .seconds(3))
-        try second.type("hello \u{1b}[31m")
+        while !first.hasOutput {
+            try second.type("hello \u{1b}[31m")
+            try await Task.sleep(for: .milliseconds(100))
+        }
         #expect(try first.line().hasSuffix(": hello \\u{1b}[31m"), "a peer can't write to the terminal as it likes")
         try first.type("good evening")
         #expect(try second.line().hasSuffix(": good evening"))

@@ -12,7 +12,7 @@ import Testing
 @testable import StarlingRuntime
 
 /// 500 connections that want nothing but room, over real sockets. In go-ethereum 50 of them lock every peer out for as
-/// long as its time-outs are; 2 s is less than any time-out here, so it is admission that lets the good peer in.
+/// long as its timeouts are. Here the timeouts exceed the test's time limit, so only admission can let the good peer in.
 @Suite("Hardening: 500 connections from one range of addresses", .serialized, .timeLimit(.minutes(1)))
 struct CrowdTests {
     enum Behaviour: String, CaseIterable, Sendable {
@@ -27,10 +27,10 @@ struct CrowdTests {
     }
 
     @Test(
-        "500 idle, slow, half-open or persistent connections: a good peer is in within 2 s",
+        "500 idle, slow, half-open or persistent connections: a good peer gets in with its first dial",
         arguments: Behaviour.allCases)
     func goodPeer(_ behaviour: Behaviour) async throws {
-        let service = try TestNode.service(0)
+        let service = try TestNode.service(0) { $0.connectionLimits = $0.connectionLimits.scaled(by: 30) }
         try await service.start()
         let contact = try await TestNode.contact(service)
         let crowd = Crowd(behaviour, port: contact.tcpPort)
@@ -40,14 +40,12 @@ struct CrowdTests {
         let good = try TestNode.service(1)
         let events = service.events()
         try await good.start()
-        let start = ContinuousClock.now
         try await good.addPeer(contact)
         let peer = try await events.first { event -> Peer? in
             if case .peerConnected(let peer, _) = event { peer } else { nil }
         }
-        let taken = ContinuousClock.now - start
         #expect(peer.clientID == "test/1")
-        #expect(taken < .seconds(2), "\(behaviour): \(taken)")
+        #expect(try await good.read { $0.journal.count(of: .dialFailed) } == 0)
         // The crowd holds no more than its share, and why it was thinned can be read.
         let (pending, evictions) = try await service.read { core in
             (core.pendingInboundCount, core.journal.count(of: .evicted) + core.journal.count(of: .inboundRefused))

@@ -26,14 +26,16 @@ struct WebSocketTests {
 
     @Test("a short call doesn't wait for a long one")
     func atTheSameTime() async throws {
+        let (gate, opener) = AsyncStream.makeStream(of: Void.self)
         let slow = RPCMethod("toy_slow", "") { _ in
-            try await Task.sleep(for: .milliseconds(200))
+            for await _ in gate {}
             return true
         }
         try await withServer(try TestNode(), methods: [slow]) { (client) async throws in
             try await StreamClient.webSocket(port: client.http.port) { socket in
                 try await socket.send(#"{"jsonrpc":"2.0","id":"slow","method":"toy_slow"}"#)
                 #expect(try await socket.call("eth_chainId")["result"] != nil)
+                opener.finish()
                 #expect(try await socket.next()["id"]?.string == "slow")
                 // All are answered, however many are sent ahead.
                 for id in 0..<100 {
