@@ -4,65 +4,20 @@ import PackageDescription
 /// Tools/Fuzz sets this, to build with libFuzzer's coverage and AddressSanitizer.
 let isFuzzing = Context.environment["FUZZ"] != nil
 
-/// Whether another package depends on this one by URL. SwiftPM then allows no unsafe flags, and suppresses warnings.
-let isDependency = Context.packageDirectory.contains("/checkouts/")
-
-/// STARLING_PLAIN=1 restores SwiftPM's defaults for use with a debugger: debug information, and no optimization in debug builds.
-let hasCustomFlags = !isDependency && !isFuzzing && Context.environment["STARLING_PLAIN"] == nil
-
-/// Tools/test sets this. Whole-module compilation takes less CPU time in a clean debug build, but isn't incremental.
-let compilesWholeModules = Context.environment["STARLING_WHOLE_MODULES"] != nil
-
-let wholeModuleFlags = ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"]
-
-/// The compiler's checks of its own intermediate code, which don't change the output. Debug builds still run them.
-let skipVerifiers = ["-disable-llvm-verify", "-sil-verify-none", "-disable-sil-ownership-verifier"]
-
-/// With one object file per module, its shared helper functions are compiled only once. Hashing that file's code to skip
-/// an unchanged one would rarely pay off.
-let singleObjectFile = ["-enable-single-module-llvm-emission", "-disable-incremental-llvm-codegen"]
-
-/// Tools/swift-frontend passes the same flags to dependencies.
-let releaseFlags = (skipVerifiers + singleObjectFile).flatMap { ["-Xfrontend", $0] }
-
-/// Flags that shorten the build.
-let fastBuild: [SwiftSetting] =
-    hasCustomFlags
-    ? [.unsafeFlags(["-Xfrontend", "-gnone"]), .unsafeFlags(releaseFlags, .when(configuration: .release))]
-        + (compilesWholeModules ? [.unsafeFlags(wholeModuleFlags, .when(configuration: .debug))] : []) : []
-
-/// The settings of every Swift target, in one place.
+/// The settings of every Swift target. SwiftPM ignores the warning setting in a package that is a dependency by URL.
 let strict: [SwiftSetting] =
     [
         .swiftLanguageMode(.v6),
         .enableUpcomingFeature("ExistentialAny"),
         .enableUpcomingFeature("MemberImportVisibility"),
         .enableUpcomingFeature("InternalImportsByDefault"),
-    ] + (isDependency ? [] : [.treatAllWarnings(as: .error)]) + fastBuild
-    + (isFuzzing ? [.unsafeFlags(["-sanitize=fuzzer,address"])] : [])
+        .treatAllWarnings(as: .error),
+    ] + (isFuzzing ? [.unsafeFlags(["-sanitize=fuzzer,address"])] : [])
 
-/// Debug builds are optimized too, which makes the tests eight times faster.
-let optimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
-
-/// Layers with tight inner loops, such as field arithmetic and the EVM.
-let computeLayers: Set = ["Ground", "Chain"]
-
-/// Swift's loop optimizations for invariant code, bounds checks and reference counts.
-let loopPassFlags = ["-sil-disable-pass=loop-invariant-code-motion,bcopts", "-enable-loop-arc=false"]
-
-/// Disables those passes outside `computeLayers`, where they take about 8% of the compile time for almost no gain.
-let skipLoopPasses: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(loopPassFlags.flatMap { ["-Xllvm", $0] })] : []
-
-/// Modules that do little of a running program's work. They compile three times faster without optimization.
-let coldModules: Set = [
-    "NodeLists", "Networks", "StarlingMonitoring", "StarlingDevChain", "Trials", "Scenarios", "Cluster", "Commands",
-    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory",
+/// Debug builds optimize only these modules: encodings, cryptography and other loops over single bytes.
+let alwaysOptimized: Set<String> = [
+    "CKeccak", "CFields", "CErasure", "Primitives", "KeyValue", "RLP", "EthCrypto", "Curves", "Trie",
 ]
-
-/// With one compiler job per module, its declarations are compiled only once.
-let coldFlags = ["-Onone", "-no-emit-module-separately-wmo"]
-
-let unoptimized: [SwiftSetting] = hasCustomFlags ? [.unsafeFlags(coldFlags, .when(configuration: .release))] : []
 
 /// The commit that `starling --version` prints. Tools/build and Tools/package set it.
 let commit: [CSetting] =
@@ -88,35 +43,44 @@ func dependencies(_ names: String) -> [Target.Dependency] {
 func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
-        if name != "Program" { module.swiftSettings?.append(contentsOf: optimized) }
-        if !computeLayers.contains(name) { module.swiftSettings?.append(contentsOf: skipLoopPasses) }
-        if coldModules.contains(module.name) { module.swiftSettings?.append(contentsOf: unoptimized) }
+        guard alwaysOptimized.contains(module.name) else { continue }
+        if module.swiftSettings == nil {
+            module.cSettings = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
+        } else {
+            module.swiftSettings?.append(.unsafeFlags(["-O"], .when(configuration: .debug)))
+        }
     }
     return modules
 }
 
-/// A Swift module, with every module that it imports. `TidyTests` compares the list with the source.
+/// A Swift module, with every module that it imports. Tools/lint compares the list with the source.
 ///
 /// - Parameter publicOnly: whether it may use only public API, like a module of another package.
 func module(_ name: String, _ imports: String = "", publicOnly: Bool = false) -> Target {
     .target(name: name, dependencies: dependencies(imports), packageAccess: !publicOnly, swiftSettings: strict)
 }
 
+/// In a release build, only the code under test needs optimization.
+let testSettings: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
     .testTarget(
         name: name, dependencies: dependencies(imports), exclude: exclude, packageAccess: !publicOnly,
-        swiftSettings: strict)
+        swiftSettings: testSettings)
 }
 
 func fixtures(_ name: String, _ imports: String = "") -> Target {
     .target(name: name, dependencies: dependencies(imports), path: "Tests/\(name)", swiftSettings: strict)
 }
 
-/// A program that uses only the public API. The prefix keeps its name free for users' own targets.
-func example(_ directory: String, _ imports: String) -> Target {
+/// A program that uses only the public API.
+///
+/// Don't declare a product for it: SwiftPM would prefer that product to a dependent package's own executable of the same name.
+/// The implicit product of an executable target exists only in this package.
+func example(_ directory: String, executable: String, _ imports: String) -> Target {
     .executableTarget(
-        name: "StarlingExample\(directory)", dependencies: dependencies(imports), path: "Examples/\(directory)",
+        name: executable, dependencies: dependencies(imports), path: "Examples/\(directory)",
         exclude: ["README.md"], packageAccess: false, swiftSettings: strict)
 }
 
@@ -421,42 +385,22 @@ let program = layer(
     ])
 
 let examples = [
-    example("Calculator", "StarlingP2P"),
-    example("Chat", "StarlingP2P ArgumentParser"),
-    example("Cheques", "StarlingChain ArgumentParser"),
-    example("Crawler", "Starling ArgumentParser"),
-    example("GroupChat", "StarlingP2P"),
-    example("HotStuff", "Starling"),
-    example("KeyValue", "Starling ArgumentParser"),
-    example("Lottery", "Starling"),
-    example("Membership", "StarlingP2P StarlingCrypto ArgumentParser"),
-    example("Names", "Starling"),
-    example("Onion", "StarlingP2P StarlingCrypto ArgumentParser"),
-    example("OwnChain", "Starling"),
-    example("Rotation", "Starling"),
-    example("Stake", "Starling"),
-    example("StoreAndForward", "StarlingP2P ArgumentParser"),
-    example("UnixSocket", "StarlingP2P NIOCore NIOPosix"),
-]
-
-/// Packages that depend on this one by URL don't get these, because SwiftPM would prefer them to their own executables of the same name.
-let exampleProducts: [Product] = [
-    .executable(name: "chat", targets: ["StarlingExampleChat"]),
-    .executable(name: "crawler", targets: ["StarlingExampleCrawler"]),
-    .executable(name: "hotstuff", targets: ["StarlingExampleHotStuff"]),
-    .executable(name: "key-value", targets: ["StarlingExampleKeyValue"]),
-    .executable(name: "lottery", targets: ["StarlingExampleLottery"]),
-    .executable(name: "names", targets: ["StarlingExampleNames"]),
-    .executable(name: "own-chain", targets: ["StarlingExampleOwnChain"]),
-    .executable(name: "rotation", targets: ["StarlingExampleRotation"]),
-    .executable(name: "stake", targets: ["StarlingExampleStake"]),
-    .executable(name: "starling-calculator", targets: ["StarlingExampleCalculator"]),
-    .executable(name: "starling-cheques", targets: ["StarlingExampleCheques"]),
-    .executable(name: "starling-courier", targets: ["StarlingExampleStoreAndForward"]),
-    .executable(name: "starling-group-chat", targets: ["StarlingExampleGroupChat"]),
-    .executable(name: "starling-membership", targets: ["StarlingExampleMembership"]),
-    .executable(name: "starling-onion", targets: ["StarlingExampleOnion"]),
-    .executable(name: "starling-unix-socket", targets: ["StarlingExampleUnixSocket"]),
+    example("Calculator", executable: "starling-calculator", "StarlingP2P"),
+    example("Chat", executable: "chat", "StarlingP2P ArgumentParser"),
+    example("Cheques", executable: "starling-cheques", "StarlingChain ArgumentParser"),
+    example("Crawler", executable: "crawler", "Starling ArgumentParser"),
+    example("GroupChat", executable: "starling-group-chat", "StarlingP2P"),
+    example("HotStuff", executable: "hotstuff", "Starling"),
+    example("KeyValue", executable: "key-value", "Starling ArgumentParser"),
+    example("Lottery", executable: "lottery", "Starling"),
+    example("Membership", executable: "starling-membership", "StarlingP2P StarlingCrypto ArgumentParser"),
+    example("Names", executable: "names", "Starling"),
+    example("Onion", executable: "starling-onion", "StarlingP2P StarlingCrypto ArgumentParser"),
+    example("OwnChain", executable: "own-chain", "Starling"),
+    example("Rotation", executable: "rotation", "Starling"),
+    example("Stake", executable: "stake", "Starling"),
+    example("StoreAndForward", executable: "starling-courier", "StarlingP2P ArgumentParser"),
+    example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
 ]
 
 let allTests = [
@@ -469,6 +413,7 @@ let allTests = [
     tests("ArchivesTests", "SansIO StarlingArchives"),
     tests("BencodeTests", "SansIO StarlingBencode"),
     tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
+    tests("ChainImportTests", "Consensus Networks TestVectors"),
     tests("ChainTests", "SansIO Trie TestVectors"),
     tests("ClusterTests", "StarlingMain TestVectors"),
     tests("ConsensusTests", "TestChains"),
@@ -484,8 +429,8 @@ let allTests = [
     tests(
         "ExamplesTests",
         """
-        StarlingExampleCalculator StarlingExampleCrawler StarlingExampleKeyValue StarlingExampleLottery StarlingServices \
-        StarlingExampleUnixSocket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
+        starling-calculator crawler key-value lottery StarlingServices \
+        starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
         """,
         publicOnly: true
     ),
@@ -498,14 +443,14 @@ let allTests = [
     tests("HistoryTests", "StarlingHistory TestChains"),
     tests("KeyValueTests", "SansIO RocksStore"),
     tests("LinksTests", "Links"),
-    tests("NamesTests", "StarlingExampleNames", publicOnly: true),
+    tests("NamesTests", "names", publicOnly: true),
     tests("NetworksTests", "Consensus Networks TestVectors"),
     tests("NodeCoreTests", "NodeCore"),
     tests("NodeListsTests", "NodeLists TestVectors"),
     tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
     tests("NodeRPCTests", "Networks NodeRPC TestVectors"),
     tests("NodeRecordTests", "NodeRecord TestVectors"),
-    tests("OwnChainTests", "StarlingExampleOwnChain", publicOnly: true),
+    tests("OwnChainTests", "own-chain", publicOnly: true),
     tests("P2PTests", "StarlingTesting"),
     tests("PeerBookTests", "PeerBook"),
     tests("PrimitivesTests", "Primitives SansIO"),
@@ -526,17 +471,16 @@ let allTests = [
     tests(
         "TechniquesTests",
         """
-        StarlingExampleCheques StarlingExampleMembership StarlingExampleOnion StarlingExampleStoreAndForward \
+        starling-cheques starling-membership starling-onion starling-courier \
         StarlingTesting TestVectors
         """,
         publicOnly: true
     ),
-    tests("TidyTests"),
     tests("TopicsTests", "Topics"),
     tests("TorrentTests", "Simulator StarlingTorrent"),
     tests("TrialsTests", "Trials"),
     tests("TrieTests", "SansIO Trie TestVectors"),
-    tests("VotingTests", "StarlingExampleHotStuff StarlingExampleRotation StarlingExampleStake", publicOnly: true),
+    tests("VotingTests", "hotstuff rotation stake", publicOnly: true),
 ]
 
 let modules = ground + chain + wire + consensus + peers + node + rpc + simulation + program
@@ -586,8 +530,7 @@ let package = Package(
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
         .library(name: "EthereumTests", targets: ["EthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),
-    ] + (isDependency ? [] : exampleProducts)
-        + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
+    ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
     // Version ranges, so that other packages can share these dependencies. Tools/versions pins them for this checkout.
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
@@ -602,7 +545,8 @@ let package = Package(
     targets: modules + examples + allTests
 )
 
-// STARLING_TESTS=GossipTests,SyncTests builds these tests only.
+// SwiftPM links all test targets into one executable. Tools/test sets STARLING_TESTS=GossipTests,SyncTests to compile only the
+// modules of a tier or a filter.
 if let only = Context.environment["STARLING_TESTS"]?.split(separator: ",").map(String.init) {
     package.targets.removeAll { $0.type == .test && !only.contains($0.name) }
 }

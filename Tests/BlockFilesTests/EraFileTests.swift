@@ -164,7 +164,8 @@ struct EraFileTests {
 
     private static let archives = ProcessInfo.processInfo.environment["STARLING_ERA1"]
 
-    @Test("real archives are whole", .enabled(if: archives != nil, "STARLING_ERA1 names no folder with .era1 files"))
+    @Test(
+        "real archives are whole", .enabled(if: archives != nil, "only with STARLING_ERA1, a directory of era1 files"))
     func realArchives() throws {
         let folder = try #require(Self.archives)
         for name in try FileManager.default.contentsOfDirectory(atPath: folder) where name.hasSuffix(".era1") {

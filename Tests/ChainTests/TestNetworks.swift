@@ -74,4 +74,4 @@ struct SampleBlock {
     }
 }
 
-let noVectors: Comment = "no test vectors beside the repository"
+let noVectors: Comment = "no vectors"

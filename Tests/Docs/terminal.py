@@ -15,14 +15,16 @@ TIMEOUT_SECONDS = 120
 # Replaces Tools/build: it links the binary under test into the place where a build would put it.
 BUILD = """#!/bin/sh
 set -e
+configuration=release
+[ "${1:-}" != --quick ] || { configuration=debug; shift; }
 product=${1:-starling}
 binary=$DOCS_EXAMPLES/$product
 [ "$product" != starling ] || binary=$DOCS_PROGRAM
 [ -x "$binary" ] || { echo "$binary is missing; build it, or pass --examples" >&2; exit 1; }
-release=$(cd "$(dirname "$0")/.." && pwd)/.build/release
-mkdir -p "$release"
-ln -sf "$binary" "$release/$product"
-echo "$release/$product"
+directory=$(cd "$(dirname "$0")/.." && pwd)/.build/$configuration
+mkdir -p "$directory"
+ln -sf "$binary" "$directory/$product"
+echo "$directory/$product"
 """
 
 

@@ -1,7 +1,7 @@
 import StarlingTesting
 import Testing
 
-@testable import StarlingExampleCalculator
+@testable import starling_calculator
 
 @Suite("Examples/Calculator")
 struct CalculatorTests {

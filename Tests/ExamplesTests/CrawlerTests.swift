@@ -1,8 +1,8 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleCrawler
-@testable import StarlingExampleLottery
+@testable import crawler
+@testable import lottery
 
 @Suite("Examples/Crawler", .timeLimit(.minutes(1)))
 struct CrawlerTests {

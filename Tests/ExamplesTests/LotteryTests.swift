@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleLottery
+@testable import lottery
 
 /// Nodes whose chain has the consensus of Examples/Lottery: the rules and the driver of `LeaderConsensus`.
 @Suite("Examples/Lottery", .timeLimit(.minutes(1)))

@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleKeyValue
+@testable import key_value
 
 /// Nodes that share keys and values, in the simulator.
 @Suite("Examples/KeyValue", .timeLimit(.minutes(1)))

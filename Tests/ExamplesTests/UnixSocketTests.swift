@@ -2,7 +2,7 @@ import Foundation
 import StarlingP2P
 import Testing
 
-@testable import StarlingExampleUnixSocket
+@testable import starling_unix_socket
 
 @Suite("Examples/UnixSocket", .timeLimit(.minutes(1)))
 struct UnixSocketTests {

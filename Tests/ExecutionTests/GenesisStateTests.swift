@@ -48,7 +48,7 @@ struct GenesisStateTests {
 
     /// Balances, nonces, code and storage of public networks.
     @Test(
-        .enabled(if: TestVectors.isPresent, "the test vectors are absent"),
+        .enabled(if: TestVectors.isPresent, "no vectors"),
         arguments: [
             ("mainnet/genesis.json.gz", "d7f8974fb5ac78d9ac099b9ad5018bedc2ce0a72dad1827a1709da30580f0544"),
             ("sepolia/genesis.json", "5eb6e371a698b8d68f665192350ffcecbbbf322916f4b51bd79bb6887da3f494"),
@@ -140,7 +140,7 @@ struct GenesisStateTests {
     }
 
     /// The first blocks of a chain that go-ethereum made: transfers, with the block rewards of proof of work.
-    @Test(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
     func aChainOfAnotherClient() throws {
         let json = try TestVectors.json("04b-chains/hive-devp2p/genesis.json")
         var config = ChainConfig(chainID: 19_763)

@@ -4,7 +4,9 @@ import Testing
 
 @Suite("The EVM passes the public tests")
 struct PublicTests {
-    @Test("a slice of them; ./Tools/conformance evm runs all", .enabled(if: TestRun.usualFolder != nil, "no tests"))
+    @Test(
+        "a slice of them; ./Tools/conformance evm runs all",
+        .enabled(if: TestRun.usualFolder != nil, "only with STARLING_ETHEREUM_TESTS, a clone of ethereum/tests"))
     func slice() {
         var run = TestRun(TestRun.usualFolder ?? "")
         run.sliceWidth = 50

@@ -2,7 +2,7 @@ import Starling
 import Synchronization
 import Testing
 
-@testable import StarlingExampleNames
+@testable import names
 
 /// A simulated network whose chain has the registry of names. The first nodes are its validators.
 struct Registry {

@@ -7,7 +7,7 @@ import Primitives
 import TestVectors
 import Testing
 
-let noVectors: Comment = "no test vectors beside the repository"
+let noVectors: Comment = "no vectors"
 
 /// The repository's folder `Genesis`.
 enum GenesisFolder {

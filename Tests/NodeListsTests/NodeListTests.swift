@@ -67,7 +67,7 @@ struct NodeListTests {
     func malformedURL(text: String) { #expect(throws: NodeListError.self) { try NodeListURL(text) } }
 
     @Test(
-        "Lists of live networks are valid", .enabled(if: TestVectors.isPresent, "the folder of test vectors is absent"))
+        "Lists of live networks are valid", .enabled(if: TestVectors.isPresent, "no vectors"))
     func liveLists() throws {
         var checked = 0
         for file in try TestVectors.files(in: "07-discovery/dns-trees") {

@@ -11,7 +11,7 @@ import Testing
     "The Ethereum execution API's own tests",
     .enabled(
         if: TestVectors.isPresent && ConformanceNode.folder != nil,
-        "set STARLING_RPC_TESTS to the folder tests of ethereum/execution-apis"))
+        "only with STARLING_RPC_TESTS, the tests directory of ethereum/execution-apis"))
 struct ConformanceTests {
     /// What this node answers otherwise, by the beginning of the test's path, and why.
     static let skipped: [String: String] = [

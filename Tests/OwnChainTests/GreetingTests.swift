@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleOwnChain
+@testable import own_chain
 
 /// Nodes that share the capability `Greeting`.
 @Suite(.timeLimit(.minutes(1)))

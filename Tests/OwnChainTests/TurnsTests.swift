@@ -1,7 +1,7 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleOwnChain
+@testable import own_chain
 
 /// Nodes whose chain has the consensus `Turns`.
 @Suite(.timeLimit(.minutes(5)))

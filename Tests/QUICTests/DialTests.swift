@@ -6,7 +6,9 @@ import StarlingRuntime
 import Synchronization
 import Testing
 
-@Suite("Dials, addresses and lost peers", .enabled(if: QUICTransport.unavailability == nil))
+@Suite(
+    "Dials, addresses and lost peers",
+    .enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
 struct DialTests {
     @Test func recordsWithoutUsableEntriesAreDeclined() async throws {
         try await withNodes(TestNode(), TestNode()) { client, server in

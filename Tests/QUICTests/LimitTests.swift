@@ -4,7 +4,8 @@ import StarlingQUIC
 import Synchronization
 import Testing
 
-@Suite("Floods, garbage and limits", .enabled(if: QUICTransport.unavailability == nil))
+@Suite(
+    "Floods, garbage and limits", .enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
 struct LimitTests {
     @Test func aHandshakeFloodGetsRetryAndOthersStillConnect() async throws {
         let server = try await TestNode { $0.unvalidated.total = 8 }

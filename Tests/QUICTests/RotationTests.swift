@@ -22,7 +22,7 @@ struct RotationTests {
         #expect(rotations.count == 5, "nodes rotate at different times")
     }
 
-    @Test(.enabled(if: QUICTransport.unavailability == nil))
+    @Test(.enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
     func aRecordFromBeforeARestartStaysValid() async throws {
         try await withNodes(TestNode(), TestNode(secret: Hash32(sameByte: 7))) { client, server in
             let earlier = try server.contact()
@@ -36,7 +36,7 @@ struct RotationTests {
         }
     }
 
-    @Test(.enabled(if: QUICTransport.unavailability == nil))
+    @Test(.enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
     func connectionsAndRecentRecordsSurviveARotation() async throws {
         let server = try await TestNode { ($0.certificatePeriod, $0.certificateOverlap) = (.seconds(2), .seconds(1)) }
         try await withNodes(TestNode(), server) { client, server in

@@ -5,7 +5,9 @@ import StarlingRuntime
 import Synchronization
 import Testing
 
-@Suite("A QUIC stream behaves like a TCP socket", .enabled(if: QUICTransport.unavailability == nil))
+@Suite(
+    "A QUIC stream behaves like a TCP socket",
+    .enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
 struct StreamTests {
     @Test func megabytesArriveInBothDirections() async throws {
         try await withNodes(TestNode(), TestNode()) { client, server in

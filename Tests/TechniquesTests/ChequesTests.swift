@@ -2,7 +2,7 @@ import StarlingChain
 import StarlingTesting
 import Testing
 
-@testable import StarlingExampleCheques
+@testable import starling_cheques
 
 @Suite("Examples/Cheques", .timeLimit(.minutes(2)))
 struct ChequesTests {

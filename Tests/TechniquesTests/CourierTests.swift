@@ -2,7 +2,7 @@ import StarlingChain
 import StarlingTesting
 import Testing
 
-@testable import StarlingExampleStoreAndForward
+@testable import starling_courier
 
 @Suite("Examples/StoreAndForward", .timeLimit(.minutes(2)))
 struct CourierTests {

@@ -4,7 +4,7 @@ import StarlingTesting
 import TestVectors
 import Testing
 
-@testable import StarlingExampleMembership
+@testable import starling_membership
 
 @Suite("Examples/Membership", .timeLimit(.minutes(2)))
 struct MembershipTests {

@@ -2,7 +2,7 @@ import StarlingChain
 import StarlingTesting
 import Testing
 
-@testable import StarlingExampleOnion
+@testable import starling_onion
 
 /// A simulated mix network, with a log of every packet that a mix has released.
 private final class MixNetwork {

@@ -2,7 +2,7 @@ import StarlingChain
 import TestVectors
 import Testing
 
-@testable import StarlingExampleOnion
+@testable import starling_onion
 
 @Suite("Examples/Onion: packets")
 struct SphinxTests {

@@ -6,7 +6,7 @@ import Testing
 import Trie
 
 /// The roots in headers of mainnet and Sepolia blocks, from the lists in their bodies.
-@Suite(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
+@Suite(.enabled(if: TestVectors.isPresent, "no vectors"))
 struct BlockRootTests {
     @Test func mainnetBlocks() throws {
         var withdrawals = 0

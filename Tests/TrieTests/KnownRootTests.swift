@@ -69,7 +69,7 @@ struct KnownRootTests {
     }
 
     @Test(
-        .enabled(if: TestVectors.isPresent, "the test vectors are absent"),
+        .enabled(if: TestVectors.isPresent, "no vectors"),
         arguments: [
             "trieanyorder", "trieanyorder_secureTrie", "trietest", "trietest_secureTrie", "hex_encoded_securetrie_test",
         ])
@@ -79,7 +79,7 @@ struct KnownRootTests {
         for (_, vector) in cases { try check(vector, secure: file.lowercased().contains("secure")) }
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
     func ethereumTestsNextAndPrevious() throws {
         let vector = try #require(try TestVectors.json("01-ethereum-tests/TrieTests/trietestnextprev.json")["basic"])
         var trie = MerkleTrie()

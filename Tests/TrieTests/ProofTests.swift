@@ -80,7 +80,7 @@ struct ProofTests {
         #expect(throws: TrieError.self) { try other.set([0x12], to: [1]) }
     }
 
-    @Test(.enabled(if: TestVectors.isPresent, "the test vectors are absent"))
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
     func anAnswerOfGetProof() throws {
         let answer = try TestVectors.json("04-snap-trie/mainnet-getproof.json")
         let proof = try #require(answer["eth_getProof"])

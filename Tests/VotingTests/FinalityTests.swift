@@ -1,9 +1,9 @@
 import Starling
 import Testing
 
-@testable import StarlingExampleHotStuff
-@testable import StarlingExampleRotation
-@testable import StarlingExampleStake
+@testable import hotstuff
+@testable import rotation
+@testable import stake
 
 /// The examples whose validators vote.
 @Suite("Examples/HotStuff, Rotation and Stake", .timeLimit(.minutes(2)))

@@ -38,8 +38,8 @@ def example_readmes(project: Project) -> Iterator[Finding]:
         if f"]({name}/README.md)" not in index:
             yield Finding("Examples/README.md", 1, f"{name} isn't listed; add a link to {name}/README.md")
         for command in re.finditer(r"swift run ([a-z-]+)", project.text(readme)):
-            if f'.executable(name: "{command[1]}"' not in project.manifest:
-                message = f"Package.swift has no executable '{command[1]}'; add the product or correct the command"
+            if not re.search(rf'executable(\(name)?: "{command[1]}"', project.manifest):
+                message = f"Package.swift has no executable '{command[1]}'; add it or correct the command"
                 yield Finding(readme, line_of(command), message)
 
 

@@ -1,4 +1,3 @@
-import Primitives
 public import SansIO
 
 /// A log of recent peer management decisions.

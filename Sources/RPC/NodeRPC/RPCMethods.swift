@@ -1,4 +1,3 @@
-import Primitives
 import StarlingJSONRPC
 
 extension RPCMethod {

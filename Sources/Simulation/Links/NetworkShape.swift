@@ -1,5 +1,4 @@
 package import Faults
-import Primitives
 import SansIO
 
 /// The topology of a test network, in the simulator or on processes.

@@ -1,5 +1,3 @@
-import Primitives
-
 extension ForkSchedule {
     /// The number or time of a fork that a node with this fork id knows and this schedule doesn't; nil if the fork id
     /// is known, or if it is that of another chain.

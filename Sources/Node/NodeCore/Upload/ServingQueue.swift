@@ -1,6 +1,5 @@
 import DequeModule
 import DevP2P
-import Primitives
 import SansIO
 
 /// The requests that wait to be answered. Those of one peer stay in order. The next one is of the peer for which least has been done:

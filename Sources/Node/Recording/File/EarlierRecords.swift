@@ -1,6 +1,5 @@
 import Files
 import Foundation
-import Primitives
 
 /// The records of earlier starts: NAME.1, NAME.2 and so on, the newest with the highest number.
 struct EarlierRecords {

@@ -1,5 +1,4 @@
 import DevP2P
-import Primitives
 
 /// Which downloader has sent which request, until the response comes.
 ///

@@ -123,7 +123,7 @@ struct PackageTemplate {
         // Longer names first: the others are a part of them.
         let words = [
             ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(name)\""),
-            ("StarlingExampleOwnChain", target.replacingOccurrences(of: "-", with: "_")),
+            ("own_chain", target.replacingOccurrences(of: "-", with: "_")),
         ]
         func renamed(_ text: String) -> String {
             words.reduce(text) { $0.replacingOccurrences(of: $1.0, with: $1.1) }

@@ -1,5 +1,4 @@
 package import EthNode
-import Primitives
 import SansIO
 import Synchronization
 

@@ -1,4 +1,3 @@
-import Primitives
 public import SansIO
 
 /// The pending requests of a capability: ids, one deadline for each, a maximum per peer and in total.

@@ -1,4 +1,3 @@
-import Primitives
 import SansIO
 
 /// The latency, success rate and throughput of one peer's responses to recent requests.

@@ -1,4 +1,3 @@
-import Primitives
 import RLPx
 
 /// The message codes of the shared capabilities on one connection (rlpx.md, "Message ID-based Multiplexing").

@@ -1,4 +1,3 @@
-import Primitives
 import SansIO
 
 /// The peers that request an announced message at once, and the round trips to all peers. It decides which of these

@@ -1,5 +1,4 @@
 import DevP2P
-import Primitives
 public import SansIO
 
 // The heartbeat: grafts and prunes, announces messages, removes old ones, and lets scores decay.

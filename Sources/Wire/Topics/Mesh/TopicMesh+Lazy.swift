@@ -1,5 +1,4 @@
 public import DevP2P
-import Primitives
 public import SansIO
 
 /// A message that was announced and hasn't arrived.

@@ -1,6 +1,5 @@
 import DequeModule
 public import DevP2P
-import Primitives
 import SansIO
 
 // Peer scores.

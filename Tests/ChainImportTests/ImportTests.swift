@@ -11,7 +11,7 @@ import TestVectors
 import Testing
 
 /// Chains of other clients, with contracts and all forks, from their first block on.
-@Suite("Chains of other clients", .enabled(if: TestVectors.isPresent, noVectors))
+@Suite("Chains of other clients", .enabled(if: TestVectors.isPresent, "no vectors"))
 struct ImportTests {
     private struct Fixture {
         let importer: ChainImporter

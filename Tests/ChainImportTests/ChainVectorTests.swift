@@ -8,7 +8,7 @@ import Testing
 import Trie
 
 /// Test chains of go-ethereum, hive, besu and the execution APIs: each genesis file leads to the first block's parent.
-@Suite(.enabled(if: TestVectors.isPresent, noVectors))
+@Suite(.enabled(if: TestVectors.isPresent, "no vectors"))
 struct ChainVectorTests {
     struct Chain: Sendable {
         let genesis: String
