@@ -24,7 +24,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.3.1-bookworm
       # The tests need network namespaces, mounts, nftables and IPv6 loopback, and an init that reaps orphaned processes.
       options: >-
         --privileged --init --shm-size 1g

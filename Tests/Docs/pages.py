@@ -79,7 +79,7 @@ def main() -> None:
         read(page)
     probe = subprocess.run([*UNSHARE, "true"], capture_output=True, text=True, check=False)
     if probe.returncode != 0:
-        print(f"docs: checked the markers, but skipped the commands, which need Linux namespaces: {probe.stderr.strip()}")
+        print(f"SKIPPED: the commands in the documentation: they need Linux namespaces: {probe.stderr.strip()}")
         return
     with tempfile.TemporaryDirectory(prefix="docs-") as work:
         command = [*UNSHARE, sys.executable, __file__, program, "--examples", examples]

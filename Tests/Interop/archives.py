@@ -140,7 +140,7 @@ class Exchange(Network):
             if (VECTORS / name).is_dir():
                 self.exchange(name, VECTORS / name / "genesis.json", VECTORS / name / "chain.rlp")
             else:
-                print(f"skipped: a chain across the merge, because {VECTORS / name} is missing")
+                print(f"SKIPPED: a chain across the merge: {VECTORS / name} is missing")
 
 
 def main() -> None:

@@ -35,6 +35,8 @@ def find_named(folder):
     if named:
         return named
     try:
+        # Installing bind9 itself would start a name server on this machine.
+        run(os.path.join(HERE, "../../Tools/setup"), "bind9-libs=/usr/lib/*/libns-9")
         run("apt-get", "download", "bind9", "bind9-libs", cwd=folder)
         for package in os.listdir(folder):
             run("dpkg", "-x", package, "bind", cwd=folder)
@@ -168,7 +170,7 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         if options.named is None:
             if not shutil.which("ip") or subprocess.run([*NAMESPACES, "true"], stderr=subprocess.DEVNULL).returncode != 0:
-                return print("dns: skipped, because this system has no namespaces for users")
+                return print("SKIPPED: DNS discovery: needs user namespaces and iproute2")
             # There is no network inside.
             named = find_named(folder)
             command = [*NAMESPACES, sys.executable, *sys.argv, "--named", named or ""]
@@ -178,7 +180,7 @@ def main():
             if options.named:
                 test.check_list(options.named, options.devp2p)
             else:
-                print("dns: the list is skipped, because BIND can't be had (apt install bind9)")
+                print("SKIPPED: the DNS list: BIND can't be installed (apt-get install bind9)")
             run("mount", "-t", "tmpfs", "tmpfs", "/run")
             test.check_local_network(4, "10.1.1.")
             test.check_local_network(6, "fd00:1::")

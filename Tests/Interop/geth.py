@@ -200,7 +200,7 @@ class Interop(Network):
 def main():
     geth = os.environ.get("STARLING_GETH")
     if not geth:
-        print("interop with go-ethereum: skipped, STARLING_GETH doesn't name a geth")
+        print("SKIPPED: go-ethereum: only with STARLING_GETH, the path of a geth binary")
         return
     with tempfile.TemporaryDirectory() as folder, Interop(sys.argv[1], geth, folder) as interop:
         interop.run()

@@ -19,7 +19,7 @@ import counts
 
 # `swift build` makes the file `program` of the package its product.
 SWIFT = """#!/bin/sh
-case "$*" in *--show-bin-path) echo "$5" ;; *) cp "$3/program" "$5/bench" ;; esac
+install -D "$7/program" "$5/$3/bench"
 """
 PROGRAM = """#!/usr/bin/env python3
 import json, os, sys
@@ -39,7 +39,7 @@ class Bench(unittest.TestCase):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("Tools/Benchmarks/Results", "Tests/Interop", "docs", "bin"):
             (self.tree / folder).mkdir(parents=True)
-        for file in ("bench", "Benchmarks/turns.py", "Benchmarks/page.py"):
+        for file in ("bench", "build-quietly", "swift-build", "Benchmarks/turns.py", "Benchmarks/page.py"):
             shutil.copy(TOOLS / file, self.tree / "Tools" / file)
         for file, text in {
             "bin/swift": SWIFT,
@@ -153,7 +153,7 @@ class Counts(unittest.TestCase):
 
     def test_other_tools_compare_nothing_until_counts_are_saved(self) -> None:
         self.check(
-            {"path": 2000}, 0, "nothing is compared, because the saved counts were made with other tools: swift is 7, not 6", "7"
+            {"path": 2000}, 0, "SKIPPED: the instruction counts: the saved counts were made with other tools: swift is 7, not 6", "7"
         )
         self.check({"path": 2000}, 0, swift="7", save=True)
         self.check({"path": 2000}, 0, "+0.00 %", "7")

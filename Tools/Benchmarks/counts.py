@@ -1,6 +1,6 @@
 """Counts the instructions of the hottest paths with callgrind, and fails if one is more than 3 % away from its saved count.
 
-A count has all that a path's functions call, over one whole run of the debug build, whose modules are optimized. It doesn't
+A count has all that a path's functions call, over one whole run of the integration tier's release build. It doesn't
 depend on the machine's load or on its processor: valgrind shows the same processor on every x86-64 with AVX2. It does depend on the
 compiler and the libraries; with others than those of the saved counts nothing is compared.
 """
@@ -8,7 +8,6 @@ compiler and the libraries; with others than those of the saved counts nothing i
 import argparse
 import difflib
 import json
-import os
 import platform
 import re
 import shutil
@@ -96,7 +95,6 @@ def tools() -> dict[str, str]:
         "libcrypto": output("pkg-config", "--modversion", "libcrypto").rpartition(".")[0],
         "swift": subprocess.run(["swift", "--version"], capture_output=True, text=True, check=True).stdout.splitlines()[0],
         "libc": " ".join(platform.libc_ver()),
-        "optimized": "no" if "STARLING_PLAIN" in os.environ else "yes",
         "valgrind": output("valgrind", "--version"),
         "processor": " ".join([platform.machine(), *sorted(features)]),
     }
@@ -215,7 +213,7 @@ def check(measured: Callable[[], dict[str, int]], used: dict[str, str], saves: b
         f"{name} is {value}, not {saved['tools'].get(name)}" for name, value in used.items() if value != saved["tools"].get(name)
     ]
     if others and not saves:
-        print(f"counts: nothing is compared, because the saved counts were made with other tools: {'; '.join(others)}")
+        print(f"SKIPPED: the instruction counts: the saved counts were made with other tools: {'; '.join(others)}")
         return 0
     counts = measured()
     wrong = judge(counts, saved["counts"])
@@ -231,10 +229,9 @@ def check(measured: Callable[[], dict[str, int]], used: dict[str, str], saves: b
 
 
 def built() -> Path:
-    """The debug build of this tree, compiled as Tools/test compiles it."""
-    output("Tools/pin")
-    subprocess.run(["swift", "build", "--product", "starling"], check=True, cwd=ROOT, env=os.environ | {"STARLING_WHOLE_MODULES": "1"})
-    return ROOT / ".build/debug/starling"
+    """Builds the integration tier's binary. It exports internal symbols for the tests, which affects the counts."""
+    subprocess.run([ROOT / "Tools/test", "--integration", "--only", "build"], check=True)
+    return ROOT / ".build/integration/release/starling"
 
 
 def main() -> int:
@@ -243,7 +240,7 @@ def main() -> int:
     )
     parser.add_argument("--save", action="store_true", help="the counts of this run are the saved ones from now on")
     parser.add_argument(
-        "--program", type=lambda path: Path(path).resolve(), help="a debug build with STARLING_WHOLE_MODULES=1; by default it is built"
+        "--program", type=lambda path: Path(path).resolve(), help="the binary of `./Tools/test --integration`; by default it is built"
     )
     given = parser.parse_args()
     subprocess.run([ROOT / "Tools/setup", "valgrind=valgrind"], check=True)

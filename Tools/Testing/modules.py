@@ -1,0 +1,50 @@
+"""The tier of each Swift test module."""
+
+import re
+from collections import Counter
+from pathlib import Path
+
+
+def named(names: str) -> list[str]:
+    return [f"{name}Tests" for name in names.split()]
+
+
+# The default tier: deterministic, and quick without optimization. In each list, the slowest modules come first.
+UNIT: list[str] = named("""
+    Discovery Consensus Gossip Storage EthWire KeyValue PeerBook Chain DevP2P Trie RLP Execution RLPx BlockFiles Networks Topics
+    FuzzReplay Reach Admission Applications Archives Bencode Curves EVM EthCrypto Faults Files Format Links NodeCore NodeLists
+    NodeRecord Primitives Sidecar StarlingCrypto
+""")
+# The integration tier: simulations and long chains, which keep a core busy.
+COMPUTE: list[str] = named("Scenario EthNode Voting Swarm Sync Trials Torrent DHT ChainImport Snapshot")
+# The integration tier: sockets and processes, which mostly wait.
+NETWORK: list[str] = named("Cluster NodeRPC NodeNIO Program Recording Examples Release Techniques Names OwnChain History Content P2P QUIC")
+ALL: list[str] = NETWORK + COMPUTE + UNIT
+
+
+def tier_errors(tests: Path, assigned: list[str]) -> list[str]:
+    """Checks that each directory with Swift tests is in exactly one tier."""
+    found = {
+        file.relative_to(tests).parts[0]
+        for file in tests.rglob("*.swift")
+        if re.search(r"(?m)^\s*(@\w+\s+)*@Test\b", file.read_text(encoding="utf-8"))
+    }
+    return [
+        *(f"Tests/{name} belongs to no tier" for name in sorted(found - set(assigned))),
+        *(f"Tests/{name} is in a tier, but has no tests" for name in sorted(set(assigned) - found)),
+        *(f"Tests/{name} is listed {count} times" for name, count in Counter(assigned).items() if count > 1),
+    ]
+
+
+def matching(pattern: re.Pattern[str], tests: Path, modules: list[str]) -> list[str]:
+    """Returns the modules that may have a test whose ID, `MODULE.SUITE/FUNCTION()/FILE`, matches. Only those need compiling."""
+
+    def may_match(module: str, file: Path) -> bool:
+        text = file.read_text(encoding="utf-8")
+        suites = [f"{name}/" for name in re.findall(r"\b(?:struct|class|enum|extension) (\w+)", text)]
+        functions = re.findall(r"(?s)@Test\b.*?\bfunc (\w+)", text)
+        return any(pattern.search(f"{module}.{suite}{name}()/{file.name}") for suite in ["", *suites] for name in functions)
+
+    if pattern.pattern in modules:
+        return [pattern.pattern]
+    return [module for module in modules if any(may_match(module, file) for file in (tests / module).rglob("*.swift"))]

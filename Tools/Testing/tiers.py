@@ -1,0 +1,179 @@
+"""The parts of each test tier."""
+
+import math
+import os
+import shlex
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import modules
+from part import ROOT, Part
+from scheduler import succeeds_in_isolation
+
+# Arguments of Tools/setup. A test that lacks one of these fails, or reports a skip.
+DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
+NETWORK_PACKAGES: str = f"--quic {DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
+INTEGRATION_PACKAGES: str = f"""
+    {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
+    binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9
+"""
+# quic.py uses private names of this version of aioquic.
+PYTHON_PACKAGES: list[str] = ["ckzg>=2.1", "py_ecc>=8", "pyd3tn", "coincurve", "cramjam", "safe-pysha3", "vyper", "aioquic==1.10.0"]
+PYTHON: str = str(ROOT / ".build/interop-python/bin/python")
+# Emptied before each run.
+SCRATCH: Path = ROOT / ".build/test-scratch"
+
+# Values of `Part.cores`.
+WAITS: float = 0.25
+MIXED: float = 0.5
+ALONE: float = math.inf
+
+
+@dataclass(frozen=True)
+class Build:
+    configuration: str
+    directory: Path
+    flags: tuple[str, ...] = ()
+
+    @property
+    def options(self) -> list[str]:
+        return ["-c", self.configuration, "--scratch-path", str(self.directory), *self.flags]
+
+    @property
+    def products(self) -> Path:
+        return self.directory / self.configuration
+
+    def compile(self, names: list[str], with_executables: bool = True) -> Part:
+        subset = ["--build-tests"] if with_executables else ["--product", "starlingPackageTests"]
+        command = ["Tools/swift-build", *self.options, *subset]
+        return Part("build", command, needs=(), environment={"STARLING_TESTS": ",".join(names)})
+
+    def swift_tests(self, name: str, pattern: str) -> Part:
+        """Tests run serially within a process, so that none waits for a thread or disturbs another's memory measurement."""
+        runner = [str(self.products / "starlingPackageTests.xctest"), "--testing-library", "swift-testing"]
+        return Part(name, [*runner, "--no-parallel", "--filter", pattern], runs_swift_tests=True)
+
+    def module(self, name: str) -> Part:
+        part = self.swift_tests(name, rf"^{name}\.")
+        if name not in modules.NETWORK:
+            return part
+        environment = {"STARLING_PYTHON": os.environ.get("STARLING_PYTHON", PYTHON)}
+        return replace(part, needs=("build", "pip"), cores=MIXED, uses_network=True, environment=environment)
+
+    def script(self, name: str, line: str, cores: float = 1) -> Part:
+        """In the command line, {starling} is the binary under test, and {python} has PYTHON_PACKAGES."""
+        starling = str(self.products / "starling")
+        words = [word.format(starling=starling, python=PYTHON, products=self.products, scratch=SCRATCH) for word in shlex.split(line)]
+        return Part(name, words, cores=cores, environment={"STARLING": starling, "PYTHONUNBUFFERED": "1"})
+
+
+DEBUG: Build = Build("debug", ROOT / ".build")
+# `@testable import` needs -enable-testing. In a directory of its own, this build and that of Tools/build don't undo each other.
+RELEASE: Build = Build("release", ROOT / ".build/integration", ("-Xswiftc", "-enable-testing", "-debug-info-format", "none"))
+
+
+def checks(build: Build) -> list[Part]:
+    """The default tier's parts other than Swift tests."""
+    return [
+        Part("lint", ["Tools/lint"], needs=()),
+        Part("scripts", ["Tests/Scripts/run"], needs=()),
+        Part("API checker", ["Tests/API/test_checker.py"], needs=()),
+        # The build resolves indirect dependencies, which lint can't see before it.
+        Part("pinned versions", ["python3", "Tools/Conventions/check.py", "pinned_versions"]),
+        build.script("API", "Tests/API/run --build {products}"),
+        replace(build.script("main uses", "python3 Tests/Interop/main_uses.py {starling}", WAITS), uses_network=True),
+        build.script("scenario steady", "{starling} simulate steady --nodes 5 --quiet"),
+        build.script("scenario agreement", "{starling} simulate agreement --consensus qbft --quiet"),
+        build.script("scenario state-sync", "{starling} simulate state-sync --quiet"),
+    ]
+
+
+def no_routers() -> str:
+    nat = "add table inet probe; add chain inet probe nat { type nat hook postrouting priority 0; }"
+    return "" if succeeds_in_isolation("nft", nat) else "needs root, network namespaces and nftables"
+
+
+def no_geth() -> str:
+    return "" if os.environ.get("STARLING_GETH") else "only with STARLING_GETH, the path of a geth binary"
+
+
+def interop(name: str, line: str, cores: float = MIXED, obstacle: Callable[[], str] | None = None) -> Part:
+    return replace(RELEASE.script(name, line, cores), needs=("build", "pip"), uses_network=True, obstacle=obstacle)
+
+
+def mistakes(name: str, options: str, cores: float) -> Part:
+    return RELEASE.script(name, f"Tests/Mistakes/run.py {options} --build {shlex.quote(shlex.join(RELEASE.options))}", cores)
+
+
+def integration_scripts(kills: int) -> list[Part]:
+    run = "{python} Tests/Interop/"
+    return [
+        interop("web3", f"Tests/Interop/run {{starling}} 1000 {kills}"),
+        interop("browser", "Tests/Browser/run {starling}"),
+        interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
+        interop("reach", run + "reach.py reach --only checks,library --starling {starling}", WAITS, no_routers),
+        interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
+        interop("history shards", run + "history.py {starling}", WAITS, no_routers),
+        interop("torrents", run + "bittorrent.py bittorrent --only own,replay --starling {starling}", WAITS, no_routers),
+        interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS),
+        interop("aioquic", run + "quic.py {starling}", WAITS),
+        interop("techniques", run + "techniques.py {starling}", WAITS),
+        interop("replay", run + "replay.py {starling} equal 4"),
+        interop("resume", run + "resume.py {starling}", WAITS),
+        interop("engine", run + "engine.py {starling}", WAITS),
+        interop("geth", run + "geth.py {starling}", obstacle=no_geth),
+        interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
+        interop("curves", run + "curves.py {starling}", 1),
+        # This checks that the benchmarks work and that responses are complete. It asserts no time.
+        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
+        interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
+        # These two create their own namespaces.
+        RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
+        RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
+        mistakes("mistakes", "", 1),
+        RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
+        RELEASE.script("package", "Tests/Package/run {starling}"),
+    ]
+
+
+def long_scripts() -> list[Part]:
+    """These install packages, measure time or load the whole machine, so each runs alone."""
+    lines = {
+        "library": "Tests/Library/run",
+        "gossipsub": "Tools/interop gossipsub",
+        "crowd": "Tools/interop transports --only crowd",
+        "public transports": "Tools/interop public-transports",
+        "bittorrent": "Tools/interop bittorrent",
+        "history": "{python} Tests/Interop/history.py {starling} --abrupt --blocks 2000 --file-blocks 256 --holders 20 --seed 2",
+        "history on realistic networks": "Tools/interop history",
+        "calibration": "Tools/interop calibrate",
+        "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",
+        "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
+    }
+    parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
+    return [*parts, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
+
+
+def pip() -> Part:
+    return Part("pip", ["Tests/Interop/python", *PYTHON_PACKAGES], needs=(), cores=WAITS)
+
+
+def default() -> list[Part]:
+    return [DEBUG.compile(modules.UNIT), *checks(DEBUG), *map(DEBUG.module, modules.UNIT)]
+
+
+def integration() -> list[Part]:
+    names = modules.COMPUTE[:1] + modules.NETWORK + modules.COMPUTE[1:]
+    return [RELEASE.compile(names), pip(), *map(RELEASE.module, names), *integration_scripts(kills=3)]
+
+
+def long() -> list[Part]:
+    swift = map(RELEASE.module, modules.ALL)
+    return [RELEASE.compile(modules.ALL), pip(), *checks(RELEASE), *swift, *integration_scripts(kills=10), *long_scripts()]
+
+
+def filtered(build: Build, names: list[str], pattern: str) -> list[Part]:
+    uses_network = any(name in modules.NETWORK for name in names)
+    tests = replace(build.swift_tests("tests", pattern), uses_network=uses_network)
+    return [build.compile(names, with_executables=uses_network), tests]
