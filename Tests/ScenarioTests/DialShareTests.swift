@@ -34,14 +34,14 @@ struct DialShareTests {
     @Test(arguments: isLongRun ? [2, 60] : [20])
     func share(subnets: Int) throws {
         let shares = try [true, false].map { isOnDemand in
-            let runs = try (1...(isLongRun ? 3 : 1)).map {
+            let runs = try (1...(isLongRun ? 3 : 4)).map {
                 try dials(subnets: subnets, isOnDemand: isOnDemand, seed: $0)
             }
             return Double(runs.map(\.hostile).reduce(0, +)) / Double(runs.map(\.all).reduce(0, +))
         }
         print("attacker in \(subnets) subnets: share of dials \(shares[0]) on demand, \(shares[1]) at once")
         #expect(shares[1] > 0)
-        // The margin is about twice the sampling error of one small run.
+        // The margin is about four times the sampling error of the pooled runs.
         #expect(shares[0] <= shares[1] + 0.05)
     }
 }

@@ -80,13 +80,16 @@ struct ScenarioRunTests {
             nodes: 16, seconds: 50, start_within: 4, max_peers: 8, network: { regions: "world" },
             blocks: { signers: 3, period: 2 }, transactions: { per_second: 8, from: 15, until: 45 }
             """
-        let attacked = try Self.report(
-            "{ \(steady), adversaries: [{ behaviour: \"ambiguous-forms\", share: 0.2, at: 15 }] }")
-        let calm = try Self.report("{ \(steady) }")
-        #expect(Self.failing(attacked) == [])
-        #expect((attacked.offences["falseCompactBlock"] ?? 0) > 0)
-        #expect(!attacked.bans.isEmpty && attacked.bans.allSatisfy { !$0.isOfHonest })
-        #expect(attacked.blocks.p95 <= 1.4 * calm.blocks.p95, "\(attacked.blocks.p95), \(calm.blocks.p95)")
+        let attack = "adversaries: [{ behaviour: \"ambiguous-forms\", share: 0.2, at: 15 }]"
+        let ratios = try (1...5).map { (seed: UInt64) in
+            let attacked = try Self.report("{ \(steady), \(attack) }", seed: seed)
+            #expect(Self.failing(attacked) == [], "seed \(seed)")
+            #expect((attacked.offences["falseCompactBlock"] ?? 0) > 0, "seed \(seed)")
+            #expect(!attacked.bans.isEmpty && attacked.bans.allSatisfy { !$0.isOfHonest }, "seed \(seed)")
+            return attacked.blocks.p95 / (try Self.report("{ \(steady) }", seed: seed).blocks.p95)
+        }
+        // One late block can double the 95th percentile of a single run, with or without an attack.
+        #expect(ratios.reduce(0, +) / Double(ratios.count) <= 1.4, "\(ratios)")
     }
 
     @Test(
