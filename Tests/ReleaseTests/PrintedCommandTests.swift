@@ -39,7 +39,8 @@ struct PrintedCommandTests {
             $0.components(separatedBy: "```").first
         }
         let script = placeholders.reduce(blocks.joined(separator: "\n")) { $0.replacing($1.key, with: $1.value) }
-            .replacing("\\\n", with: " ").replacing("./Tools/up", with: "starling cluster")
+            .replacing("\\\n", with: " ").replacing(".build/release/", with: "")
+            .replacing("./Tools/up --quick", with: "./Tools/up").replacing("./Tools/up", with: "starling cluster")
         var commands: [[String]] = [[]]
         // A quoted argument, a comment, a separator or redirection, or a plain word.
         for token in script.matches(of: /'([^']*)'|"([^"]*)"|(#.*|[\n;&|]|\d?>)|[^\s;&|]+/) {
