@@ -43,9 +43,11 @@ struct RocksTuning: ~Copyable {
         tables = columns.map { Self.table($0, cache: cache, options) }
     }
 
-    /// RocksDB's options without a call in its C interface. With this one, RocksDB notes which logs there must be, and refuses
+    /// RocksDB's options without a call in its C interface. With the first, RocksDB notes which logs there must be, and refuses
     /// to open a database that has lost one. Otherwise some tables would lack what others have.
-    private static let others = "track_and_verify_wals_in_manifest=true"
+    ///
+    /// RocksDB can't write `silence` to its OPTIONS file, which the node never reads. RocksDB 9 treats that as fatal by default.
+    private static let others = "track_and_verify_wals_in_manifest=true;fail_if_options_file_error=false"
 
     /// - Returns: new options in place of the old ones, which are freed; the old ones if this RocksDB doesn't know the text.
     private static func adding(_ text: String, to options: OpaquePointer!) -> OpaquePointer {
