@@ -38,6 +38,12 @@ struct HTTPRequestTests {
         #expect(try request("http://other", HTTPHeaders([("Host", "a"), ("host", "b")])).hosts == ["a", "b"])
     }
 
+    @Test func anIPv4ClientOfADualStackSocketNeedsNoHost() throws {
+        let head = HTTPRequestHead(version: .http1_0, method: .GET, uri: "/")
+        let address = try SocketAddress(ipAddress: "::ffff:127.0.0.1", port: 8545)
+        #expect(HTTPRequest(head, from: .loopback, to: address).hosts == ["127.0.0.1"])
+    }
+
     @Test func parameters() throws {
         func parameters(_ query: String) throws -> [String] {
             try request("/?" + query).parameters.map { "\($0.name): \($0.value)" }

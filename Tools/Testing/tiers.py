@@ -117,6 +117,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
         interop("torrents", run + "bittorrent.py bittorrent --only own,replay --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS),
+        interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("aioquic", run + "quic.py {starling}", WAITS),
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),

@@ -59,7 +59,7 @@ final class DatagramSocket: @unchecked Sendable {
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: vector * slot))
             .channelOption(.socketOption(.so_rcvbuf), value: kernelBuffer)
             .channelOption(.autoRead, value: false)
-            .bind(host: host, port: Int(port))
+            .bind(addressOrName: host, port: Int(port))
     }
 
     private init(_ channel: any Channel, host: String, port: UInt16, home: any EventLoop, logger: Logger) {

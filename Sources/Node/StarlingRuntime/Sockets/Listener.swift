@@ -51,7 +51,7 @@ final class Listener: @unchecked Sendable {
                 }
             }
         do {
-            let channel = try await bootstrap.bind(host: host, port: Int(port)).get()
+            let channel = try await bootstrap.bind(addressOrName: host, port: Int(port)).get()
             return Listener(channel, host: host, port: port, home: home, bootstrap: bootstrap, logger: logger)
         } catch {
             throw BindError(error, .tcp, host: host, port: port)
@@ -93,7 +93,7 @@ final class Listener: @unchecked Sendable {
 
     private func rebind() {
         guard !isClosing else { return }
-        bootstrap.bind(host: host, port: Int(port)).whenComplete { result in
+        bootstrap.bind(addressOrName: host, port: Int(port)).whenComplete { result in
             guard case .success(let channel) = result else { return self.lost() }
             guard !self.isClosing else { return channel.close(promise: nil) }
             self.channel = channel

@@ -47,7 +47,7 @@ package struct HTTPListener: Sendable {
                     try addHandlers(to: channel, service, limits, connections, logger)
                 }
             }
-            .bind(host: host, port: port).get()
+            .bind(addressOrName: host, port: port).get()
         return HTTPListener(channel: channel, connections: connections)
     }
 

@@ -2,6 +2,7 @@ import Foundation
 import NIOCore
 package import NIOHTTP1
 package import Primitives
+import StarlingRuntime
 
 /// A request without its body.
 package struct HTTPRequest: Sendable {
@@ -27,8 +28,9 @@ package struct HTTPRequest: Sendable {
             let end = target[start...].firstIndex { "/?#".contains($0) } ?? target.endIndex
             if hosts.count <= 1 { hosts = [String(target[start..<end])] }
             target = target[end...]
-        } else if hosts.isEmpty, head.version == .http1_0, let ip = local()?.ipAddress {
-            hosts = [ip.contains(":") ? "[\(ip)]" : ip]
+        } else if hosts.isEmpty, head.version == .http1_0, let address = local(), let text = address.ipAddress {
+            // A dual-stack socket reports an IPv4 address in its mapped form.
+            if let ip = Endpoint(address)?.ip, ip.isV4 { hosts = ["\(ip)"] } else { hosts = ["[\(text)]"] }
         }
         (path, query) = head.uri == "/" ? ("/", "") : Self.split(target)
         method = head.method
