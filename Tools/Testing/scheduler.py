@@ -28,6 +28,10 @@ class Job:
     log: Path
     start: float
 
+    @property
+    def output(self) -> str:
+        return self.log.read_text(encoding="utf-8", errors="replace")
+
     def send(self, number: signal.Signals) -> None:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, number)
@@ -38,7 +42,7 @@ class Job:
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
         self.send(signal.SIGKILL)
-        result = evaluate(self.part, self.process.returncode, self.log.read_text(encoding="utf-8", errors="replace"))
+        result = evaluate(self.part, self.process.returncode, self.output)
         result.elapsed = time.monotonic() - self.start
         result.cpu = usage.ru_utime + usage.ru_stime
         if result.status is Status.FAILED:
@@ -115,7 +119,8 @@ class Scheduler:
                 self.report(f"{result.name}: {result.status.value} after {result.elapsed:.0f} s", *result.details)
         now = time.monotonic()
         if self.jobs and now - self.last_report >= REPORT_INTERVAL:
-            self.report("waiting for " + ", ".join(f"{job.part.name} ({now - job.start:.0f} s)" for job in self.jobs))
+            latest = [line[:120] for job in self.jobs for line in job.output.splitlines()[-1:]]
+            self.report("waiting for " + ", ".join(f"{job.part.name} ({now - job.start:.0f} s)" for job in self.jobs), *latest)
 
     def report(self, title: str, *details: str) -> None:
         print(f"test: [{len(self.results)}/{len(self.parts)}] {title}", *details, sep="\n    ", flush=True)
