@@ -1,7 +1,8 @@
 """Installs what the tests need, builds, and runs one tier of tests.
 
 The default tier uses the debug build: lint, the API check, unit and known-answer tests, fuzz replay, a few scenarios, and one run
-on real processes of each main use. A tier consists of parts, which run concurrently and log to .build/test-logs.
+each of a testnet node, a cluster and a custom consensus.
+A tier consists of parts, which run concurrently and log to .build/test-logs.
 """
 
 import argparse
@@ -37,8 +38,8 @@ def parse() -> argparse.Namespace:
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default="default", help=text)
     subset = parser.add_mutually_exclusive_group()
     subset.add_argument("--filter", metavar="REGEX", help="build and run only the matching Swift tests, of any tier")
-    subset.add_argument("--only", metavar="PART,...", help="run only these parts, and those that they need")
-    subset.add_argument("--from", metavar="PART", dest="first", help="omit the parts that --list shows before this one")
+    subset.add_argument("--only", metavar="PART,...", help="run only these parts and those that they need, such as 'lint,main uses'")
+    subset.add_argument("--from", metavar="PART", dest="first", help="start at this part, in the order of --list")
     parser.add_argument("--list", action="store_true", help="print the names of the parts, and run nothing")
     return parser.parse_args()
 

@@ -78,7 +78,7 @@ def checks(build: Build) -> list[Part]:
     return [
         Part("lint", ["Tools/lint"], needs=()),
         Part("scripts", ["Tests/Scripts/run"], needs=()),
-        Part("API checker", ["Tests/API/test_checker.py"], needs=()),
+        Part("API checker tests", ["Tests/API/test_checker.py"], needs=()),
         # The build resolves indirect dependencies, which lint can't see before it.
         Part("pinned versions", ["python3", "Tools/Conventions/check.py", "pinned_versions"]),
         build.script("API", "Tests/API/run --build {products}"),
