@@ -49,10 +49,9 @@ class Build:
         command = ["Tools/swift-build", *self.options, *subset]
         return Part("build", command, needs=(), environment={"STARLING_TESTS": ",".join(names)})
 
-    def swift_tests(self, name: str, pattern: str) -> Part:
-        """Tests run serially within a process, so that none waits for a thread or disturbs another's memory measurement."""
+    def swift_tests(self, name: str, pattern: str, is_parallel: bool = False) -> Part:
         runner = [str(self.products / "starlingPackageTests.xctest"), "--testing-library", "swift-testing"]
-        return Part(name, [*runner, "--no-parallel", "--filter", pattern], runs_swift_tests=True)
+        return Part(name, [*runner, "--parallel" if is_parallel else "--no-parallel", "--filter", pattern], runs_swift_tests=True)
 
     def module(self, name: str) -> Part:
         part = self.swift_tests(name, rf"^{name}\.")
@@ -176,5 +175,6 @@ def long() -> list[Part]:
 
 def filtered(build: Build, names: list[str], pattern: str) -> list[Part]:
     uses_network = any(name in modules.NETWORK for name in names)
-    tests = replace(build.swift_tests("tests", pattern), uses_network=uses_network)
+    is_parallel = not any(name in modules.SERIAL for name in names)
+    tests = replace(build.swift_tests("tests", pattern, is_parallel), uses_network=uses_network)
     return [build.compile(names, with_executables=uses_network), tests]
