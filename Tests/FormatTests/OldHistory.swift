@@ -16,7 +16,7 @@ import Testing
 struct OldHistory {
     static let source = OldFolder.all.appendingPathComponent("2-history")
 
-    /// What the release reported over JSON-RPC and in its logs.
+    /// The values that the release reported over JSON-RPC and in its logs.
     struct Facts: Decodable {
         /// The canonical chain, from the genesis block on.
         let blocks: [BlockFacts]
