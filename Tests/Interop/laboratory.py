@@ -114,7 +114,7 @@ def temporary_network(starling):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("what", choices=["laboratory"])
+    parser.add_argument("what", choices=["faults", "laboratory"])
     parser.add_argument("--starling", required=True)
     parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
     options = parser.parse_args()

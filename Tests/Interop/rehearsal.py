@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A public network in miniature: snap sync with default options under a consensus client that pauses, skips and reorganizes.
 
-    ./Tools/interop rehearsal --geth PATH [--accounts N] [--slots N] [--keep DIRECTORY]
+    ./Tools/interop large-sync --geth PATH [--accounts N] [--slots N] [--keep DIRECTORY]
 
 It needs root: each node runs in its own network namespace, with a public address. go-ethereum builds a chain with many accounts and
 one large contract that changes in every block. Then a node syncs from it:
@@ -254,7 +254,7 @@ def downloaded(node: Node) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["rehearsal"])
+    parser.add_argument("what", choices=["large-sync", "rehearsal"])
     parser.add_argument("--starling", required=True)
     parser.add_argument("--geth", required=True)
     parser.add_argument("--accounts", type=int, default=2_000_000)
