@@ -3,7 +3,7 @@ rule_files:
   - starling-alerts.yml
 evaluation_interval: 1m
 tests:
-  - name: a node stops, and another one stands still
+  - name: a node stops, and another one stalls
     interval: 1m
     input_series:
       - series: up{job="starling", node="node1"}
@@ -23,13 +23,13 @@ tests:
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {severity: critical, job: starling, node: node1}
-            exp_annotations: {summary: "node1 doesn't answer"}
+            exp_annotations: {summary: "node1 is down or unreachable"}
       - eval_time: 10m
         alertname: HeadOld
         exp_alerts:
           - exp_labels: {severity: critical, job: starling, node: node2}
             exp_annotations:
-              summary: node2 has no new block since 10m 0s
+              summary: node2 has had no new block for 10m 0s
               description: Its log says why the chain has stalled. If blocks are produced only on demand, remove this alert.
       - eval_time: 10m
         alertname: NodeBehind
@@ -52,7 +52,7 @@ tests:
         alertname: NoForkchoice
         exp_alerts:
           - exp_labels: {severity: critical, job: starling, node: node1}
-            exp_annotations: {summary: "the consensus client of node1 hasn't chosen a head for 2m 12s"}
+            exp_annotations: {summary: "the consensus client of node1 has sent no fork choice update for 2m 12s"}
       - eval_time: 5m
         alertname: NoPeers
       - eval_time: 6m
