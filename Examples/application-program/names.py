@@ -6,7 +6,7 @@
 
 The program keeps nothing: the state is in the node, which opens a connection for each call. So one program serves any number of nodes.
 
-A frame has four bytes of length, one byte of type, and the fields; docs/guides/applications.md describes them.
+A frame has four bytes of length, one byte of type, and the fields; docs/specs/plugin-frames.md describes them.
 """
 
 from __future__ import annotations
