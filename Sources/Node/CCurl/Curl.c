@@ -1,76 +1,130 @@
 #include "CCurl.h"
 
+#include <stdlib.h>
+
+#if __has_include(<curl/curl.h>)
+#include <curl/curl.h>
+#endif
+
+// curl_multi_wakeup needs 7.68.
+#if defined(LIBCURL_VERSION_NUM) && LIBCURL_VERSION_NUM >= 0x074400
 #include <dlfcn.h>
-#include <stdint.h>
 
-// The values in curl.h, which are part of libcurl's stable ABI. Repeating them spares users the development package.
-enum {
-    OPTION_LOW_SPEED_LIMIT = 19, OPTION_LOW_SPEED_TIME = 20, OPTION_NOPROGRESS = 43, OPTION_FAILONERROR = 45,
-    OPTION_FOLLOWLOCATION = 52, OPTION_MAXREDIRS = 68, OPTION_CONNECTTIMEOUT = 78, OPTION_NOSIGNAL = 99, OPTION_PROTOCOLS = 181,
-    OPTION_REDIR_PROTOCOLS = 182, OPTION_WRITEDATA = 10001, OPTION_URL = 10002, OPTION_RANGE = 10007, OPTION_ERRORBUFFER = 10010,
-    OPTION_USERAGENT = 10018, OPTION_XFERINFODATA = 10057, OPTION_WRITEFUNCTION = 20011, OPTION_XFERINFOFUNCTION = 20219,
-    INFO_RESPONSE_CODE = 0x200002, HTTP_AND_HTTPS = 3, GLOBAL_DEFAULT = 3,
-};
+#define FUNCTIONS(X) \
+    X(global_init) X(easy_init) X(easy_cleanup) X(easy_setopt) X(easy_getinfo) X(easy_strerror) X(multi_init) X(multi_cleanup) \
+    X(multi_add_handle) X(multi_remove_handle) X(multi_perform) X(multi_poll) X(multi_wakeup) X(multi_info_read)
 
-static struct {
-    int (*global_init)(long);
-    void *(*easy_init)(void);
-    void (*easy_cleanup)(void *);
-    void (*easy_reset)(void *);
-    int (*easy_setopt)(void *, int, ...);
-    int (*easy_getinfo)(void *, int, ...);
-    int (*easy_perform)(void *);
-} curl;
+#define DECLARE(name) __typeof__(curl_##name) *name;
+static struct { FUNCTIONS(DECLARE) } curl;
 
-typedef struct {
+struct starling_curl_transfer {
+    CURL *handle;
     starling_curl_receiver receiver;
     void *context;
-} transfer;
+    char message[CURL_ERROR_SIZE];
+};
 
-bool starling_curl_load(void) {
+const char *starling_curl_load(void) {
     const char *names[] = {"libcurl.so.4", "libcurl-gnutls.so.4", "libcurl.4.dylib"};
     void *library = NULL;
     for (size_t index = 0; !library && index < sizeof names / sizeof *names; index++) library = dlopen(names[index], RTLD_NOW);
-#define FIND(name) (*(void **)&curl.name = dlsym(library, "curl_" #name))
-    return library && FIND(global_init) && FIND(easy_init) && FIND(easy_cleanup) && FIND(easy_reset) && FIND(easy_setopt)
-        && FIND(easy_getinfo) && FIND(easy_perform) && curl.global_init(GLOBAL_DEFAULT) == 0;
+#define FIND(name) &&(*(void **)&curl.name = dlsym(library, "curl_" #name))
+    bool is_loaded = library FUNCTIONS(FIND) && curl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+    return is_loaded ? NULL : "HTTP downloads need libcurl 7.68 or newer; install the package libcurl4";
 }
 
-void *starling_curl_session_new(void) { return curl.easy_init(); }
+void *starling_curl_session_new(void) { return curl.multi_init(); }
 
-void starling_curl_session_free(void *session) { curl.easy_cleanup(session); }
+void starling_curl_session_free(void *session) { curl.multi_cleanup(session); }
 
-static size_t write_body(char *bytes, size_t size, size_t count, transfer *active) {
-    return active->receiver(active->context, bytes, size * count) ? size * count : 0;
+static size_t write_body(char *bytes, size_t size, size_t count, void *context) {
+    starling_curl_transfer *transfer = context;
+    long status = 0;
+    curl_off_t length = -1;
+    curl.easy_getinfo(transfer->handle, CURLINFO_RESPONSE_CODE, &status);
+    curl.easy_getinfo(transfer->handle, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    return transfer->receiver(transfer->context, status, length, bytes, size * count) ? size * count : 0;
 }
 
-static int report_progress(transfer *active, int64_t expected, int64_t received, int64_t to_send, int64_t sent) {
-    return !active->receiver(active->context, NULL, 0);
-}
-
-bool starling_curl_get(
-    void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context, long *status,
-    char message[CURL_MESSAGE_LENGTH]) {
-    transfer active = {receiver, context};
-    const long numbers[][2] = {
-        {OPTION_PROTOCOLS, HTTP_AND_HTTPS}, {OPTION_REDIR_PROTOCOLS, HTTP_AND_HTTPS}, {OPTION_FOLLOWLOCATION, 1},
-        {OPTION_MAXREDIRS, 5}, {OPTION_FAILONERROR, 1}, {OPTION_NOSIGNAL, 1}, {OPTION_NOPROGRESS, 0}, {OPTION_CONNECTTIMEOUT, 15},
+static bool configure(starling_curl_transfer *transfer, const char *url, const char *range) {
+#define SET(option, value) (curl.easy_setopt(transfer->handle, CURLOPT_##option, value) == CURLE_OK)
+#if LIBCURL_VERSION_NUM >= 0x075700
+    // Otherwise, ending a transfer waits for its DNS lookup, which delays all others.
+    (void)SET(QUICK_EXIT, 1L);
+#endif
+    // The curl program reads these variables, but the library doesn't.
+    const char *file = getenv("SSL_CERT_FILE"), *directory = getenv("SSL_CERT_DIR");
+    if (file && *file && !SET(CAINFO, file)) return false;
+    if (directory && *directory && !SET(CAPATH, directory)) return false;
+    // The successors of these options need 7.85, and the library may be older than its header.
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+    const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
+    if (!SET(PROTOCOLS, protocols) || !SET(REDIR_PROTOCOLS, protocols)) return false;
+#pragma clang diagnostic pop
+    return SET(URL, url) && SET(RANGE, range) && SET(USERAGENT, "Starling") && SET(FOLLOWLOCATION, 1L) && SET(MAXREDIRS, 5L)
+        && SET(NOSIGNAL, 1L) && SET(FAILONERROR, 1L) && SET(CONNECTTIMEOUT, 15L) && SET(BUFFERSIZE, 65536L)
         // A server that sends less than 1,000 bytes per second for 30 seconds has stalled.
-        {OPTION_LOW_SPEED_LIMIT, 1000}, {OPTION_LOW_SPEED_TIME, 30},
-    };
-    int code = curl.easy_setopt(session, OPTION_URL, url);
-    for (size_t index = 0; index < sizeof numbers / sizeof *numbers; index++) {
-        code |= curl.easy_setopt(session, (int)numbers[index][0], numbers[index][1]);
-    }
-    curl.easy_setopt(session, OPTION_RANGE, range);
-    curl.easy_setopt(session, OPTION_USERAGENT, "Starling");
-    curl.easy_setopt(session, OPTION_ERRORBUFFER, message);
-    curl.easy_setopt(session, OPTION_WRITEFUNCTION, write_body);
-    curl.easy_setopt(session, OPTION_WRITEDATA, &active);
-    curl.easy_setopt(session, OPTION_XFERINFOFUNCTION, report_progress);
-    curl.easy_setopt(session, OPTION_XFERINFODATA, &active);
-    if (code == 0) code = curl.easy_perform(session);
-    curl.easy_getinfo(session, INFO_RESPONSE_CODE, status);
-    curl.easy_reset(session);
-    return code == 0;
+        && SET(LOW_SPEED_LIMIT, 1000L) && SET(LOW_SPEED_TIME, 30L) && SET(ERRORBUFFER, transfer->message)
+        && SET(WRITEFUNCTION, write_body) && SET(WRITEDATA, transfer) && SET(PRIVATE, transfer);
 }
+
+starling_curl_transfer *starling_curl_start(
+    void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context) {
+    starling_curl_transfer *transfer = malloc(sizeof *transfer);
+    if (!transfer) return NULL;
+    *transfer = (starling_curl_transfer){.handle = curl.easy_init(), .receiver = receiver, .context = context};
+    if (transfer->handle && configure(transfer, url, range) && curl.multi_add_handle(session, transfer->handle) == CURLM_OK) {
+        return transfer;
+    }
+    curl.easy_cleanup(transfer->handle);
+    free(transfer);
+    return NULL;
+}
+
+void starling_curl_end(void *session, starling_curl_transfer *transfer) {
+    curl.multi_remove_handle(session, transfer->handle);
+    curl.easy_cleanup(transfer->handle);
+    free(transfer);
+}
+
+void starling_curl_run(void *session) {
+    int running;
+    curl.multi_poll(session, NULL, 0, 10000, NULL);
+    curl.multi_perform(session, &running);
+}
+
+void starling_curl_wake(void *session) { curl.multi_wakeup(session); }
+
+void *starling_curl_next_finished(void *session, long *status, const char **problem) {
+    int remaining;
+    for (CURLMsg *message; (message = curl.multi_info_read(session, &remaining));) {
+        if (message->msg != CURLMSG_DONE) continue;
+        char *context = NULL;
+        curl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &context);
+        curl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, status);
+        starling_curl_transfer *transfer = (starling_curl_transfer *)context;
+        CURLcode code = message->data.result;
+        *problem = code == CURLE_OK ? NULL : *transfer->message ? transfer->message : curl.easy_strerror(code);
+        return transfer->context;
+    }
+    return NULL;
+}
+
+#else
+
+// A program that downloads nothing builds without the header.
+const char *starling_curl_load(void) {
+    return "this binary was built without libcurl; install libcurl4-openssl-dev, run 'swift package clean', and build it again";
+}
+
+void *starling_curl_session_new(void) { abort(); }
+void starling_curl_session_free(void *session) { abort(); }
+starling_curl_transfer *starling_curl_start(
+    void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context) { abort(); }
+void starling_curl_end(void *session, starling_curl_transfer *transfer) { abort(); }
+void starling_curl_run(void *session) { abort(); }
+void starling_curl_wake(void *session) { abort(); }
+void *starling_curl_next_finished(void *session, long *status, const char **problem) { abort(); }
+
+#endif

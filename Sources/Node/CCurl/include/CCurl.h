@@ -1,21 +1,36 @@
-// HTTP downloads through libcurl, which is loaded at run time, so that a node that downloads nothing doesn't need it.
+// HTTP downloads through libcurl's multi interface. The library is loaded at run time, so that a node that downloads nothing
+// doesn't need it. Only one thread may use a session and its transfers, except for starling_curl_wake.
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-#define CURL_MESSAGE_LENGTH 256
+#pragma clang assume_nonnull begin
 
-// Receives the next bytes of the response body. It is also called with no bytes, at least once a second. Returning false
-// aborts the request.
-typedef bool (*starling_curl_receiver)(void *_Nonnull context, const void *_Nullable bytes, size_t count);
+typedef struct starling_curl_transfer starling_curl_transfer;
 
-// Loads the library, and returns whether that succeeded. Call it once, before the other functions.
-bool starling_curl_load(void);
+// Receives the next bytes of a response body, whose `length` is -1 if it is unknown. Returning false aborts the transfer.
+typedef bool (*starling_curl_receiver)(void *context, long status, int64_t length, const void *bytes, size_t count);
 
-// A session keeps its connections open between requests. Only one thread may use it at a time.
+// Loads the library. Call it once. If it returns a problem, no other function may be called.
+const char *_Nullable starling_curl_load(void);
+
+// A session runs transfers concurrently, and keeps its connections open between them.
 void *_Nullable starling_curl_session_new(void);
-void starling_curl_session_free(void *_Nonnull session);
+void starling_curl_session_free(void *session);
 
-// Performs a GET request, and returns whether it succeeded. `range` is "FIRST-LAST". `status` is 0 without a response.
-bool starling_curl_get(
-    void *_Nonnull session, const char *_Nonnull url, const char *_Nullable range, starling_curl_receiver _Nonnull receiver,
-    void *_Nonnull context, long *_Nonnull status, char message[_Nonnull CURL_MESSAGE_LENGTH]);
+// Starts a GET request. `range` is "FIRST-LAST" or "FIRST-".
+starling_curl_transfer *_Nullable starling_curl_start(
+    void *session, const char *url, const char *_Nullable range, starling_curl_receiver receiver, void *context);
+
+// Frees a transfer, and aborts it if it is running.
+void starling_curl_end(void *session, starling_curl_transfer *transfer);
+
+// Waits for network activity, a timer or starling_curl_wake, and then advances all transfers.
+void starling_curl_run(void *session);
+void starling_curl_wake(void *session);
+
+// Returns the context of the next finished transfer. `status` is 0 without a response. `problem` is null after a success, and
+// is valid until starling_curl_end.
+void *_Nullable starling_curl_next_finished(void *session, long *status, const char *_Nullable *_Nonnull problem);
+
+#pragma clang assume_nonnull end

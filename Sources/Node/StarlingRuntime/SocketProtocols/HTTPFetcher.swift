@@ -1,78 +1,111 @@
-import CCurl
-import NIOPosix
-import StarlingSockets
+package import StarlingSockets
 import Synchronization
 
-/// Performs HTTP downloads with libcurl, on threads of its own so that a slow server doesn't delay the node's jobs.
-final class HTTPFetcher: Sendable {
-    /// A libcurl handle. It is `@unchecked Sendable`: a thread removes it from `idleSessions` while it uses it.
-    private final class Session: @unchecked Sendable {
-        let handle: UnsafeMutableRawPointer? = starling_curl_session_new()
+/// Downloads over HTTP and HTTPS. All requests run concurrently on one thread, so a slow server delays no other.
+///
+/// It follows five redirects, and honours `SSL_CERT_FILE` and `SSL_CERT_DIR`. A request fails without a connection after
+/// 15 s, after 30 s below 1,000 bytes per second, and when its task is cancelled.
+package final class HTTPFetcher: Sendable {
+    package typealias Failure = FetchFailure
 
-        deinit { if let handle { starling_curl_session_free(handle) } }
+    /// A part of a response body.
+    package struct Chunk {
+        /// Valid only during the call that receives the chunk.
+        package let bytes: UnsafeRawBufferPointer
+        /// The position in the remote file. The first chunk is at 0 if the server has ignored the range.
+        package let offset: UInt64
+        /// The size of the whole file, if the server has sent a Content-Length.
+        package let fileLength: UInt64?
     }
 
-    private struct Transfer {
-        let fetcher: HTTPFetcher
-        let maxBytes: Int
-        var body: [UInt8] = []
-        var isTooLong: Bool = false
+    private static let partialContent: Int = 206
+
+    private let session: CurlSession = CurlSession()
+
+    package init() {}
+
+    deinit { stop() }
+
+    /// Fails the running requests and all later ones.
+    package func stop() { session.stop() }
+
+    /// Returns a body of at most `maxBytes`.
+    package func get(_ url: String, range: Range<UInt64>? = nil, maxBytes: Int) async throws(Failure) -> [UInt8] {
+        try await wait { fetch(FetchRequest(url: url, range: range, maxBytes: maxBytes), completion: $0) }.get()
     }
 
-    private static let isLoaded: Bool = starling_curl_load()
+    /// Passes a file from `offset` on to `receive`, on the fetcher's thread. `maxBytes` limits this response's body.
+    ///
+    /// - Throws: a `Failure`, or the error of `receive`.
+    package func stream(
+        _ url: String, from offset: UInt64 = 0, maxBytes: UInt64, receive: @escaping @Sendable (Chunk) throws -> Void
+    ) async throws {
+        let error: (any Error)? = await wait { completion in
+            let received = Atomic<UInt64>(0)
+            let transfer = CurlSession.Transfer(
+                url: url, range: offset > 0 ? "\(offset)-" : nil,
+                receive: { status, length, bytes in
+                    let (before, after) = received.add(UInt64(bytes.count), ordering: .relaxed)
+                    guard max(after, length ?? 0) <= maxBytes else { throw Self.tooLong(maxBytes) }
+                    let start = status == Self.partialContent ? offset : 0
+                    try receive(Chunk(bytes: bytes, offset: start + before, fileLength: length.map { start + $0 }))
+                }, completion: completion)
+            session.start(transfer)
+            return transfer
+        }
+        if let error { throw error }
+    }
 
-    private let threads: NIOThreadPool = NIOThreadPool(numberOfThreads: 8)
-    private let idleSessions: Mutex<[Session]> = Mutex([])
-    private let isStopped: Atomic<Bool> = Atomic(false)
+    /// - Parameter completion: called once, on any thread.
+    func fetch(_ request: FetchRequest, completion: @escaping @Sendable (Result<[UInt8], Failure>) -> Void)
+        -> CurlSession.Transfer?
+    {
+        guard request.range?.isEmpty != true else {
+            completion(.success([]))
+            return nil
+        }
+        let body = Mutex<[UInt8]>([])
+        let range = request.range.map { "\($0.lowerBound)-\($0.upperBound - 1)" }
+        let transfer = CurlSession.Transfer(url: request.url, range: range) { status, length, bytes in
+            let size = max(length ?? 0, UInt64(body.withLock { $0.count } + bytes.count))
+            // A server may ignore the Range header. Its response is still right if the range is the whole file.
+            if let range = request.range, status != Self.partialContent, range.lowerBound > 0 || size > range.upperBound
+            {
+                throw Failure(status: status, "the server doesn't support range requests")
+            }
+            guard size <= request.maxBytes else { throw Self.tooLong(request.maxBytes) }
+            let part = Array(bytes)
+            body.withLock { body in
+                if body.isEmpty { body.reserveCapacity(Int(size)) }
+                body += part
+            }
+        } completion: { error in
+            let bytes = body.withLock { exchange(&$0, with: []) }
+            completion(error.map { .failure($0 as? Failure ?? Failure("\($0)")) } ?? .success(bytes))
+        }
+        session.start(transfer)
+        return transfer
+    }
 
-    init() { threads.start() }
+    func cancel(_ transfer: CurlSession.Transfer) { session.cancel(transfer) }
 
-    /// - Parameter completion: called on another thread, unless the fetcher stops first.
-    func fetch(_ request: FetchRequest, completion: @escaping @Sendable (Result<[UInt8], FetchFailure>) -> Void) {
-        threads.submit { state in
-            if state == .active { completion(Result { () throws(FetchFailure) in try self.perform(request) }) }
+    /// Waits for the completion of the transfer that `start` returns, and passes the task's cancellation on to it.
+    private func wait<Value: Sendable>(
+        _ start: (_ completion: @escaping @Sendable (Value) -> Void) -> CurlSession.Transfer?
+    ) async -> Value {
+        let running = Mutex<CurlSession.Transfer?>(nil)
+        return await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                guard let transfer = start({ continuation.resume(returning: $0) }) else { return }
+                running.withLock { $0 = transfer }
+                if Task.isCancelled { cancel(transfer) }
+            }
+        } onCancel: {
+            if let transfer = running.withLock({ $0 }) { cancel(transfer) }
         }
     }
 
-    /// Aborts the running downloads within a second.
-    func stop() {
-        isStopped.store(true, ordering: .relaxed)
-        threads.shutdownGracefully { _ in }
-    }
-
-    private func perform(_ request: FetchRequest) throws(FetchFailure) -> [UInt8] {
-        guard Self.isLoaded else { throw FetchFailure("HTTP downloads need libcurl; install the package libcurl4") }
-        let session: Session = idleSessions.withLock { $0.popLast() } ?? Session()
-        guard let handle = session.handle else { throw FetchFailure("libcurl can't create a session") }
-        defer { idleSessions.withLock { $0.append(session) } }
-        guard request.range?.isEmpty != true else { return [] }
-        var transfer: Transfer = Transfer(fetcher: self, maxBytes: request.maxBytes)
-        var message: [CChar] = [CChar](repeating: 0, count: Int(CURL_MESSAGE_LENGTH))
-        var status: Int = 0
-        let range: String? = request.range.map { "\($0.lowerBound)-\($0.upperBound - 1)" }
-        let hasSucceeded: Bool = withUnsafeMutablePointer(to: &transfer) {
-            starling_curl_get(handle, request.url, range, Self.receive, $0, &status, &message)
-        }
-        // A server may ignore the Range header. Its response is still right if the range is the whole file.
-        let isWholeFile: Bool = hasSucceeded && request.range == 0..<UInt64(transfer.body.count)
-        if range != nil, status == 200, hasSucceeded || transfer.isTooLong, !isWholeFile {
-            throw FetchFailure(status: status, "the server doesn't support range requests")
-        }
-        guard !transfer.isTooLong else { throw FetchFailure("the response has more than \(request.maxBytes) bytes") }
-        guard hasSucceeded else {
-            let text: String = String(decoding: message.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-            throw status >= 400 ? FetchFailure(status: status, "HTTP status \(status)") : FetchFailure(text)
-        }
-        return transfer.body
-    }
-
-    private static var receive: starling_curl_receiver {
-        { context, bytes, count in
-            let transfer: UnsafeMutablePointer<Transfer> = context.assumingMemoryBound(to: Transfer.self)
-            if count > transfer.pointee.maxBytes - transfer.pointee.body.count { transfer.pointee.isTooLong = true }
-            guard !transfer.pointee.isTooLong else { return false }
-            transfer.pointee.body += UnsafeRawBufferPointer(start: bytes, count: count)
-            return !transfer.pointee.fetcher.isStopped.load(ordering: .relaxed)
-        }
+    private static func tooLong(_ maxBytes: some BinaryInteger) -> Failure {
+        Failure("the response has more than \(maxBytes) bytes")
     }
 }

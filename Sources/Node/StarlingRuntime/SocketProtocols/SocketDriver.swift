@@ -76,7 +76,7 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
             scheduleFlush()
         case .fetch(let ticket, let request):
             if fetcher == nil { fetcher = HTTPFetcher() }
-            fetcher?.fetch(request) { result in self.home.execute { self.handle(.fetched(ticket: ticket, result)) } }
+            _ = fetcher?.fetch(request) { result in self.home.execute { self.handle(.fetched(ticket: ticket, result)) } }
         // The node core responds to it.
         case .requestUpload: break
         }
