@@ -6,14 +6,17 @@ tokens.
 """
 
 import hashlib
+import os
+import socket
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from eth_account import Account
 
 from beacon import Beacon, Engine, EngineError, token
-from nodes import Network
+from nodes import Network, wait_for
 from transfers import sign
 
 BLOCKS = 200
@@ -102,9 +105,33 @@ def run(network):
     network.ok("invalid payloads are refused")
 
 
+def check_start_order(network):
+    """JSON-RPC opens after the Engine API. A pipe as the secret's file suspends the start before the Engine API."""
+    secret = os.path.join(network.folder, "ordered.jwt")
+    os.mkfifo(secret)
+    with ThreadPoolExecutor() as pool:
+        start = pool.submit(network.start_starling, "ordered", network.write("genesis.json", GENESIS), "--nodiscover", engine=True)
+        pipe = wait_for(lambda: open_pipe(secret), "the node reads its secret")
+        with socket.socket() as probe:
+            is_open = probe.connect_ex(("127.0.0.1", network.nodes[-1].http)) == 0
+        os.write(pipe, b"11" * 32)
+        os.close(pipe)
+        start.result()
+    assert not is_open, "JSON-RPC answers before the Engine API is ready"
+    network.ok("JSON-RPC opens last")
+
+
+def open_pipe(path):
+    try:
+        return os.open(path, os.O_WRONLY | os.O_NONBLOCK)
+    except OSError:
+        return None
+
+
 def main():
     with tempfile.TemporaryDirectory() as folder, Network(folder, sys.argv[1]) as network:
         run(network)
+        check_start_order(network)
     print("interop with a consensus client: passed")
 
 

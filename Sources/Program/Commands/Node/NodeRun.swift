@@ -77,9 +77,10 @@ struct NodeRun {
             let content: TorrentNode? = try await start(service)
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
-            let server = try await startRPC(service, node, allowlist)
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
+            // Last, because health checks and scripts take a response on this port to mean that the node is ready.
+            let server = try await startRPC(service, node, allowlist)
             log.started(
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
             transports.log(to: log.logger)
@@ -194,7 +195,9 @@ struct NodeRun {
         _ service: NodeService, _ node: RunningNode
     ) async throws -> (server: RPCServer, text: String)? {
         guard setup.hasEngine else { return nil }
-        return try await engine.start(node, secretIn: setup.folder, logger: log.logger) { service.lackedDescriptors() }
+        return try await engine.start(node, secretIn: setup.folder, beside: ports, logger: log.logger) {
+            service.lackedDescriptors()
+        }
     }
 
     /// Serves metrics on a port of their own, if that is wanted.

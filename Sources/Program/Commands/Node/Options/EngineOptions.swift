@@ -64,8 +64,14 @@ struct EngineOptions: ParsableArguments {
     ///
     /// - Returns: nil if the default port can't be opened. Then the log says so, and the node does without.
     func start(
-        _ node: RunningNode, secretIn folder: String, logger: Logger, onPause: @escaping @Sendable () -> Void
+        _ node: RunningNode, secretIn folder: String, beside others: [ChosenPort], logger: Logger,
+        onPause: @escaping @Sendable () -> Void
     ) async throws -> (server: RPCServer, text: String)? {
+        if port == nil, let other = others.first(where: { $0.port == Self.defaultPort && !$0.isUDP }) {
+            logger.warning(
+                "no consensus client can connect: \(other.option) uses port \(other.port); set --engine-port")
+            return nil
+        }
         let path = secretFile ?? folder + "/jwtsecret"
         let server = RPCServer(
             engineOf: node, secret: try Self.secret(path), host: address, port: port.map(Int.init) ?? Self.defaultPort,
