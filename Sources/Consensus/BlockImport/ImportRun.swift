@@ -101,12 +101,22 @@ struct ImportRun {
         }
         let current = try currentHead(for: head.header)
         guard current.hash != hash else { return }
+        if importer.executor != nil, head.number < current.number { try checkRewind(to: head) }
         let pending: PendingDiff? = try pendingDiff(of: head)
         var body: BlockBody? = pending?.body
         if body == nil { body = try reading { () throws(StorageError) in try chain.body(hash) } }
         nodeHistory = pending?.nodeHistory
         try commit(head, body, over: current, WriteBatch(), pending?.diff, durable: false)
         guard outcome.newHead != nil else { throw .finalized }
+    }
+
+    /// Refuses a rewind that the state can't follow in one batch, before any dropped block is loaded.
+    private func checkRewind(to block: ChainHead) throws(ImportError.Reason) {
+        let isTooDeep = try reading { () throws(StorageError) in
+            try chain.isCanonical(block.hash)
+                ? try chain.lowestRewindTarget(toward: block.number) > block.number : false
+        }
+        if isTooDeep { throw .execution(.stateNotKept(block.hash)) }
     }
 
     /// The block's state changes, if they are still in memory and apply to the tables as they are.
@@ -216,7 +226,7 @@ struct ImportRun {
         let reader = try reading { () throws(StorageError) in
             try StateReader(after: block.hash, in: isPinned ? try chain.store.snapshot() : chain.store)
         }
-        if let reader { return WorldState(reader) }
+        if let reader, !reader.isArchived { return WorldState(reader) }
         guard try isWithinReach(block.number) || importer.mayLeaveState else {
             throw .execution(.stateNotKept(block.hash))
         }

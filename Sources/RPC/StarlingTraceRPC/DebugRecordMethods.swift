@@ -51,12 +51,22 @@ extension RPCMethod {
                 guard number < (try chain.head().number) else {
                     throw .failed("not allowed to rewind to a future block")
                 }
+                try checkRewind(to: number, chain)
                 return try chain.header(.number(number)).hash
             }
             try await context.node.setHead(hash)
             return nil
         },
     ]
+}
+
+/// Explains a rewind that the importer would refuse for its size.
+private func checkRewind(to number: UInt64, _ chain: ChainReader) throws(RPCError) {
+    let (oldest, lowest) = try chain.load { () throws(StorageError) in
+        (try chain.store.stateHead()?.rowsFrom ?? 0, try chain.store.lowestRewindTarget(toward: number))
+    }
+    guard number >= oldest, number < lowest else { return }
+    throw .failed("the rewind is too large for one step; rewind to block \(lowest) first")
 }
 
 extension JSON {

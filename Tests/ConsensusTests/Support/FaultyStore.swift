@@ -6,6 +6,7 @@ final class FaultyStore: KeyValueStore {
     private struct State {
         var writesLeft: Int?
         var durable: [Bool] = []
+        var reads = 0
         var scanned: [Column] = []
     }
 
@@ -17,6 +18,8 @@ final class FaultyStore: KeyValueStore {
 
     var durableWrites: [Bool] { state.withLock(\.durable) }
 
+    var reads: Int { state.withLock(\.reads) }
+
     /// Returns the tables that were scanned since the last call.
     func takeScans() -> [Column] {
         state.withLock { state in
@@ -25,7 +28,10 @@ final class FaultyStore: KeyValueStore {
         }
     }
 
-    func get(_ key: [UInt8], in column: Column) -> [UInt8]? { memory.get(key, in: column) }
+    func get(_ key: [UInt8], in column: Column) -> [UInt8]? {
+        state.withLock { $0.reads += 1 }
+        return memory.get(key, in: column)
+    }
 
     func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
         let fails = state.withLock { state in

@@ -58,12 +58,13 @@ extension ChainStore {
     private func move(
         _ head: StateHead, to target: BlockID, then last: (block: BlockID, diff: StateDiff)?, _ batch: inout WriteBatch
     ) throws(StateError) {
-        let reader = try inStorage { () throws(StorageError) in try StateReader(after: target.hash, in: store) }
+        let reader = try inStorage { () throws(StorageError) in
+            try StateReader(after: target.hash, in: store, naming: .max)
+        }
         guard let reader else { throw .notKept(target.hash) }
         let path = reader.path
-        guard !path.isLong else { throw .notKept(target.hash) }
         let changes = try inStorage { () throws(StorageError) in try reader.changes(of: path.blocks) }
-        var move = StateMove(tries: try StateTries(reader.atHead))
+        var move = StateMove(tries: try StateTries(reader.atHead), triesFrom: head.triesFrom)
         for block in path.undone { try move.cross(block, changes[block.hash] ?? [], isUndone: true) }
         for block in path.redone { try move.cross(block, changes[block.hash] ?? [], isUndone: false) }
         if let last {
@@ -82,9 +83,14 @@ private struct StateMove {
     /// The records of the tables that differ now.
     private var values: [StateKey: [UInt8]?] = [:]
     private var history = WriteBatch()
+    /// Blocks up to this one have no trie nodes in the history.
+    private let triesFrom: UInt64
 
     /// - Parameter tries: those of the state's head.
-    init(tries: StateTries) { self.tries = tries }
+    init(tries: StateTries, triesFrom: UInt64) {
+        self.tries = tries
+        self.triesFrom = triesFrom
+    }
 
     /// - Parameter changes: the accounts and slots as they are on the other side of the block.
     mutating func cross(
@@ -97,7 +103,11 @@ private struct StateMove {
         // Nodes are only read for the branch of the head.
         for row in diff.nodes ?? [] {
             let key = Schema.historyKey(row.key, block)
-            if isUndone { history.delete(.stateHistory, key) } else { history.put(.stateHistory, key, row.old ?? []) }
+            if !isUndone {
+                history.put(.stateHistory, key, row.old ?? [])
+            } else if block.number > triesFrom {
+                history.delete(.stateHistory, key)
+            }
             values[row.key] = .some(row.new)
         }
     }

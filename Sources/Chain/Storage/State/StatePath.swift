@@ -30,6 +30,10 @@ struct StatePath: Sendable {
         from head: StateHead, to block: BlockID, in store: any KeyValueReader, naming maxNamed: UInt64
     ) throws(StorageError) {
         guard block.number >= head.rowsFrom else { return nil }
+        // Otherwise each block of an unexecuted branch would cost a walk from the head down to its height.
+        if block != head.block, try store.get(Schema.blockKey(block.number, block.hash), in: .states) == nil {
+            return nil
+        }
         let distance = head.block.number - min(head.block.number, block.number)
         guard distance <= maxNamed else {
             for end in [head.block, block] {

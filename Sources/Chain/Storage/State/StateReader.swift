@@ -71,6 +71,9 @@ public struct StateReader: Sendable {
     /// Whether this was the state that the tables hold when the reader was made.
     package var isAtHead: Bool { path.isEmpty }
 
+    /// Whether the state is too far below the head for its tries to be rebuilt, so that no block can be executed on it.
+    package var isArchived: Bool { path.isLong }
+
     /// The state that the tables hold.
     var atHead: StateReader { StateReader(store, head, StatePath(at: head.block), head.block) }
 

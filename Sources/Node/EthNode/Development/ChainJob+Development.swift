@@ -61,10 +61,17 @@ extension ChainJob {
 
     /// Here every block is final at once, so the blocks after this one must cease to be so first.
     private func rewind(to hash: Hash32) throws(ExecutionError) {
+        try setFinalized(hash)
+        guard let failure = importer.setHead(hash, now: now).failure else { return }
+        try setFinalized(head.hash)
+        if case .execution(let error) = failure.error.reason { throw error }
+        throw .refused("\(failure.error)")
+    }
+
+    private func setFinalized(_ hash: Hash32) throws(ExecutionError) {
         var batch = WriteBatch()
         batch.put(.finalized, hash)
         try writing { () throws(StorageError) in try store.store.write(batch, durable: false) }
-        if let failure = importer.setHead(hash, now: now).failure { throw .refused("\(failure.error)") }
     }
 
     private func restart() throws(ExecutionError) {

@@ -1,0 +1,26 @@
+import Chain
+package import KeyValue
+
+extension ChainStore {
+    /// The most gas that one rewind undoes beyond the default state history: about a million transfers.
+    package static let maxRewindGas: UInt64 = 20_000_000_000
+    /// What a block counts besides its transactions.
+    private static let rewindGasPerBlock: UInt64 = 5_000
+
+    /// Returns the lowest block, not below `target`, to which the state can return in one step.
+    ///
+    /// A rewind is one atomic batch, so its size is limited. Repeated rewinds reach every state that is kept.
+    package func lowestRewindTarget(toward target: UInt64, maxGas: UInt64 = maxRewindGas) throws(StorageError) -> UInt64
+    {
+        guard let state = try stateHead() else { return target }
+        let target = max(target, state.rowsFrom)
+        var number = state.block.number - min(state.block.number, StatePath.maxNamed)
+        var gas: UInt64 = 0
+        while number > target {
+            gas += min(try header(number: number)?.gasUsed ?? 0, maxGas) + Self.rewindGasPerBlock
+            guard gas <= maxGas else { return number }
+            number -= 1
+        }
+        return target
+    }
+}
