@@ -139,6 +139,26 @@ struct StateSyncTests {
         #expect(try chain.verifyState() != nil && chain.stateProgress() == nil)
     }
 
+    @Test("an archive node keeps its states after a long outage, or says what it waits for", arguments: [false, true])
+    func archiveAfterAnOutage(arePeersPruned: Bool) throws {
+        let simulation = arePeersPruned ? try prunedSigners() : Simulation(seed: 4, crypto: .plain)
+        for index in simulation.nodes.count..<2 { try simulation.add(network.configuration(index)) }
+        let chain = ChainStore(MemoryStore())
+        try StateRetention(chain).set(.max)
+        let archive = try addLate(to: simulation, store: chain.store)
+        var nonce: UInt64 = 0
+        try run(simulation, &nonce) { archive.chain.status.head.number >= 10 }
+        simulation.crash(archive)
+        try run(simulation, &nonce) { simulation.nodes[0].chain.status.head.number >= 200 }
+        try simulation.restart(archive)
+        try run(simulation, &nonce, limit: 120) {
+            arePeersPruned
+                ? archive.chain.snapshot.sync.warning?.contains("--shrink-state-history") == true
+                : try chain.stateHead()?.block.number ?? 0 >= 200
+        }
+        #expect(try chain.stateHead()?.rowsFrom == 0)
+    }
+
     @Test("a full sync among pruned signers says what it waits for")
     func fullSyncAmongPrunedPeers() throws {
         let simulation = try prunedSigners()

@@ -57,7 +57,8 @@ extension EthNode {
     /// Whether blocks that are downloaded aren't executed for now, because peers may have the state of a recent one.
     mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
         let head = chain.head.number
-        let mayPostpone: Bool = configuration.sync == .snap && configuration.executor != nil
+        let mayPostpone =
+            configuration.sync == .snap && configuration.executor != nil && !chain.state.isArchive(in: node.store)
         return downloads.states.postpones(
             after: mayPostpone ? chain.state.block : nil, head: head,
             target: downloads.blocks.progress?.target ?? downloads.trustedTarget(above: head), now: node.now)

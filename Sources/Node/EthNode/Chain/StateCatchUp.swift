@@ -32,6 +32,9 @@ struct StateCatchUp: Sendable {
     /// Whether it isn't the state of the head.
     func isBehind(_ head: ChainHead) -> Bool { block?.hash != head.hash }
 
+    /// Whether an archive node has states that a state download would delete.
+    func isArchive(in store: ChainStore) -> Bool { store.statesKept == .max && block?.number ?? 0 > 0 }
+
     /// The number of its block and that of the head; nil if it stands still.
     func progress(to head: ChainHead) -> (done: UInt64, total: UInt64)? {
         guard isBehind(head), let block, block.number < head.number else { return nil }

@@ -65,7 +65,9 @@ struct Following: Sendable {
     private func facts(_ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext) -> SyncFacts {
         let (configuration, head): (EthConfiguration, UInt64) = (node.configuration, chain.head.number)
         var facts: SyncFacts = SyncFacts()
-        (facts.keepsBodies, facts.mayDownloadState) = (configuration.sync != .headers, configuration.sync == .snap)
+        facts.keepsBodies = configuration.sync != .headers
+        facts.isArchive = chain.state.isArchive(in: node.store)
+        facts.mayDownloadState = configuration.sync == .snap && !facts.isArchive
         facts.isExecuting = configuration.executor != nil
         facts.historyFloor = max(mergeBlock, history.first(at: head))
         (facts.head, facts.gaps, facts.isDownloadingBlocks) = (head, gaps, downloads.blocks.progress != nil)

@@ -25,6 +25,8 @@ package struct SyncFacts: Sendable {
     package var isExecuting: Bool = true
     /// Whether the state may come from peers (`--sync snap`).
     package var mayDownloadState: Bool = false
+    /// Whether the node keeps all states, which a state download would delete.
+    package var isArchive: Bool = false
     /// The oldest block whose history is wanted.
     package var historyFloor: UInt64 = 0
 

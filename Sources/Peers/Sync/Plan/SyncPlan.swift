@@ -56,7 +56,9 @@ package struct SyncPlan: Hashable, Sendable {
         guard let stalled else { return }
         status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
         switch status.obstacle {
-        case .pruned, .stateUnreachable: status.needsSnap = !facts.mayDownloadState
+        case .pruned, .stateUnreachable:
+            status.needsSnap = !facts.mayDownloadState
+            status.isArchive = facts.isArchive
         default: break
         }
     }

@@ -45,6 +45,8 @@ package struct SyncStatus: Hashable, Sendable {
     package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
     var needsSnap: Bool = false
+    /// Whether that would delete an archive node's states.
+    var isArchive: Bool = false
     /// Whether the node executes blocks.
     var isExecuting: Bool = false
 
@@ -59,7 +61,12 @@ package struct SyncStatus: Hashable, Sendable {
     /// The obstacle with its remedy; nil if there is none.
     package var warning: String? {
         guard let stage, let obstacle else { return nil }
-        let remedy: String = needsSnap ? "restart with --sync snap to download a recent state" : obstacle.remedy
+        var remedy = needsSnap ? "restart with --sync snap to download a recent state" : obstacle.remedy
+        if needsSnap, isArchive {
+            remedy =
+                (obstacle == .stateUnreachable ? "" : obstacle.remedy + ", or ")
+                + "give up the archived states with --sync snap --state-history 8192 --shrink-state-history"
+        }
         return "sync has made no progress for a minute (stage: \(stage.rawValue)): \(obstacle.cause); \(remedy)"
     }
 }
