@@ -70,8 +70,8 @@ struct RocksReplacingTests {
         let (folder, path) = try Self.make()
         let files = FileManager.default
         for name in left.split(separator: " ") where name != "chain" {
-            try files.copyItem(atPath: path, toPath: "\(path).\(name)")
-            let store = try RocksStore.open(path: "\(path).\(name)", columns: [.texts, .hashes])
+            try files.copyItem(atPath: path, toPath: "\(path).migration-\(name)")
+            let store = try RocksStore.open(path: "\(path).migration-\(name)", columns: [.texts, .hashes])
             try store.put([([9], Array(name.utf8))])
             store.close()
         }
@@ -117,5 +117,17 @@ struct RocksReplacingTests {
         #expect(throws: StorageError.self) { try RocksStore.openForReading(path: missing, columns: [.texts]) }
         #expect(try RocksStore.tables(in: missing) == nil)
         #expect(!FileManager.default.fileExists(atPath: missing))
+    }
+
+    @Test(arguments: [["chain", "chain.new", "chain.old"], ["chain.old"], ["chain.new", "chain.old"]])
+    func backupsBesideTheDatabaseAreNeverDeleted(names: [String]) throws {
+        let (folder, path) = try Self.make()
+        for name in names where name != "chain" {
+            try FileManager.default.copyItem(atPath: path, toPath: "\(folder.path)/\(name)")
+        }
+        if !names.contains("chain") { try FileManager.default.removeItem(atPath: path) }
+        try RocksStore.finishReplacing(path: path)
+        // The last case is an earlier release's migration, killed between its two renames.
+        #expect(try Self.names(folder) == (names.count == 2 ? ["chain", "chain.old"] : names))
     }
 }

@@ -9,8 +9,8 @@ package import KeyValue
 
 // Large changes of a whole database that are made completely or not at all, whatever ends the process meanwhile.
 //
-// They are made in a copy beside it, `PATH.new`, which shares its files with the database. When the copy is complete and on the disk, the
-// two folders change places in one step. Some file systems can't do that: there the database is `PATH.old` for a moment.
+// They are made in a copy beside it, `PATH.migration-new`, which shares its files with the database. When the copy is complete and synced,
+// the two directories are exchanged atomically. On file systems that can't do that, the database is `PATH.migration-old` for a moment.
 // `finishReplacing` puts in order what a killed process has left.
 extension RocksStore {
     /// Changes a copy of a database, and puts it in the place of the database.
@@ -53,6 +53,8 @@ extension RocksStore {
     /// - Throws: `locked` if the process is still at it.
     package static func finishReplacing(path: String) throws(StorageError) {
         let path = resolved(path)
+        // Earlier releases used these names, which users also give to backups. So they are never deleted.
+        if !exists(path), exists(path + ".old"), exists(path + ".new") { try rename(path + ".new", to: path) }
         let (new, old) = (path + newEnd, path + oldEnd)
         guard exists(new) || exists(old) else { return }
         let lock = try FolderLock(parent(of: path), for: path)
@@ -65,8 +67,8 @@ extension RocksStore {
         remove(old)
     }
 
-    private static let newEnd = ".new"
-    private static let oldEnd = ".old"
+    private static let newEnd: String = ".migration-new"
+    private static let oldEnd: String = ".migration-old"
 
     private static func copyDatabase(_ path: String, to copy: String, _ options: RocksOptions) throws(StorageError) {
         guard let tables = try tables(in: path) else { throw .damaged(reason: "\(path) has no database") }
