@@ -37,6 +37,20 @@ struct SettingsTests {
         #expect(source.map { found?.hasSuffix($0) == true } ?? (found == nil), "\(found ?? "none")")
     }
 
+    @Test(arguments: ["ALLOWLIST", "FOUNDERS", "NETRESTRICT", "STAKE_PER_SLOT", "SENTRIES"])
+    func anEmptyRestrictionIsRefused(_ name: String) {
+        let error = #expect(throws: SettingErrors.self) {
+            _ = try RootCommand.parse(["node"], environment: ["STARLING_" + name: ""])
+        }
+        #expect(error?.description.hasPrefix("STARLING_\(name): it is empty") == true)
+    }
+
+    @Test func anEmptyVariableIsReportedUnlessAnotherSourceSetsItsOption() throws {
+        let settings = try Self.settings(
+            file: "netrestrict = '10.0.0.0/8'", ["STARLING_NETRESTRICT": "", "STARLING_PROXY": "", "STARLING_X": ""])
+        #expect(settings.errors.isEmpty && settings.warnings == ["STARLING_PROXY is empty, so it has no effect."])
+    }
+
     /// A file, and the same on a command line.
     private static let forms: [(String, [String])] = [
         ("http.port = 8546", ["--http.port=8546"]),

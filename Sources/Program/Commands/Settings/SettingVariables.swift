@@ -18,9 +18,15 @@ struct SettingVariables {
     private(set) var errors: [SettingError] = []
     /// What has no effect. It isn't refused, because the environment is everybody's: an image may have STARLING_VERSION.
     private(set) var warnings: [String] = []
+    /// The variables of options that are set to the empty string, as container tools do if their own variable is missing.
+    private(set) var empty: [(name: String, option: OptionDefinition)] = []
 
     init(_ environment: [String: String], _ table: OptionTable) {
         for (name, value) in Self.candidates(environment) {
+            guard !value.isEmpty else {
+                if let entry = table.entry(variable: name) { empty.append((name, entry.option)) }
+                continue
+            }
             guard let entry = table.entry(variable: name) else {
                 let nearest = table.nearestVariable(to: name)
                 warnings.append("\(table.unknown(name, nearest: nearest)) It has no effect.")
@@ -49,10 +55,10 @@ struct SettingVariables {
         }
     }
 
-    /// The variables that may be settings, sorted. An empty one counts as none, as container tools leave them.
+    /// The variables that may be settings, sorted.
     private static func candidates(_ environment: [String: String]) -> [(name: String, value: String)] {
         environment.filter { name, value in
-            name.hasPrefix(prefix) && !value.isEmpty && !others.contains(name) && !isOfKubernetes(name, value)
+            name.hasPrefix(prefix) && !others.contains(name) && !isOfKubernetes(name, value)
         }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 

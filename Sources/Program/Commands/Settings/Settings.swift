@@ -7,8 +7,13 @@ struct Settings {
     /// The effective settings, in order of precedence.
     private(set) var settings: [Setting] = []
     private(set) var errors: [SettingError] = []
-    let warnings: [String]
+    private(set) var warnings: [String]
     private let commandLine: CommandLineSettings
+
+    /// The options without which a node accepts any peer.
+    private static let restrictions: Set<String> = [
+        "allowlist", "founders", "netrestrict", "stake-per-slot", "sentries",
+    ]
 
     /// - Parameter arguments: the arguments after the subcommand's name.
     init(_ table: OptionTable, arguments: [String], environment: [String: String]) {
@@ -27,6 +32,15 @@ struct Settings {
             let effective: [Setting] = layer.filter { !overridden.contains($0.option.name) }
             settings += effective
             overridden.formUnion(effective.flatMap(\.overriddenNames))
+        }
+        let given = Set(layers.joined().flatMap(\.overriddenNames))
+        for (name, option) in variables.empty where !given.contains(option.name) {
+            if Self.restrictions.contains(option.name) {
+                let problem = "it is empty, which would turn off --\(option.name); give it a value, or unset it"
+                errors.append(SettingError(source: .variable(name), problem: problem))
+            } else {
+                warnings.append("\(name) is empty, so it has no effect.")
+            }
         }
     }
 
