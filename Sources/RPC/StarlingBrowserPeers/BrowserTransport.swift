@@ -54,7 +54,9 @@ public final class BrowserTransport: Transport {
         let host: String = context.bindAddress.description
         do {
             let opened: HTTPListener = try await HTTPListener.open(
-                host: host, port: Int(requestedPort), service, Self.limits, context.logger, onPause: {}, onFull: {})
+                host: host, port: Int(requestedPort), service, Self.limits, context.logger,
+                allows: { address in address.flatMap { Endpoint($0) }.map { context.allows($0.ip) } ?? false },
+                onPause: {}, onFull: {})
             listener.withLock { $0 = opened }
         } catch {
             throw BindError(error, .tcp, host: host, port: requestedPort)

@@ -5,6 +5,7 @@ import NIOPosix
 import NodeCore
 import NodeRecord
 import Primitives
+import StarlingAdmission
 
 /// The transports of one node besides TCP: starts and stops them, and dials through them.
 ///
@@ -52,6 +53,7 @@ final class TransportSet: @unchecked Sendable {
                 accept: { [name = transport.name] in acceptor.accept($0, of: name) },
                 advertise: { [weak self, home] entries in home.execute { [self] in self?.advertise(entries) } })
             context.admitsBrowsers = configuration.node.browsers != nil
+            if let policy = configuration.node.admission?.policy { context.allows = { policy.allows($0) } }
             do {
                 try await transport.start(context)
             } catch {

@@ -22,10 +22,12 @@ package struct HTTPListener: Sendable {
     }
 
     /// - Parameters:
+    ///   - allows: whether to serve a client. Other connections are closed before they count against the limits.
     ///   - onPause: called when the process has no file descriptors left.
     ///   - onFull: called when a connection is closed for a new one.
     package static func open(
         host: String, port: Int, _ service: HTTPService, _ limits: Limits, _ logger: Logger,
+        allows: @escaping @Sendable (SocketAddress?) -> Bool = { _ in true },
         onPause: @escaping @Sendable () -> Void, onFull: @escaping @Sendable () -> Void
     ) async throws -> HTTPListener {
         let connections = OpenConnections(
@@ -42,6 +44,11 @@ package struct HTTPListener: Sendable {
             .childChannelOption(.writeSpin, value: 0)
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelInitializer { channel in
+                guard allows(channel.remoteAddress) else {
+                    return channel.eventLoop.makeCompletedFuture {
+                        try channel.pipeline.syncOperations.addHandler(CloseWhenActive())
+                    }
+                }
                 limitUnsentBytes(of: channel)
                 return channel.eventLoop.makeCompletedFuture {
                     try addHandlers(to: channel, service, limits, connections, logger)
@@ -80,6 +87,13 @@ package struct HTTPListener: Sendable {
         try? await channel.close()
         await connections.end()
     }
+}
+
+/// Closes a refused connection. Failing its initializer instead would report an error to the listener.
+private final class CloseWhenActive: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+
+    func channelActive(context: ChannelHandlerContext) { context.close(promise: nil) }
 }
 
 extension ChannelPipeline.SynchronousOperations {
