@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import Files
+import Foundation
 import Scenarios
 import Simulator
 import Synchronization
@@ -57,15 +58,25 @@ final class ChaosCampaign: Sendable {
         var lines = ["seed \(playbook.seed) fails with \(least.faults.count) of its \(playbook.faults.count) faults"]
         lines += least.faults.prefix(10) + broken.prefix(5).map { "\($0.label): \($0.found)" }
         do throws(FileError) {
-            try AtomicFile.write(least.text.utf8, to: least.fileName)
+            let path = try Self.save(least)
             let command = cluster == nil ? "simulate" : "cluster run"
             let plugin: String = (cluster != nil && external.socket != nil ? " --" : "") + external.option
             lines.append(
-                "to repeat: \(StarlingProgram.name) \(command) \(least.fileName) --seed \(least.seed)\(plugin)")
+                "to repeat: \(StarlingProgram.name) \(command) \(path) --seed \(least.seed)\(plugin)")
         } catch {
             lines.append("\(error)")
         }
         say(lines.joined(separator: "\n    "))
+    }
+
+    /// Writes a playbook, and returns its path. A different file with its name may have been edited, so the new one gets a number.
+    private static func save(_ playbook: ChaosPlaybook, copy: Int = 1) throws(FileError) -> String {
+        let path = copy == 1 ? playbook.fileName : "chaos-\(playbook.seed)-\(copy).json5"
+        guard let existing = try? String(contentsOfFile: path, encoding: .utf8) else {
+            try AtomicFile.write(playbook.text.utf8, to: path, replacing: false)
+            return path
+        }
+        return existing == playbook.text ? path : try save(playbook, copy: copy + 1)
     }
 
     /// The verdicts that don't hold; nil if the run was stopped.

@@ -73,6 +73,9 @@ struct CrawlRun {
     }
 
     private func write(_ entries: [Entry], _ json: [UInt8]) throws {
+        guard !entries.isEmpty || !FileManager.default.fileExists(atPath: file) else {
+            return warn("no nodes were found, so \(file) is unchanged")
+        }
         let picture = (file.hasSuffix(".json") ? String(file.dropLast(5)) : file) + ".svg"
         do {
             try AtomicFile.write(json, to: file)

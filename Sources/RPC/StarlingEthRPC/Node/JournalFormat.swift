@@ -69,6 +69,7 @@ enum JournalFormat {
     /// The lines are copied in chunks, so memory doesn't grow with the size of the file.
     static func rewrite(_ path: String, start: [UInt8], lines: inout [Line]) throws(FileError) -> Int {
         let old: FileHandle? = FileHandle(forReadingAtPath: path)
+        if old == nil, FileManager.default.fileExists(atPath: path) { throw FileError(EACCES, path) }
         var (text, written): ([UInt8], Int) = (start, 0)
         try AtomicFile.write(to: path, mode: 0o600) { (append: AtomicFile.Append) throws(FileError) in
             for index in lines.indices {
