@@ -101,15 +101,17 @@ struct ClusterLayoutTests {
 
     @Test func temporaryFoldersGo() throws {
         let temporary = NSTemporaryDirectory().trimmingSuffix("/")
-        let old = ["\(temporary)/starling-cluster-old-\(UUID())", "\(temporary)/starling-cluster-old-\(UUID())"]
+        let old = try (0..<3).map { _ in try ClusterFolder(datadir: nil) }.map(\.path)
+        // The user continues this one, so it is no longer temporary.
+        _ = try ClusterFolder(datadir: old[1])
         for (age, path) in old.enumerated() {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
             try FileManager.default.setAttributes(
                 [.modificationDate: Date(timeIntervalSince1970: 1_000_000 + Double(age))], ofItemAtPath: path)
         }
         defer { for path in old { try? FileManager.default.removeItem(atPath: path) } }
         let folder = try ClusterFolder(datadir: nil)
         #expect(!FileManager.default.fileExists(atPath: old[0]))
+        #expect(FileManager.default.fileExists(atPath: old[1]))
         #expect(FileManager.default.fileExists(atPath: folder.path))
         folder.remove()
         #expect(!FileManager.default.fileExists(atPath: folder.path))

@@ -31,12 +31,12 @@ struct EarlierRecords {
     }
 
     private func numbers() throws(RecordError) -> [Int] {
-        let url = URL(fileURLWithPath: path)
-        guard let names = try? FileManager.default.contentsOfDirectory(atPath: url.deletingLastPathComponent().path)
+        let file = UserPath(path)
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: file.directory)
         else {
             throw .unwritable(path: path, reason: "its directory can't be listed")
         }
-        let prefix = url.lastPathComponent + "."
+        let prefix = file.name + "."
         return names.filter { $0.hasPrefix(prefix) }.compactMap { UInt32($0.dropFirst(prefix.count)) }.map { Int($0) }
             .sorted()
     }

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// The folder of a cluster, and a lock that shows that the cluster is running. The system releases the lock when the
@@ -8,13 +9,15 @@ final class ClusterFolder {
     private let lock: Int32
 
     private static let lockName = "lock"
+    /// The content of the lock file in a temporary directory. A user's directory may have a similar name.
+    private static let temporaryMark: String = "temporary"
     private static let prefix = "starling-cluster-"
 
     /// Locks the folder, and creates it if it doesn't exist. If `datadir` is nil, the folder is temporary.
     init(datadir: String?) throws(ClusterError) {
         isTemporary = datadir == nil
         if let datadir {
-            path = Self.absolute(datadir)
+            path = UserPath(datadir).absolute
         } else {
             Self.removeOld()
             path = NSTemporaryDirectory().trimmingSuffix("/") + "/" + Self.prefix + UUID().uuidString.prefix(8)
@@ -26,6 +29,9 @@ final class ClusterFolder {
         }
         guard let lock = try Self.take(path) else { throw .inUse(folder: path) }
         self.lock = lock
+        // Without the mark, the directory is only left behind.
+        if isTemporary { _ = OutputDescriptor(lock).write(Array(Self.temporaryMark.utf8)) }
+        guard isTemporary || ftruncate(lock, 0) == 0 else { throw .folder("\(FileError(errno, path))") }
     }
 
     deinit { close(lock) }
@@ -39,10 +45,6 @@ final class ClusterFolder {
     var isEmpty: Bool {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
         return files.allSatisfy { $0 == Self.lockName }
-    }
-
-    static func absolute(_ path: String) -> String {
-        URL(fileURLWithPath: NSString(string: path).expandingTildeInPath).standardizedFileURL.path.trimmingSuffix("/")
     }
 
     /// Opens and locks the lock file; nil if another process holds the lock.
@@ -70,6 +72,7 @@ final class ClusterFolder {
             .filter { folder in
                 guard let attributes = try? files.attributesOfItem(atPath: folder.path),
                     (attributes[.ownerAccountID] as? NSNumber)?.uint32Value == getuid(),
+                    files.contents(atPath: folder.path + "/" + lockName) == Data(temporaryMark.utf8),
                     let lock = try? take(folder.path)
                 else { return false }
                 close(lock)

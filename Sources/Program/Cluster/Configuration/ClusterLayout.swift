@@ -170,7 +170,7 @@ struct ClusterLayout {
     private static func check(
         _ options: ClusterOptions, _ record: ClusterRecord, _ folder: ClusterFolder
     ) throws(ClusterError) {
-        if let manifest = options.manifest, ClusterFolder.absolute(manifest) == folder.path + "/" + ClusterRecord.name {
+        if let manifest = options.manifest, UserPath(manifest).absolute == folder.path + "/" + ClusterRecord.name {
             throw .options(
                 "--json \(manifest) is the file in which the cluster stores its parameters; choose another name")
         }

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// A connection from another terminal to a running cluster of the same user.
@@ -8,7 +9,7 @@ package struct ControlClient: Sendable {
     package init(folder: String?) throws(ClusterError) {
         let running = Self.running()
         if let folder {
-            let wanted = ClusterFolder.absolute(folder)
+            let wanted = UserPath(folder).absolute
             guard let found = running.first(where: { Self.isSame($0.folder, wanted) }) else {
                 let others =
                     running.isEmpty

@@ -61,7 +61,7 @@ package struct ExportedNetwork {
     }
 
     private static func record(_ options: ClusterOptions) throws(ClusterError) -> ClusterRecord {
-        guard let folder = options.datadir.map(ClusterFolder.absolute), let kept = try ClusterRecord(folder: folder)
+        guard let folder = options.datadir.map({ UserPath($0).absolute }), let kept = try ClusterRecord(folder: folder)
         else {
             return try ClusterRecord(options)
         }

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 import Primitives
 
@@ -65,7 +66,7 @@ struct SystemdFormat: ExportFormat {
     }
 
     private func unit(_ node: ExportedNetwork.Node) -> String {
-        let program = Self.literal(ClusterFolder.absolute(network.options.executable))
+        let program = Self.literal(UserPath(network.options.executable).absolute)
         let arguments = network.arguments(of: node, place: place, literal: Self.literal)
         return """
             [Unit]

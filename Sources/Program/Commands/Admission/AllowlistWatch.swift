@@ -16,7 +16,7 @@ actor AllowlistWatch {
 
         /// Nil unless the path leads to a regular file.
         init?(of path: String) {
-            let target: String = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
+            let target: String = UserPath(path).resolvingLinks
             guard let all = try? FileManager.default.attributesOfItem(atPath: target),
                 all[.type] as? FileAttributeType == .typeRegular
             else { return nil }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Cluster
+import Files
 import Foundation
 
 extension ExportOptions.Engine: ExpressibleByArgument {}
@@ -62,7 +63,7 @@ extension ClusterCommand {
         func run() throws {
             if let cluster,
                 !FileManager.default.fileExists(
-                    atPath: NSString(string: cluster).expandingTildeInPath + "/cluster.json")
+                    atPath: UserPath.expandingTilde(cluster) + "/cluster.json")
             {
                 throw CleanExit.failure(
                     "cluster: there is no cluster in \(cluster); pass the directory that contains its cluster.json")

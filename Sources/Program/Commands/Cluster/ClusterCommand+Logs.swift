@@ -41,7 +41,7 @@ extension ClusterCommand {
 
         /// Finds the cluster's directory and node names. The client is nil if the cluster has stopped.
         private func locate() throws -> (directory: String, roster: Roster, client: ControlClient?) {
-            let given: String? = (target.cluster ?? parent.datadir).map { NSString(string: $0).expandingTildeInPath }
+            let given: String? = (target.cluster ?? parent.datadir).map { UserPath.expandingTilde($0) }
             do throws(ClusterError) {
                 let client: ControlClient = try ControlClient(folder: given)
                 let status: ControlReply = try client.ask(ControlRequest(.status))

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// How another terminal starts this program again, for commands that the user repeats there.
@@ -13,14 +14,14 @@ enum ProgramPath {
 
     /// - Parameter argument: the first argument of the process: a path, or a name that the shell has looked up.
     static func typed(executable: String, invokedAs argument: String, searchPath: String, home: String) -> String {
-        func resolved(_ path: String) -> String { URL(fileURLWithPath: path).resolvingSymlinksInPath().path }
+        func resolved(_ path: String) -> String { UserPath(path).resolvingLinks }
         let program = resolved(executable)
         let name = URL(fileURLWithPath: argument).lastPathComponent
         let found = searchPath.split(separator: ":").map { "\($0)/\(name)" }
             .first { FileManager.default.isExecutableFile(atPath: $0) }
         if let found, resolved(found) == program { return name }
         // The path that the user has typed may be shorter, because of links.
-        let path = argument.contains("/") ? URL(fileURLWithPath: argument).standardizedFileURL.path : executable
+        let path = argument.contains("/") ? UserPath(argument).absolute : executable
         guard path.wholeMatch(of: /[A-Za-z0-9\/._+-]+/) != nil else {
             return "'" + path.replacingOccurrences(of: "'", with: "'\\''") + "'"
         }

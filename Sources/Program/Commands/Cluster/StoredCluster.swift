@@ -1,4 +1,5 @@
 import Cluster
+import Files
 import Foundation
 
 /// The parameters in a cluster's `cluster.json` that subcommands need while the cluster isn't running.
@@ -11,7 +12,7 @@ struct StoredCluster: Decodable {
 
     /// Returns nil if the directory has no valid `cluster.json`.
     init?(in directory: String) {
-        let path: String = NSString(string: directory).expandingTildeInPath + "/cluster.json"
+        let path: String = UserPath.expandingTilde(directory) + "/cluster.json"
         guard let data = FileManager.default.contents(atPath: path),
             let stored = try? JSONDecoder().decode(Self.self, from: data),
             (1...ClusterOptions.maxNodes).contains(stored.nodes), stored.signers ?? 1 > 0

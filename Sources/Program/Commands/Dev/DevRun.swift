@@ -21,7 +21,7 @@ struct DevRun {
 
     init(_ command: DevCommand) { self.command = command }
 
-    private var directory: String? { command.datadir.map { NSString(string: $0).expandingTildeInPath } }
+    private var directory: String? { command.datadir.map { UserPath.expandingTilde($0) } }
 
     func run(until signals: SignalTrap) async throws {
         guard let store = try openStore(until: signals) else { return }

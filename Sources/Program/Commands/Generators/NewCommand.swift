@@ -49,7 +49,7 @@ struct NewCommand: ParsableCommand {
     }
 
     func run() throws {
-        let folder = source.map { NSString(string: $0).expandingTildeInPath } ?? Self.builtFrom ?? "starling"
+        let folder = source.map { UserPath.expandingTilde($0) } ?? Self.builtFrom ?? "starling"
         let isThere = FileManager.default.fileExists(atPath: folder + "/Package.swift")
         guard isThere || source == nil else {
             throw CleanExit.failure(

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import Faults
+import Files
 import Foundation
 import Links
 import StarlingQUIC
@@ -56,7 +57,7 @@ struct LaboratoryOptions: ParsableArguments {
             guard with.hasPrefix("geth=") else {
                 throw ValidationError("--with \(with): use geth=PATH; for other clients, see 'cluster join-info'")
             }
-            let path = URL(fileURLWithPath: NSString(string: String(with.dropFirst(5))).expandingTildeInPath).path
+            let path = UserPath(String(with.dropFirst(5))).absolute
             guard FileManager.default.isExecutableFile(atPath: path) else {
                 throw ValidationError("--with: \(path) is not an executable file")
             }

@@ -88,9 +88,9 @@ struct NodeCommand: AsyncParsableCommand {
         }
         if let port = transports.quicPort { ports.append(ChosenPort(option: "--quic.port", port: port, isUDP: true)) }
         if let port = transports.browserPort { ports.append(ChosenPort(option: "--browser.port", port: port)) }
-        if http.isEnabled { ports.append(ChosenPort(option: "--http.port", port: http.port)) }
         if let port = engine.port { ports.append(ChosenPort(option: "--engine-port", port: port)) }
         if let port = metrics.ownPort?.port { ports.append(ChosenPort(option: "--metrics.port", port: port)) }
+        if http.isEnabled { ports.append(ChosenPort(option: "--http.port", port: http.port)) }
         return ports
     }
 
@@ -158,7 +158,7 @@ struct NetworkOptions: ParsableArguments {
     var isDevnet: Bool { genesis == nil && network == "devnet" }
 
     /// The folder of `--datadir`.
-    var folder: String { NSString(string: datadir).expandingTildeInPath }
+    var folder: String { UserPath.expandingTilde(datadir) }
 }
 
 struct FollowOptions: ParsableArguments {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EthCrypto
+import Files
 import Foundation
 import Logging
 import Recording
@@ -50,7 +51,7 @@ struct RecordingOptions: ParsableArguments {
     /// Nil without `--record`. The file is created when the node opens.
     func recorder(for setup: NodeSetup, logger: Logger) -> Recorder? {
         guard let file else { return nil }
-        let name = NSString(string: file).expandingTildeInPath
+        let name = UserPath.expandingTilde(file)
         let path = name.hasPrefix("/") ? name : "\(setup.folder)/\(name)"
         var options = Recorder.Options(path: path, maxBytes: limit << 20, program: Self.program)
         (options.signer, options.includesKeys) = (setup.signer, includesKeys)

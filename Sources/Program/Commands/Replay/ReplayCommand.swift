@@ -3,6 +3,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthCrypto
+import Files
 import Foundation
 import Networks
 import NodeCore
@@ -107,7 +108,7 @@ struct ReplayCommand: ParsableCommand {
             }
             return key
         }
-        let neighbour = URL(fileURLWithPath: file).deletingLastPathComponent().appendingPathComponent(name).path
+        let neighbour = UserPath(file).directory + "/" + name
         guard let key = known.first(where: { $0.publicKey == wanted }) ?? (try? KeyFile.read(neighbour)),
             key.publicKey == wanted
         else {

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// The source of an option's value.
@@ -105,7 +106,7 @@ extension TOMLValue {
     /// - Parameter isPath: whether to expand a leading `~`, as a shell does.
     fileprivate func text(isPath: Bool) -> String? {
         switch self {
-        case .text(let text): isPath && text.hasPrefix("~") ? NSString(string: text).expandingTildeInPath : text
+        case .text(let text): isPath && text.hasPrefix("~") ? UserPath.expandingTilde(text) : text
         case .number(let digits): digits
         case .boolean, .list: nil
         }

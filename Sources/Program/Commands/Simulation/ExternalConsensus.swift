@@ -1,6 +1,7 @@
 import ArgumentParser
 import Consensus
 import EthService
+import Files
 import Foundation
 import Trials
 
@@ -43,7 +44,7 @@ struct ExternalConsensus: Sendable {
                 "--consensus \(consensus) doesn't use a plugin; remove --consensus-program, or use --consensus "
                     + ConsensusProgram.plugins.map { $0.title }.joined(separator: " or "))
         }
-        let path: String = URL(fileURLWithPath: socket).resolvingSymlinksInPath().path
+        let path: String = UserPath(socket).resolvingLinks
         guard (try? FileManager.default.attributesOfItem(atPath: path))?[.type] as? FileAttributeType == .typeSocket
         else {
             throw CleanExit.failure(
