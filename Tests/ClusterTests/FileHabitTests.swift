@@ -1,4 +1,11 @@
+import Chain
+import Execution
 import Foundation
+import KeyValue
+import Networks
+import Primitives
+import RocksStore
+import Storage
 import TestVectors
 import Testing
 
@@ -59,6 +66,25 @@ struct FileHabitTests {
             "\(cut)")
         #expect(try shell("\"$0\" db export x.gz \(options) piped").output.contains("| gzip >"))
         #expect(folder.names == ["cut", "piped"])
+    }
+
+    @Test func pruningKeepsAnArchiveUnlessTheUserGivesACount() throws {
+        let network = try NetworkDefinition.named("devnet")
+        let store = try RocksStore.open(path: folder.path + "/chain", columns: ChainStore.columns)
+        var chain = ChainStore(store)
+        chain.statesKept = .max
+        try StateRetention(chain).set(.max)
+        let genesis = try GenesisState.commit(network.genesis, into: chain, networkID: network.networkID)
+        var state = try WorldState(after: genesis.hash, in: chain)
+        var batch = WriteBatch()
+        let head = BlockID(number: 10_000, hash: .emptyCodeHash)
+        try chain.put(state.commit(), after: head, parent: genesis.hash, isHead: true, into: &batch)
+        try store.write(batch, durable: true)
+        store.close()
+        for (options, oldest) in [("", 0), ("--states 1000", 8_959)] {
+            let output = try shell("\"$0\" db prune --datadir . \(options) && \"$0\" db stats --datadir .").output
+            #expect(output.contains("with accounts from block \(oldest) on"), "\(output)")
+        }
     }
 
     /// A genesis file with an old name is read; a folder with one would be another folder.

@@ -48,6 +48,12 @@ extension DatabaseCommand {
 
         private func verifyState(of chain: ChainStore) throws {
             guard let head = try chain.stateHead() else { return print("there is no state") }
+            // An unfinished state sync leaves the state at a hash that is no block's.
+            if try chain.number(of: head.block.hash) != nil, try !chain.isCanonical(head.block.hash) {
+                throw SetupError(
+                    "the state belongs to block \(head.block.number), which a rewind or reorg has removed from the chain: "
+                        + "start the node, which repairs the state")
+            }
             let signals = SignalTrap()
             let bar = ProgressBar(isShown: true)
             defer { bar.clear() }
@@ -63,6 +69,9 @@ extension DatabaseCommand {
             print(
                 "the state of block \(head.block.number) is intact: \(counts.accounts) accounts, \(counts.slots) slots, "
                     + "\(counts.nodes) trie nodes")
+            if let last = try chain.head()?.number, last > head.block.number {
+                print("the state is behind the head, block \(last)")
+            }
         }
     }
 
@@ -128,7 +137,7 @@ extension DatabaseCommand {
         @OptionGroup var target: Target
 
         func run() throws {
-            let folder = NSString(string: path).expandingTildeInPath
+            let folder = UserPath.expandingTilde(path)
             guard !FileManager.default.fileExists(atPath: folder + "/chain") else {
                 throw CleanExit.failure("db: \(path) already contains a chain: choose a new directory")
             }
@@ -149,15 +158,19 @@ extension DatabaseCommand {
                 --states limits both historical state queries and the depth of a possible reorg.
                 """)
 
-        @Option(help: ArgumentHelp("Number of blocks before the head whose states are kept.", valueName: "count"))
-        var states = StateHead.rowsKept
+        @Option(
+            help: ArgumentHelp(
+                "Number of blocks before the head whose states are kept. Default: the node's saved --state-history, "
+                    + "or \(StateHead.rowsKept).", valueName: "count"))
+        var states: UInt64?
 
         @OptionGroup var target: Target
 
         func run() throws {
             try target.withStore(.changing) { store, _ in
                 let before = DiskUsage(folder: target.folder)?.bytes ?? 0
-                try ChainStore(store).pruneStates(keeping: states)
+                let chain = ChainStore(store)
+                try chain.pruneStates(keeping: states ?? StateRetention(chain).required(requested: StateHead.rowsKept))
                 let signals = SignalTrap()
                 let bar = ProgressBar(isShown: true)
                 defer { bar.clear() }
