@@ -69,6 +69,8 @@ package actor DevelopmentChain: DevelopmentControl {
         (self.head, config, self.log) = (head, configuration.genesis.config, log.map(TransactionLog.init))
         defaultCoinbase = configuration.producer ?? .zero
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, now: Self.now)
+        // After an earlier release's deep rewind, the node's first job repairs the state. An empty change waits for that job.
+        if try store.stateHead()?.block.hash != head.hash { _ = try await node.change(.amend([])) }
     }
 
     /// The system time in seconds since the Unix epoch.
