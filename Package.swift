@@ -344,8 +344,8 @@ let program = layer(
         module(
             "StarlingHistory",
             """
-            Primitives SansIO KeyValue EthCrypto Chain Storage StarlingBencode StarlingTorrent StarlingDHT Consensus \
-            Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
+            Primitives SansIO KeyValue EthCrypto Chain Storage DevP2P StarlingSockets StarlingBencode StarlingTorrent \
+            StarlingDHT Consensus Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
             """),
         module(
             "Cluster",
@@ -407,7 +407,7 @@ let allTests = [
     fixtures("TestVectors", "JSONText"),
     fixtures("TestChains", "Consensus"),
     fixtures("EthereumTests", "Consensus TestVectors"),
-    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingTorrent StarlingDHT NIOEmbedded"),
+    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
     tests("AdmissionTests", "StarlingAdmission"),
     tests("ApplicationsTests", "Applications"),
     tests("ArchivesTests", "SansIO StarlingArchives"),

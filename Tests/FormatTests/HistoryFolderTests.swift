@@ -39,9 +39,9 @@ struct HistoryFolderTests {
             let name = HistoryName(try old.directory.signingKey().publicKey)
             #expect(name.description == old.facts.name)
             let manifest = try Self.manifest(old)
-            let exporter = HistoryExporter(old.chain, network: "chain", layout: manifest.layout, depth: 0)
-            let recorded = try old.directory.names(in: .entries).compactMap {
-                try exporter.recorded($0, in: old.directory)?.file
+            let recorded = try ExportRecords(directory: old.directory).all.flatMap(\.allFiles).filter {
+                try $0.isCanonical(in: old.chain) == true
+                    && old.directory.infoHash(of: $0.name, in: .files) == $0.infoHash
             }
             #expect(Set(recorded) == Set(manifest.allFiles))
             try Self.checkFiles(manifest, in: old.directory.filesPath, old.facts)

@@ -6,6 +6,7 @@ import Foundation
 import KeyValue
 import Primitives
 import SansIO
+import StarlingDHT
 import Storage
 import Synchronization
 import TestChains
@@ -29,6 +30,7 @@ final class HistoryNode: Sendable {
     let path = NSTemporaryDirectory() + "starling-history-\(UUID())"
     let peer: LocalSwarm.Peer
     let rules: CliqueRules
+    let health = HistoryHealth()
     private let events = Mutex<[HistoryEvent]>([])
 
     /// - Parameters:
@@ -72,12 +74,13 @@ final class HistoryNode: Sendable {
     func grow(to count: Int) throws { add(Array(try Self.blocks.get().prefix(count))) }
 
     var context: HistoryContext {
-        var context = HistoryContext(directory: HistoryDirectory(dataDirectory: path), network: peer) {
+        var context = HistoryContext(directory: HistoryDirectory(dataDirectory: path), network: peer, health: health) {
             [weak self] event in
             self?.events.withLock { $0.append(event) }
         }
         (context.timing.tick, context.timing.stall) = (.milliseconds(10), .milliseconds(100))
         (context.timing.poll, context.timing.maxNameInterval) = (.milliseconds(20), .milliseconds(20))
+        context.timing.sharing = .zero
         return context
     }
 
@@ -100,14 +103,29 @@ final class HistoryNode: Sendable {
         return try await fetcher.fetch(importsState: state)
     }
 
-    /// Like a node with `--history-share 1/3`, until it reports a text.
-    func hold(_ name: HistoryName, key: Int, until text: String) async throws {
-        try await run(until: text) {
-            var fetcher = try HistoryFetcher(
-                name, into: HistoryImporter(self.chain, length: nil, mode: .online {}), self.context)
-            fetcher.hold(try #require(HistoryShare("1/3")), node: Fixture.key(key).publicKey.nodeID)
-            await fetcher.follow()
-        }
+    /// Like a node with `--history-seed`.
+    func keepSeeding() async throws {
+        var seeder = try seeder()
+        await seeder.follow()
+    }
+
+    /// Points the node's name to any manifest.
+    func publish(_ manifest: HistoryManifest) async throws {
+        let key = try context.directory.signingKey()
+        var signed = try SignedManifest(
+            manifest, key: key, after: peer.resolve(key.publicKey), isConfirmed: true, in: context.directory)
+        try await signed.share(replacing: nil, context)
+    }
+
+    /// Like a node with `--history-share`.
+    func keepHolding(_ name: HistoryName, key: Int, share: String = "1/3") async throws {
+        var fetcher = try HistoryFetcher(name, into: HistoryImporter(chain, length: nil, mode: .online {}), context)
+        fetcher.hold(try #require(HistoryShare(share)), node: Fixture.key(key).publicKey.nodeID)
+        await fetcher.follow()
+    }
+
+    func hold(_ name: HistoryName, key: Int, share: String = "1/3", until text: String) async throws {
+        try await run(until: text) { try await self.keepHolding(name, key: key, share: share) }
     }
 
     /// Runs a task until the node reports a text, and cancels it.
@@ -142,4 +160,12 @@ final class HistoryNode: Sendable {
     }
 
     func names(in area: HistoryDirectory.Area) -> [String] { context.directory.names(in: area) }
+}
+
+func eventually(sourceLocation: SourceLocation = #_sourceLocation, _ condition: () -> Bool) async throws {
+    for _ in 0..<6_000 {
+        if condition() { return }
+        try await Task.sleep(for: .milliseconds(10))
+    }
+    try #require(condition(), sourceLocation: sourceLocation)
 }

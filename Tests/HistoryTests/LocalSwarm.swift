@@ -2,15 +2,17 @@ import Foundation
 import Primitives
 import StarlingBencode
 import StarlingDHT
-import StarlingHistory
 import StarlingTorrent
 import Synchronization
+
+@testable import StarlingHistory
 
 /// BitTorrent and a DHT in one process: a download copies a seeder's file. As in a real DHT, provider records outlive their peers.
 final class LocalSwarm: Sendable {
     struct State {
         var seeds: [Hash20: [Int: (metainfo: Metainfo, directory: String)]] = [:]
         var announced: Set<Hash20> = []
+        var heartbeats: [Hash20: Set<UInt16>] = [:]
         var values: [Hash32: SignedValue] = [:]
         var downloads: [Hash20] = []
         var peers = 0
@@ -47,11 +49,16 @@ final class LocalSwarm: Sendable {
             progress: @escaping @Sendable (UInt64, UInt64) -> Void
         ) async throws -> Metainfo {
             while true {
-                if let (metainfo, source) = swarm.state.withLock({ $0.seeds[infoHash]?.values.first }),
+                if let (metainfo, source) = swarm.state.withLock({ $0.seeds[infoHash]?.values.randomElement() }),
                     let bytes = FileManager.default.contents(atPath: "\(source)/\(metainfo.name)")
                 {
                     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
                     try bytes.write(to: URL(fileURLWithPath: "\(directory)/\(metainfo.name)"))
+                    guard try Metainfo.ofFile(metainfo.name, in: directory).infoHash == infoHash else {
+                        try await Task.sleep(for: .milliseconds(20))
+                        continue
+                    }
+                    seed(metainfo, from: directory)
                     swarm.state.withLock { $0.downloads.append(infoHash) }
                     progress(metainfo.totalLength, metainfo.totalLength)
                     return metainfo
@@ -62,9 +69,19 @@ final class LocalSwarm: Sendable {
 
         func remove(_ infoHash: Hash20) { swarm.state.withLock { $0.seeds[infoHash]?[id] = nil } }
 
+        func peerCount(of infoHash: Hash20) -> Int? {
+            swarm.state.withLock { $0.seeds[infoHash]?[id] == nil ? nil : 0 }
+        }
+
+        func announce(_ key: Hash20, port: UInt16) {
+            swarm.state.withLock { _ = $0.heartbeats[key, default: []].insert(port) }
+        }
+
         func providers(of infoHash: Hash20) -> [Endpoint] {
-            swarm.state.withLock { $0.announced.contains(infoHash) }
-                ? [Endpoint("192.0.2.1:6881")].compactMap(\.self) : []
+            let ports: Set<UInt16> = swarm.state.withLock {
+                $0.announced.contains(infoHash) ? [6881] : $0.heartbeats[infoHash] ?? []
+            }
+            return ports.compactMap { Endpoint("192.0.2.1:\($0)") }
         }
 
         func publish(_ value: SignedValue) {

@@ -44,7 +44,7 @@ struct SeedAndFetchTests {
         let second = try await seed.seed()
         #expect(second.name == first.name && !seed.hasReported("can't be exported"))
         #expect(second.manifest.files.prefix(2) == first.manifest.files.prefix(2))
-        #expect(seed.names(in: .files) == second.manifest.files.map(\.name).sorted())
+        #expect(seed.names(in: .files) == ["checksums.txt", "index.html"] + second.manifest.files.map(\.name).sorted())
         let before = swarm.downloads.count
         try await node.fetch(first.name)
         #expect(try node.completeBlocks() == Array(1...30))
@@ -160,11 +160,7 @@ struct SeedAndFetchTests {
         let (liar, node) = try (HistoryNode(swarm, blocks: 3), HistoryNode(swarm))
         var (name, manifest) = try await liar.seed()
         manifest.files[0].size -= 1
-        let directory = liar.context.directory
-        try await SignedManifest(
-            manifest, key: directory.signingKey(), after: liar.peer.resolve(name.publicKey), in: directory
-        )
-        .share(replacing: nil, liar.context)
+        try await liar.publish(manifest)
         let error = await #expect(throws: HistoryError.self) { try await node.fetch(name) }
         #expect(
             error?.description.contains("at most \(manifest.files[0].size) bytes") == true

@@ -65,11 +65,7 @@ struct ShardTests {
         let (liar, holder) = try (HistoryNode(swarm, blocks: 3), HistoryNode(swarm))
         var (name, manifest) = try await liar.seed()
         manifest.files[0].shards.reverse()
-        let directory = liar.context.directory
-        try await SignedManifest(
-            manifest, key: directory.signingKey(), after: liar.peer.resolve(name.publicKey), in: directory
-        )
-        .share(replacing: nil, liar.context)
+        try await liar.publish(manifest)
         try await holder.hold(name, key: 0, until: "doesn't match the manifest")
         #expect(holder.names(in: .shards).isEmpty)
     }

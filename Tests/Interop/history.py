@@ -19,6 +19,8 @@ import signal
 import subprocess
 import sys
 import tempfile
+import urllib.request
+from collections import Counter
 from pathlib import Path
 
 from eth_account import Account
@@ -79,6 +81,12 @@ def logged(node: Node, pattern: str) -> re.Match:
     return wait_for(find, f"{node.name} logs '{pattern}'", 300, 0.02)
 
 
+def metric(node: Node, name: str) -> float:
+    with urllib.request.urlopen(f"http://{node.address}:{node.http}/metrics", timeout=60) as response:
+        match = re.search(rf"^{name} (\S+)", response.read().decode(), re.MULTILINE)
+    return float(match[1]) if match else math.nan
+
+
 def mine(node: Node, count: int) -> list[str]:
     """Mines blocks of one transaction each, with incompressible data. Returns their hashes."""
     hashes = []
@@ -89,6 +97,11 @@ def mine(node: Node, count: int) -> list[str]:
         hashes.append(node.call("eth_sendRawTransaction", "0x" + bytes(signed.raw_transaction).hex()))
         wait_for(lambda nonce=nonce: node.height > nonce, "the transaction is mined", 60, 0.002)
     return hashes
+
+
+def has_only_shards(node: Node) -> bool:
+    """Whether a holder has stopped sharing the whole files that it downloaded."""
+    return not any(Path(node.folder, "history/downloads").glob("*"))
 
 
 def is_pruned(node: Node) -> bool:
@@ -110,7 +123,7 @@ def publish(cluster: Cluster, options: argparse.Namespace) -> tuple[Node, str, l
     full = (options.blocks + 1 - 8) // options.file_blocks
     logged(seed, f"published {full} files? with blocks 0 to {full * options.file_blocks - 1}")
     seed.stop()
-    files = {path: path.stat().st_mtime_ns for path in Path(seed.folder, "history", "files").iterdir()}
+    files = {path: path.stat().st_mtime_ns for path in Path(seed.folder, "history", "files").glob("*.ere")}
     cluster.spawn(seed, "history", "seed", "--history-depth", "8", *cluster.torrent(seed, []))
     logged(seed, "Ctrl-C stops")
     assert f"name: {name}" in seed.text() and f"with blocks 0 to {options.blocks - 8}" in seed.text()
@@ -126,7 +139,7 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
 
     def hold(nodes: list[Node], bootstrap: list[Node]) -> None:
         for holder in nodes:
-            share = ["--history", str(KEPT), "--history-fetch", name, "--history-share", "1/8"]
+            share = ["--history", str(KEPT), "--history-fetch", name, "--history-share", "1/8", "--metrics"]
             cluster.start(holder, *share, *cluster.torrent(holder, bootstrap))
         for holder in nodes:
             logged(holder, r"seeding shard \d+ of 64 for all")
@@ -137,9 +150,19 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
         Path(holder.folder, "nodekey").write_text(chance.randbytes(32).hex())
     hold(holders, [seed])
     wait_for(lambda: all(holder.is_up() and is_pruned(holder) for holder in holders), "all holders have pruned block 1")
-    whole, kept = (sum(path.stat().st_size for path in Path(node.folder, "history").rglob("*.ere*")) for node in (seed, holders[0]))
+    stores = (Path(seed.folder, "history/files"), Path(holders[0].folder, "history/shards"))
+    whole, kept = (sum(path.stat().st_size for path in store.rglob("*.ere*")) for store in stores)
     assert whole / 8 < kept < whole / 7, (whole, kept)
     network.ok(f"{len(holders)} pruned nodes each keep {kept} of {whole} bytes")
+    shared = sum(metric(holder, "torrent_uploaded_bytes_total") for holder in holders) / whole
+    assert shared > 1, shared
+    network.ok(f"the holders have uploaded {shared:.1f} of their {len(holders)} copies to each other")
+
+    # The worst loss takes all holders of the rarest shards, until seven different ones remain.
+    copies = sorted(Counter(logged(holder, r"seeding shard (\d+)")[1] for holder in holders).values())
+    spare = sum(copies[:-7]) - 1
+    wait_for(lambda: any(metric(holder, "history_spare_holders") == spare for holder in holders), "a holder has counted the others")
+    network.ok(logged(seed, rf"the history can lose {spare} more .*")[0])
 
     seed.stop()
     assert seed.process.returncode == 0
@@ -150,6 +173,7 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     hold(holders if options.abrupt else survivors, survivors[:3])
     for holder in vanished:
         holder.kill()
+    assert all(map(has_only_shards, survivors))
     network.ok(f"the seed is gone, {len(vanished)} holders have vanished, and the others have restarted")
 
     new, empty = network.new_node("new"), network.new_node("empty")

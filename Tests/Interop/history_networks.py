@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""History over BitTorrent on realistic networks, in namespaces. Needs root, and takes about six minutes.
+"""History over BitTorrent on realistic networks, in namespaces. Needs root, and takes about ten minutes.
 
 public   QBFT with public addresses and NATs: all nodes prune, and the publisher and 30 % of the holders vanish
 stake    proof of stake: only finalized blocks are published, and a consensus client leads the new node
@@ -18,7 +18,7 @@ from eth_account import Account
 
 import engine
 from beacon import Beacon, Engine
-from history import KEPT, is_pruned, logged
+from history import KEPT, has_only_shards, is_pruned, logged
 from laboratory import Cluster
 from nodes import Network, Node, wait_for
 from sites import FarNode, Site, run_parts
@@ -92,6 +92,7 @@ def public(network: Network) -> None:
         node.kill()
     survivors = [node for node in holders + validators if node not in vanished]
     wait_for(lambda: all(is_pruned(node) for node in survivors), "all nodes have pruned block 1")
+    wait_for(lambda: all(map(has_only_shards, survivors)), "the holders have deleted the whole files", 600)
     backfill = ["--sync", "snap", "--history-fetch", name, *dht([home, *sites[:2]])]
     new = start("new", Site(network, "symmetric"), "--bootnodes", holders[0].enode, *backfill)
     verify_backfill(network, new, transactions)
@@ -125,6 +126,7 @@ def stake(network: Network) -> None:
     wait_for(lambda: is_pruned(holder), "the holder has pruned block 1")
     network.ok(f"of {blocks} blocks, only the files below the finalized block {finalized} are published")
 
+    wait_for(lambda: has_only_shards(holder), "the holder has deleted the whole files", 600)
     dht = ["--dht.bootstrap", f"127.0.0.1:{PORT + 1}"]
     new, client = start("new", "--sync", "snap", "--staticnodes", holder.enode, "--history-fetch", name, *dht)
     wait_for(lambda: client.call("engine_forkchoiceUpdatedV2", beacon.state(), None) and new.height == blocks, "the new node syncs")

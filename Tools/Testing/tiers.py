@@ -17,6 +17,7 @@ NETWORK_PACKAGES: str = f"--quic {DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.
 INTEGRATION_PACKAGES: str = f"""
     {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
     binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9
+    nginx-light=/usr/sbin/nginx
 """
 # quic.py uses private names of this version of aioquic.
 PYTHON_PACKAGES: list[str] = ["ckzg>=2.1", "py_ecc>=8", "pyd3tn", "coincurve", "cramjam", "safe-pysha3", "vyper", "aioquic==1.10.0"]
@@ -113,6 +114,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
         interop("reach", run + "reach.py reach --only checks,library --starling {starling}", WAITS, no_routers),
         interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
+        interop("history mirror", run + "history_mirror.py {starling}"),
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
         interop("torrents", run + "bittorrent.py bittorrent --only own,replay --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS),
@@ -146,6 +148,7 @@ def long_scripts() -> list[Part]:
         "public transports": "Tools/interop public-transports",
         "bittorrent": "Tools/interop bittorrent",
         "history": "{python} Tests/Interop/history.py {starling} --abrupt --blocks 2000 --file-blocks 256 --holders 20 --seed 2",
+        "large history mirror": "{python} Tests/Interop/history_mirror.py {starling} --blocks 20000",
         "history on realistic networks": "Tools/interop history",
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",

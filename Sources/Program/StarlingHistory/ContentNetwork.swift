@@ -20,6 +20,12 @@ package protocol ContentNetwork: Sendable {
 
     func remove(_ infoHash: Hash20) async
 
+    /// Returns the number of a complete torrent's connections; nil if it isn't shared, for example after a read error.
+    func peerCount(of infoHash: Hash20) -> Int?
+
+    /// Stores a provider record once, without renewing it.
+    func announce(_ key: Hash20, port: UInt16) async
+
     /// Returns the peers that the DHT lists for a torrent; none if the lookup fails.
     func providers(of infoHash: Hash20) async -> [Endpoint]
 

@@ -4,20 +4,32 @@ import StarlingBencode
 import StarlingTorrent
 
 /// Obtains one file at a time, as a whole or from shards, as `SourcePlan` decides.
+///
+/// Files that came as a whole are shared for a while, which relieves the publisher.
 struct FileRetriever {
     private enum Step: Sendable {
         case tick
+        case locatedWhole([Endpoint])
         case located(shard: Int, [Endpoint])
         case downloaded(SourcePlan.Source, path: String)
     }
 
-    private static let maxPeersPerShard: Int = 8
+    private static let maxKnownPeers: Int = 8
+    /// The limits for shared files. The newest one may exceed them.
+    private static let maxSharedBytes: UInt64 = 1 << 30
+    private static let maxSharedFiles: Int = 1_024
 
     private let context: HistoryContext
     /// The shards that restored the previous file; empty if it came as a whole.
     private var recent: [Int] = []
     /// The last known holders of each shard index. They save a DHT lookup for each file, which takes seconds if nodes have left.
     private var holders: [Int: [Endpoint]] = [:]
+    /// The providers of an earlier whole file, for the same purpose.
+    private var providers: [Endpoint] = []
+    /// Holders turn this off: a fresh lookup finds the other holders that have the file, and not mostly the publisher.
+    var reusesProviders: Bool = true
+    /// The oldest first.
+    private var shared: [(file: HistoryManifest.File, until: ContinuousClock.Instant)] = []
 
     init(_ context: HistoryContext) { self.context = context }
 
@@ -32,13 +44,26 @@ struct FileRetriever {
         _ file: HistoryManifest.File, _ layout: HistoryManifest.Layout, held: [Int: String],
         progress: (UInt64, String) -> Void
     ) async throws -> String {
-        // Only this file's partial downloads stay, which bounds the disk use.
-        try context.directory.keep(only: ([file.infoHash] + file.shards).map(\.hex), in: .downloads)
+        // A shared copy is verified again, like a partial download.
+        await context.network.remove(file.infoHash)
+        shared.removeAll { $0.file.infoHash == file.infoHash }
+        // Of the partial downloads, only this file's stay, which bounds the disk use.
+        let kept = [file.infoHash] + file.shards + shared.map(\.file.infoHash)
+        try context.directory.keep(only: kept.map(\.hex), in: .downloads)
         var paths: [SourcePlan.Source: String] = Dictionary(uniqueKeysWithValues: held.map { (.shard($0), $1) })
         var plan: SourcePlan = SourcePlan(layout, held: Array(held.keys), recent: recent, timing: context.timing)
-        if !plan.hasEnoughShards { try await download(file, layout, &plan, &paths, progress) }
+        do {
+            if !plan.hasEnoughShards { try await download(file, layout, &plan, &paths, progress) }
+        } catch {
+            await context.network.remove(file.infoHash)
+            throw error
+        }
         recent = paths[.whole] == nil ? plan.complete : []
-        if let whole = paths[.whole] { return whole }
+        if let whole = paths[.whole] {
+            shared.append((file, .now + context.timing.sharing))
+            return whole
+        }
+        await context.network.remove(file.infoHash)
         progress(file.size, "restoring \(file.name) from shards")
         let scratch: String = try context.directory.scratch()
         let shards: [String] = plan.complete.compactMap { paths[.shard($0)] }
@@ -50,9 +75,45 @@ struct FileRetriever {
         return "\(scratch)/\(file.name)"
     }
 
-    /// Deletes the last file and its shards.
-    func discard() throws {
-        for area in [HistoryDirectory.Area.downloads, .scratch] { try context.directory.keep(only: [], in: area) }
+    /// Deletes the shared files that are over a limit, or have expired and have no peers.
+    mutating func expire() async throws {
+        var bytes = shared.reduce(0) { $0 + $1.file.size }
+        for (file, until) in shared {
+            let isOverLimit = shared.count > (bytes > Self.maxSharedBytes ? 1 : Self.maxSharedFiles)
+            guard isOverLimit || until <= .now && context.network.peerCount(of: file.infoHash) ?? 0 == 0 else {
+                continue
+            }
+            await context.network.remove(file.infoHash)
+            shared.removeAll { $0.file.infoHash == file.infoHash }
+            bytes -= file.size
+            try context.directory.remove(file.infoHash.hex, in: .downloads)
+        }
+    }
+
+    /// Deletes all downloads that aren't shared any longer.
+    mutating func tidy() async throws {
+        try await expire()
+        try context.directory.keep(only: shared.map(\.file.infoHash.hex), in: .downloads)
+        try context.directory.keep(only: [], in: .scratch)
+    }
+
+    /// Deletes all downloads.
+    mutating func discard() async throws {
+        for (file, _) in shared { await context.network.remove(file.infoHash) }
+        shared = []
+        try await tidy()
+    }
+
+    /// Describes a download, and throws if it has stalled for too long.
+    private func activity(
+        _ file: HistoryManifest.File, _ layout: HistoryManifest.Layout, _ plan: SourcePlan, now: Duration
+    ) throws(HistoryError) -> String {
+        let lack =
+            "no peer delivers \(file.name), and \(plan.complete.count) of its \(layout.dataShards) required shards are here"
+        guard plan.idleTime(now: now) < context.timing.patience else {
+            throw .unavailable("\(lack); start its publisher or more holders")
+        }
+        return plan.idleTime(now: now) < context.timing.stall ? "downloading \(file.name)" : "waiting: \(lack)"
     }
 
     private mutating func download(
@@ -65,35 +126,31 @@ struct FileRetriever {
         @Sendable func fetch(_ source: SourcePlan.Source, _ hash: Hash20, _ size: UInt64, _ peers: [Endpoint] = [])
             async throws -> Step
         {
-            let path: String = try await context.download(hash, to: .downloads, maxBytes: size, peers: peers) { bytes in
+            let path: String = try await context.download(
+                hash, to: .downloads, maxBytes: size, peers: peers, keepsSharing: source == .whole
+            ) { bytes in
                 received.set(bytes, for: source)
             }
             return .downloaded(source, path: path)
         }
         try await withThrowingTaskGroup(of: Step.self) { group in
             defer { group.cancelAll() }
-            group.addTask { try await fetch(.whole, file.infoHash, file.size) }
+            group.addTask { [providers] in try await fetch(.whole, file.infoHash, file.size, providers) }
+            if reusesProviders { group.addTask { .locatedWhole(await context.network.providers(of: file.infoHash)) } }
             group.addTask { .tick }
             while paths[.whole] == nil, !plan.hasEnoughShards, let step = try await group.next() {
                 let now: Duration = start.duration(to: .now)
                 for (source, bytes) in received.all { plan.progressed(source, to: bytes, now: now) }
                 switch step {
+                case .locatedWhole(let peers): providers = Array(peers.shuffled().prefix(Self.maxKnownPeers))
                 case .located(let index, let peers):
-                    holders[index] = Array(peers.shuffled().prefix(Self.maxPeersPerShard))
+                    holders[index] = Array(peers.shuffled().prefix(Self.maxKnownPeers))
                     plan.located(shard: index, hasProviders: !peers.isEmpty, now: now)
                 case .downloaded(let source, let path):
                     paths[source] = path
                     if case .shard(let index) = source { plan.completed(shard: index) }
                 case .tick:
-                    let lack: String =
-                        "no peer delivers \(file.name), and \(plan.complete.count) of its \(layout.dataShards) required shards are here"
-                    guard plan.idleTime(now: now) < context.timing.patience else {
-                        throw HistoryError.unavailable("\(lack); start its publisher or more holders")
-                    }
-                    progress(
-                        plan.bytes,
-                        plan.idleTime(now: now) < context.timing.stall ? "downloading \(file.name)" : "waiting: \(lack)"
-                    )
+                    progress(plan.bytes, try activity(file, layout, plan, now: now))
                     group.addTask {
                         try await Task.sleep(for: context.timing.tick)
                         return .tick

@@ -1,4 +1,3 @@
-import Foundation
 import Primitives
 import StarlingBencode
 import StarlingTorrent
@@ -8,18 +7,26 @@ package struct HistoryContext: Sendable {
     package let directory: HistoryDirectory
     let network: any ContentNetwork
     package let report: HistoryEvent.Handler
+    let health: HistoryHealth
     var timing: HistoryTiming = HistoryTiming()
 
-    package init(directory: HistoryDirectory, network: any ContentNetwork, report: @escaping HistoryEvent.Handler) {
-        (self.directory, self.network, self.report) = (directory, network, report)
+    package init(
+        directory: HistoryDirectory, network: any ContentNetwork, health: HistoryHealth = HistoryHealth(),
+        report: @escaping HistoryEvent.Handler
+    ) {
+        self.directory = directory
+        self.network = network
+        self.health = health
+        self.report = report
     }
 
-    /// Downloads a torrent of one file, and doesn't share it afterwards.
+    /// Downloads a torrent of one file. With `keepsSharing`, the caller must remove the completed torrent from the network.
     ///
     /// - Parameter maxBytes: a larger torrent is refused as soon as its size is known.
     /// - Returns: the file's path.
     func download(
         _ infoHash: Hash20, to area: HistoryDirectory.Area, maxBytes: UInt64, peers: [Endpoint] = [],
+        keepsSharing: Bool = false,
         progress: @escaping @Sendable (UInt64) -> Void
     ) async throws -> String {
         let folder: String = directory.path(area, infoHash.hex)
@@ -38,15 +45,19 @@ package struct HistoryContext: Sendable {
             defer { group.cancelAll() }
             return await group.nextResult() ?? .success(nil)
         }
-        await network.remove(infoHash)
-        guard let metainfo = try result.get(), metainfo.totalLength <= maxBytes,
+        if let metainfo = try? result.get(), metainfo.totalLength <= maxBytes,
             metainfo.files.map(\.path) == [metainfo.name]
-        else {
-            try? FileManager.default.removeItem(atPath: folder)
-            throw HistoryError.invalid(
-                "torrent \(infoHash) isn't one file of at most \(maxBytes) bytes: report this to the name's publisher")
+        {
+            if !keepsSharing { await network.remove(infoHash) }
+            return "\(folder)/\(metainfo.name)"
         }
-        return "\(folder)/\(metainfo.name)"
+        await network.remove(infoHash)
+        try Task.checkCancellation()
+        // A damaged partial download would make every later attempt fail too.
+        try? directory.remove(infoHash.hex, in: area)
+        _ = try result.get()
+        throw HistoryError.invalid(
+            "torrent \(infoHash) isn't one file of at most \(maxBytes) bytes: report this to the name's publisher")
     }
 
     /// Reports an error that a long-running task survives, unless it repeats the last one.

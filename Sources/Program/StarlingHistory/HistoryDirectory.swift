@@ -15,6 +15,12 @@ package struct HistoryDirectory: Sendable {
         case entries
         /// The newest signed value of each name.
         case names
+        /// An empty file `NAME-HASH` for each manifest that describes a holder's shards.
+        case pins
+        /// Files that the publisher no longer lists, but that nothing has replaced. Only the operator deletes them.
+        case orphaned
+        /// The file that is being downloaded from a mirror.
+        case imports
         /// This and the following areas have one subdirectory for each info hash.
         case manifests
         case shards
@@ -37,11 +43,35 @@ package struct HistoryDirectory: Sendable {
         ((try? FileManager.default.contentsOfDirectory(atPath: path(area))) ?? []).sorted()
     }
 
-    /// Deletes everything else in an area.
+    /// Deletes everything else in an area. Never use it for `files` or `shards`, which may have the only copy of a block.
     func keep(only kept: some Sequence<String>, in area: Area) throws {
         for name in Set(names(in: area)).subtracting(kept) {
             try FileManager.default.removeItem(atPath: path(area, name))
         }
+    }
+
+    func remove(_ name: String, in area: Area) throws {
+        if FileStamp(path(area, name)) != nil { try FileManager.default.removeItem(atPath: path(area, name)) }
+    }
+
+    /// Moves a file over any other of that name, and waits for the disk.
+    static func move(_ source: String, to name: String, in directory: String) throws {
+        let target = "\(directory)/\(name)"
+        try Folder.make(directory)
+        if rename(source, target) != 0 {
+            // An area may be a link to another disk.
+            guard errno == EXDEV else { throw FileError(errno, target) }
+            let copy = "\(directory)/.\(name).part"
+            unlink(copy)
+            try FileManager.default.copyItem(atPath: source, toPath: copy)
+            try move(copy, to: name, in: directory)
+            unlink(source)
+        }
+        try AtomicFile.sync(target)
+    }
+
+    func infoHash(of name: String, in area: Area) throws -> Hash20 {
+        try Metainfo.ofFile(name, in: path(area)).infoHash
     }
 
     /// Returns the scratch directory, emptied.
@@ -59,7 +89,8 @@ package struct HistoryDirectory: Sendable {
     /// Returns the publisher's key, which is generated on first use.
     package func signingKey() throws -> DHTSigningKey {
         let path: String = root + "/key"
-        if !FileManager.default.fileExists(atPath: path) {
+        let isNew = !FileManager.default.fileExists(atPath: path)
+        if isNew {
             try Folder.make(root)
             let seed: [UInt8] = (0..<32).map { _ in UInt8.random(in: 0...255) }
             try AtomicFile.write((Hex.encode(seed) + "\n").utf8, to: path, mode: 0o600, replacing: false)
@@ -70,8 +101,18 @@ package struct HistoryDirectory: Sendable {
                 "\(path) isn't a key of 64 hexadecimal digits: restore it from a backup, or remove it to publish under a new name"
             )
         }
+        if isNew { try AtomicFile.write(key.publicKey.hex.utf8, to: unusedKeyMarker) }
         return key
     }
+
+    /// Whether this directory has generated the name's key, and has published nothing with it.
+    func isUnused(_ name: HistoryName) -> Bool { Self.smallFile(unusedKeyMarker) == Array(name.description.utf8) }
+
+    func markKeyUsed() throws {
+        guard unlink(unusedKeyMarker) == 0 || errno == ENOENT else { throw FileError(errno, unusedKeyMarker) }
+    }
+
+    private var unusedKeyMarker: String { root + "/unpublished" }
 
     /// Returns nil if the file is missing or larger than a manifest may be.
     static func smallFile(_ path: String) -> [UInt8]? {

@@ -11,4 +11,9 @@ package enum HistoryEvent: Hashable, Sendable {
 extension Range<UInt64> {
     /// Such as `blocks 0 to 8191`.
     package var blockText: String { "blocks \(lowerBound) to \(upperBound - 1)" }
+
+    /// The smallest range that contains both.
+    func spanning(_ other: Self?) -> Self {
+        other.map { Swift.min(lowerBound, $0.lowerBound)..<Swift.max(upperBound, $0.upperBound) } ?? self
+    }
 }

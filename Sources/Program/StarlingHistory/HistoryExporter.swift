@@ -1,7 +1,6 @@
 import BlockFiles
 import Chain
 import Files
-import Foundation
 import KeyValue
 import Primitives
 import StarlingArchives
@@ -11,19 +10,15 @@ import StarlingSnapshots
 import StarlingTorrent
 package import Storage
 
-/// Writes the final blocks of a chain to files, and reuses those of earlier runs.
+/// Writes the final blocks of a chain to files. Each export returns a manifest of its one file.
 package struct HistoryExporter: Sendable {
-    /// A file on disk.
-    struct Export: Sendable {
-        let file: HistoryManifest.File
-        let metainfo: Metainfo
-    }
-
     /// On a chain without finality, blocks this far below the head are exported. Pruning nodes keep at least twice as many.
     package static let defaultDepth: UInt64 = 64
 
     let chain: ChainStore
-    package let layout: HistoryManifest.Layout
+    package internal(set) var layout: HistoryManifest.Layout
+    /// Applies the operator's options to the layout of a manifest that turns up later.
+    package var layoutOptions: @Sendable (HistoryManifest.Layout) -> HistoryManifest.Layout = { $0 }
     private let network: String
     private let depth: UInt64
 
@@ -39,26 +34,8 @@ package struct HistoryExporter: Sendable {
         return end - min(end, depth)
     }
 
-    func manifest(_ files: [HistoryManifest.File], snapshot: HistoryManifest.File? = nil) throws -> HistoryManifest {
-        HistoryManifest(genesis: try chain.canonicalHash(0) ?? .zero, layout: layout, files: files, snapshot: snapshot)
-    }
-
-    /// Returns the file that an earlier run recorded under this key, if it is intact and its blocks are still canonical.
-    func recorded(_ key: String, in directory: HistoryDirectory) throws -> Export? {
-        guard let bytes = HistoryDirectory.smallFile(directory.path(.entries, key)),
-            let record = try? HistoryManifest(decoding: bytes),
-            record.layout == layout, let file = record.files.first, try isCanonical(file),
-            let metainfo = try? Metainfo.ofFile(file.name, in: directory.filesPath), metainfo.infoHash == file.infoHash
-        else { return nil }
-        return Export(file: file, metainfo: metainfo)
-    }
-
-    func isCanonical(_ file: HistoryManifest.File) throws -> Bool {
-        try chain.canonicalHash(file.blocks.upperBound - 1) == file.lastHash
-    }
-
-    func export(_ blocks: Range<UInt64>, as key: String, _ context: HistoryContext, progress: (Double) -> Void) throws
-        -> Export
+    func export(_ blocks: Range<UInt64>, _ context: HistoryContext, progress: (Double) -> Void) throws
+        -> HistoryManifest
     {
         var writer: EreWriter = try EreWriter(ClosedRange(blocks), of: chain)
         let scratch: String = try context.directory.scratch()
@@ -71,10 +48,11 @@ package struct HistoryExporter: Sendable {
         }
         try output.finish()
         return try record(
-            scratch + "/export", name: writer.name(network: network), blocks, lastHash, as: key, context.directory)
+            scratch + "/export", name: writer.name(network: network), blocks, lastHash, isSnapshot: false,
+            context.directory)
     }
 
-    func exportState(after number: UInt64, as key: String, _ context: HistoryContext) throws -> Export {
+    func exportState(after number: UInt64, _ context: HistoryContext) throws -> HistoryManifest {
         let path: String = try context.directory.scratch() + "/export"
         let block: BlockID = try StateSnapshot.export(from: chain, block: number, to: path) { _, share, _ in
             context.report(
@@ -82,17 +60,30 @@ package struct HistoryExporter: Sendable {
             return !Task.isCancelled
         }.block
         let name: String = "\(network)-state-\(number)-\(block.hash.hex.prefix(8)).snapshot"
-        return try record(path, name: name, number..<number + 1, block.hash, as: key, context.directory)
+        return try record(path, name: name, number..<number + 1, block.hash, isSnapshot: true, context.directory)
+    }
+
+    /// Moves a complete file to the published ones, over a damaged copy if there is one.
+    func install(_ source: String, as name: String, _ blocks: Range<UInt64>, _ directory: HistoryDirectory) throws {
+        let path = directory.path(.files, name)
+        // A name identifies only the last block, so a longer file of another layout can have the same one.
+        if let existing = BlockFile.blocks(ofArchive: path), existing.lowerBound < blocks.lowerBound,
+            try max(1, existing.lowerBound) < ChainHistory(chain).firstCompleteBlock()
+        {
+            throw HistoryError.local(
+                "a shorter file would overwrite \(path), which has blocks that this node has pruned: keep the earlier "
+                    + "--history-file-blocks, or restore the blocks with 'db import \(directory.filesPath)'")
+        }
+        try HistoryDirectory.move(source, to: name, in: directory.filesPath)
     }
 
     /// Gives a new file its name, hashes it, and records the result.
     private func record(
-        _ temporary: String, name: String, _ blocks: Range<UInt64>, _ lastHash: Hash32, as key: String,
+        _ temporary: String, name: String, _ blocks: Range<UInt64>, _ lastHash: Hash32, isSnapshot: Bool,
         _ directory: HistoryDirectory
-    ) throws -> Export {
+    ) throws -> HistoryManifest {
         let path: String = directory.path(.files, name)
-        try Folder.make(directory.filesPath)
-        guard rename(temporary, path) == 0 else { throw FileError(errno, path) }
+        try install(temporary, as: name, blocks, directory)
         let metainfo: Metainfo = try Metainfo.ofFile(name, in: directory.filesPath)
         var file: HistoryManifest.File = HistoryManifest.File(
             name: name, blocks: blocks, lastHash: lastHash, size: metainfo.totalLength, infoHash: metainfo.infoHash,
@@ -103,8 +94,11 @@ package struct HistoryExporter: Sendable {
                 Array(first..<min(layout.totalShards, first + layout.dataShards)), of: file, directory)
         }
         try directory.keep(only: [], in: .scratch)
-        try directory.write(manifest([file]).encoded, as: key, in: .entries)
-        return Export(file: file, metainfo: metainfo)
+        let record = HistoryManifest(
+            genesis: try chain.canonicalHash(0) ?? .zero, layout: layout, files: isSnapshot ? [] : [file],
+            snapshot: isSnapshot ? file : nil)
+        try ExportRecords(directory: directory).write(record)
+        return record
     }
 
     private func shardHashes(_ indices: [Int], of file: HistoryManifest.File, _ directory: HistoryDirectory) throws

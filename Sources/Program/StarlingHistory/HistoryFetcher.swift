@@ -12,7 +12,7 @@ package struct HistoryFetcher {
     private var retriever: FileRetriever
     private var holder: ShardHolder?
     /// The manifest whose shards the holder has loaded, and the last one whose shards were complete.
-    private var loaded: HistoryManifest?
+    private var loaded: Hash20?
     private var held: HistoryManifest?
     /// Files whose wanted blocks are stored, although the node may not have closed their gaps yet.
     private var stored: Set<Hash20> = []
@@ -25,7 +25,10 @@ package struct HistoryFetcher {
     }
 
     /// Keeps and seeds a share of each file too.
-    package mutating func hold(_ share: HistoryShare, node: NodeID) { holder = ShardHolder(share, node: node, context) }
+    package mutating func hold(_ share: HistoryShare, node: NodeID) {
+        holder = ShardHolder(share, of: follower.name, node: node, context)
+        retriever.reusesProviders = false
+    }
 
     /// Returns once all wanted files of the manifest are stored. It waits for peers until the task is cancelled.
     ///
@@ -39,11 +42,11 @@ package struct HistoryFetcher {
                     guard !importsState || manifest.snapshot != nil else {
                         throw HistoryError.local("the manifest has no state snapshot: fetch without --state")
                     }
-                    try importer.reopenPrunedBlocks()
                     try await process(manifest)
                     if importsState, let snapshot = manifest.snapshot {
                         try await importState(snapshot, manifest.layout)
                     }
+                    try await retriever.discard()
                     return manifest
                 }
             } catch HistoryError.unavailable(let text) {
@@ -56,6 +59,8 @@ package struct HistoryFetcher {
 
     /// Follows the name and the node's gaps until the task is cancelled. Errors are reported, and the work is tried again.
     package mutating func follow() async {
+        let census = holder.map { HolderCensus(name: follower.name, node: $0.node, context: context).start() }
+        defer { census?.cancel() }
         var nameWarning: String?
         while !Task.isCancelled {
             var pause: Duration = context.timing.poll
@@ -68,6 +73,12 @@ package struct HistoryFetcher {
             }
             do {
                 try await loadShards()
+                try await retriever.expire()
+                if try await holder?.removeDamaged() == true {
+                    held = nil
+                    updateHealth()
+                }
+                defer { updateHealth() }
                 if let manifest = follower.manifest { try await process(manifest) }
             } catch {
                 context.warn(error, last: &lastWarning)
@@ -86,32 +97,64 @@ package struct HistoryFetcher {
     }
 
     private mutating func loadShards() async throws {
-        guard let manifest = follower.manifest, manifest != loaded else { return }
-        try await holder?.load(manifest)
-        loaded = manifest
+        guard let current = follower.current, current.infoHash != loaded else { return }
+        try await holder?.load(current.manifest, infoHash: current.infoHash)
+        let chain = importer.chain
+        try await holder?.prune(to: current.manifest, chain: chain)
+        // After a later manifest, the node still counts as a holder during its first attempt at the new files.
+        if loaded == nil { updateHealth() }
+        loaded = current.infoHash
+    }
+
+    private func updateHealth() {
+        guard let holder, let manifest = follower.manifest, manifest.layout == holder.layout else { return }
+        let missing = manifest.allFiles.map(holder.missing).filter { !$0.isEmpty }
+        context.health.update(
+            layout: manifest.layout, missingFiles: missing.count,
+            completeShards: Set(holder.indices).subtracting(missing.joined()).sorted())
+    }
+
+    /// Returns the files that the database needs, and then those that only the holder needs.
+    private mutating func plan(_ manifest: HistoryManifest) async throws -> [(
+        file: HistoryManifest.File, hasBlocks: Bool
+    )] {
+        let head = try importer.head()
+        let gaps = try importer.gaps()
+        // Gaps close from the top, and the chain grows from its head.
+        let files =
+            manifest.files.filter { $0.blocks.lowerBound <= head }.reversed()
+            + manifest.files.filter { $0.blocks.lowerBound > head }
+        var forBlocks: [HistoryManifest.File] = []
+        var forShards: [(rank: Hash32, file: HistoryManifest.File)] = []
+        for file in files + (manifest.snapshot.map { [$0] } ?? []) where !rejected.contains(file.infoHash) {
+            try await holder?.reload(file)
+            if file != manifest.snapshot, !stored.contains(file.infoHash),
+                importer.isOffline || gaps.contains(where: file.blocks.overlaps)
+            {
+                if try await importer.needs(file.blocks) {
+                    forBlocks.append(file)
+                    continue
+                }
+                if file.blocks.upperBound <= head + 1 { stored.insert(file.infoHash) }
+            }
+            if let holder, !holder.missing(of: file).isEmpty { forShards.append((holder.rank(of: file), file)) }
+        }
+        return forBlocks.map { ($0, true) } + forShards.sorted { $0.rank < $1.rank }.map { ($0.file, false) }
     }
 
     private mutating func process(_ manifest: HistoryManifest) async throws {
-        let (head, gaps): (UInt64, [Range<UInt64>]) = try (importer.head(), importer.gaps())
-        var work: [(file: HistoryManifest.File, hasBlocks: Bool)] = []
-        // Gaps close from the top, and the chain grows from its head.
-        let files: [HistoryManifest.File] =
-            manifest.files.filter { $0.blocks.lowerBound <= head }.reversed()
-            + manifest.files.filter { $0.blocks.lowerBound > head }
-        for file in files + (manifest.snapshot.map { [$0] } ?? []) where !rejected.contains(file.infoHash) {
-            let hasBlocks: Bool = file == manifest.snapshot ? false : try await needsBlocks(of: file, head: head, gaps)
-            if hasBlocks || holder?.missing(of: file).isEmpty == false { work.append((file, hasBlocks)) }
-        }
+        let work = try await plan(manifest)
         let total: UInt64 = work.reduce(0) { $0 + $1.file.size }
         var (done, unavailable): (UInt64, HistoryError?) = (0, nil)
         for (number, (file, hasBlocks)) in work.enumerated() {
             // After an unavailable file, the chain can't grow any further.
             let last: UInt64 = try importer.head()
-            guard file.blocks.lowerBound <= last + 1 || !hasBlocks else {
+            let first = max(file.blocks.lowerBound, importer.range.lowerBound)
+            guard first <= last + 1 || !hasBlocks else {
                 throw unavailable
                     ?? .local(
-                        "the chain ends with block \(last), and the manifest continues with block "
-                            + "\(file.blocks.lowerBound): sync the node first, and fetch again")
+                        "the chain ends with block \(last), and the import continues with block "
+                            + "\(first): sync the node first, and fetch again")
             }
             do {
                 try await process(file, manifest.layout, hasBlocks: hasBlocks) { [context, done] bytes, text in
@@ -124,38 +167,21 @@ package struct HistoryFetcher {
                 unavailable = .unavailable(text)
                 // A newer manifest may have replaced the file.
                 try await refresh()
-                guard follower.manifest == manifest else { break }
+                guard follower.manifest == manifest else { throw HistoryError.unavailable(text) }
             }
             done += file.size
         }
         if let unavailable { throw unavailable }
+        try await retriever.tidy()
         guard let indices = holder?.indices, held != manifest,
             manifest.allFiles.allSatisfy({ holder?.missing(of: $0) == [] })
         else { return }
-        try await holder?.prune(to: manifest)
+        let chain = importer.chain
+        try await holder?.prune(to: manifest, chain: chain)
         held = manifest
         let list: String = indices.map(String.init).joined(separator: ", ")
         context.report(
             .info("seeding shard \(list) of \(manifest.layout.totalShards) for all \(manifest.allFiles.count) files"))
-    }
-
-    private mutating func needsBlocks(of file: HistoryManifest.File, head: UInt64, _ gaps: [Range<UInt64>]) async throws
-        -> Bool
-    {
-        if file.blocks.upperBound - 1 > head {
-            switch importer.mode {
-            case .offline(.some): return true
-            // The node is still downloading these headers. Waiting for them saves a second download.
-            case .online: return false
-            case .offline(nil): break
-            }
-        }
-        guard !stored.contains(file.infoHash), gaps.contains(where: file.blocks.overlaps) else { return false }
-        if try importer.lacksRecords(in: gaps.map { $0.clamped(to: file.blocks) }) { return true }
-        // An earlier run has stopped between storing and indexing.
-        try await importer.index(file.blocks)
-        stored.insert(file.infoHash)
-        return false
     }
 
     private mutating func process(
@@ -163,8 +189,9 @@ package struct HistoryFetcher {
         progress: (UInt64, String) -> Void
     ) async throws {
         do {
+            let shards = try await holder?.paths(of: file) ?? [:]
             // The download and the import each count as half of the file's progress.
-            let path: String = try await retriever.retrieve(file, layout, held: holder?.paths(of: file) ?? [:]) {
+            let path: String = try await retriever.retrieve(file, layout, held: shards) {
                 progress(hasBlocks ? $0 / 2 : $0, $1)
             }
             if hasBlocks {
@@ -175,15 +202,17 @@ package struct HistoryFetcher {
                 try await importer.index(file.blocks)
                 stored.insert(file.infoHash)
                 context.report(
-                    .info("stored \(file.blocks.blockText) from \(retriever.usedShards ? "shards" : "the whole file")"))
+                    .info(
+                        "stored \(file.blocks.clamped(to: importer.range).blockText) from \(retriever.usedShards ? "shards" : "the whole file")"
+                    ))
             }
             try await holder?.add(file, at: path)
         } catch HistoryError.invalid(let text) {
             rejected.insert(file.infoHash)
-            try retriever.discard()
+            try await retriever.discard()
             throw HistoryError.invalid(text)
         }
-        try retriever.discard()
+        try await retriever.tidy()
     }
 
     private mutating func importState(_ file: HistoryManifest.File, _ layout: HistoryManifest.Layout) async throws {
@@ -196,7 +225,6 @@ package struct HistoryFetcher {
             context.report(.progress(done: UInt64(share * 1_000), total: 1_000, "state snapshot: \(phase.rawValue)"))
             return !Task.isCancelled
         }
-        try retriever.discard()
         if let snapshot {
             context.report(.info("imported the state of block \(snapshot.block.number): \(snapshot.accounts) accounts"))
         }

@@ -20,6 +20,8 @@ package struct HistoryManifest: Hashable, Sendable {
 
         package var isValid: Bool { Self.fileBlockCounts.contains(fileBlocks) && (try? code) != nil }
 
+        var summary: String { "\(fileBlocks) blocks per file and \(dataShards) of \(totalShards) shards" }
+
         var code: ErasureCode { get throws { try ErasureCode(dataShards: dataShards, totalShards: totalShards) } }
     }
 
@@ -62,7 +64,14 @@ package struct HistoryManifest: Hashable, Sendable {
             + (snapshot == nil ? "" : ", and a state snapshot") + " (\(tenths / 10).\(tenths % 10) MB)"
     }
 
-    var encoded: [UInt8] {
+    func checkGenesis(_ local: Hash32) throws(HistoryError) {
+        guard genesis != local else { return }
+        throw .invalid(
+            "the name belongs to the chain with genesis block \(genesis), and this one has \(local): choose "
+                + "the chain with --network or --genesis, and its data directory with --datadir")
+    }
+
+    package var encoded: [UInt8] {
         Bencode([
             "version": Bencode(Self.version), "genesis": .bytes(genesis.bytes),
             "file blocks": Bencode(layout.fileBlocks),
@@ -73,7 +82,7 @@ package struct HistoryManifest: Hashable, Sendable {
 }
 
 extension HistoryManifest {
-    init(decoding bytes: [UInt8]) throws(HistoryError) {
+    package init(decoding bytes: [UInt8]) throws(HistoryError) {
         guard let root = try? BencodeReader.parse(bytes[...], maxValues: Self.maxValues),
             let version = root["version"]?.integer
         else { throw .invalid("the name doesn't point to a history manifest: check the name with its publisher") }

@@ -1,36 +1,46 @@
 import KeyValue
 import Primitives
-import StarlingBencode
+package import StarlingBencode
 import StarlingDHT
-import StarlingTorrent
 import Storage
 
 /// Exports a chain's history, seeds the files, and publishes their manifest under the data directory's name.
 package struct HistorySeeder {
-    private static let snapshotKey: String = "state"
-
     package let name: HistoryName
     private let key: DHTSigningKey
-    private let exporter: HistoryExporter
     private let context: HistoryContext
-    /// The seeded files, by the key of their entry.
-    private var seeded: [String: HistoryManifest.File] = [:]
-    /// Replaced files, which are seeded until the manifest no longer lists them.
-    private var replaced: [Hash20] = []
-    /// The newest manifest, of this run or an earlier one.
+    private var exporter: HistoryExporter
+    private var files: PublishedFiles
+    private var retriever: FileRetriever
+    /// The newest manifest that this data directory has published.
     private var previous: SignedManifest?
+    /// The newest manifest of the name, until one of this run replaces it.
+    private var inherited: HistoryManifest?
+    /// The newest known value of the name.
+    private var newest: SignedValue?
+    /// Whether no newer value is to be expected, because the key is unused or the DHT has returned the name.
+    private var isNameConfirmed: Bool
+    private var isLoaded: Bool = false
     private var isPublished: Bool = false
+    private var failedRestores: Int = 0
     private var lastOmission: String?
 
     package init(_ exporter: HistoryExporter, _ context: HistoryContext) throws {
+        self.exporter = exporter
+        self.context = context
         key = try context.directory.signingKey()
-        (name, self.exporter, self.context) = (HistoryName(key.publicKey), exporter, context)
+        name = HistoryName(key.publicKey)
+        files = PublishedFiles(exporter.chain, context)
+        retriever = FileRetriever(context)
         previous = SignedManifest.stored(name, in: context.directory)
-        guard let layout = previous?.manifest.layout, layout != exporter.layout else { return }
+        newest = previous?.value
+        isNameConfirmed = context.directory.isUnused(name)
+        guard let manifest = previous?.manifest else { return }
+        try manifest.checkGenesis(exporter.chain.canonicalHash(0) ?? .zero)
+        guard manifest.layout != exporter.layout else { return }
         throw HistoryError.local(
-            "this history was published with \(layout.fileBlocks) blocks per file and \(layout.dataShards) of "
-                + "\(layout.totalShards) shards: keep these settings, or delete \(context.directory.path(.names)) to replace all files"
-        )
+            "this history was published with \(manifest.layout.summary): keep these settings, or, if the node has all "
+                + "published blocks, delete \(context.directory.path(.names)) to replace all files")
     }
 
     /// The layout of the manifest that a directory has published; nil if it has published none.
@@ -38,71 +48,73 @@ package struct HistorySeeder {
         SignedManifest.stored(HistoryName(try directory.signingKey().publicKey), in: directory)?.manifest.layout
     }
 
-    /// Exports what is new, and publishes the manifest.
+    /// Makes the next manifest list the files of an earlier one too.
+    package mutating func merge(_ infoHash: Hash20) async throws {
+        let manifest = try await ManifestFile.obtain(infoHash, context).manifest
+        try manifest.checkGenesis(exporter.chain.canonicalHash(0) ?? .zero)
+        try await files.add(manifest)
+        exporter.layout = exporter.layoutOptions(manifest.layout)
+        inherited = manifest
+    }
+
+    /// Exports what is new or lost, and publishes the manifest.
     ///
     /// - Parameters:
     ///   - includesRest: whether the blocks after the last full file get a shorter one, which a later call replaces.
-    ///   - includesState: whether the state after the last exported block is shared too.
+    ///   - includesState: whether to export the state after the last exported block. Otherwise an earlier snapshot stays listed.
     @discardableResult
     package mutating func update(includesRest: Bool, includesState: Bool = false) async throws -> HistoryManifest {
-        var (files, keys): ([HistoryManifest.File], [String]) = ([], [])
-        let (end, size): (UInt64, UInt64) = (try exporter.end(), UInt64(exporter.layout.fileBlocks))
-        let available: UInt64 = try ChainHistory(exporter.chain).firstCompleteBlock()
-        let listed: [HistoryManifest.File] = previous?.manifest.files ?? []
-        var omitted: [Range<UInt64>] = []
-        for first in stride(from: 0, to: end, by: UInt64.Stride(size)) {
-            try Task.checkCancellation()
-            let (blocks, key): (Range<UInt64>, String) = (first..<min(end, first + size), String(first))
-            var file: HistoryManifest.File? = try await reuse(key)
-            if file?.blocks.count ?? 0 < blocks.count, includesRest || blocks.count == size {
-                if max(first, 1) >= available {
-                    let export: HistoryExporter.Export = try exporter.export(blocks, as: key, context) {
-                        [context] share in
-                        let done: UInt64 = first + UInt64(share * Double(blocks.count))
-                        context.report(.progress(done: done, total: end, "exporting \(blocks.blockText)"))
-                    }
-                    file = try await seed(export, as: key)
-                } else {
-                    omitted.append((file?.blocks.upperBound ?? first)..<blocks.upperBound)
-                }
+        if !isLoaded {
+            let genesis = try exporter.chain.canonicalHash(0)
+            for record in ExportRecords(directory: context.directory).all where record.genesis == genesis {
+                try await files.add(record)
             }
-            // A lost file stays in the manifest, or the holders would delete the only remaining copy.
-            file = try file ?? listed.first { try $0.blocks.lowerBound == first && exporter.isCanonical($0) }
-            guard let file else { continue }
-            files.append(file)
-            keys.append(key)
+            if let previous { try await files.add(previous.manifest) }
+            isLoaded = true
         }
-        if let first = omitted.first, let last = omitted.last {
-            let text: String =
-                "\(omitted.reduce(0) { $0 + $1.count }) of the \((first.lowerBound..<last.upperBound).blockText) can't be exported: "
-                + "this node pruned them (--history), or never downloaded them"
-            context.warn(HistoryError.local(text), last: &lastOmission)
-        }
-        var snapshot: HistoryManifest.File?
-        if includesState, let last = files.last?.blocks.last {
-            snapshot = try await reuse(Self.snapshotKey)
-            if snapshot?.blocks.last != last {
-                snapshot = try await seed(
-                    exporter.exportState(after: last, as: Self.snapshotKey, context), as: Self.snapshotKey)
-            }
-            keys.append(Self.snapshotKey)
-        }
-        let manifest: HistoryManifest = try exporter.manifest(files, snapshot: snapshot)
-        if !files.isEmpty { try await publish(manifest, keys: keys) }
+        // The export doesn't wait for the name, because the node may prune the blocks meanwhile.
+        var obstacle: HistoryError?
+        do { try await lookUpName() } catch HistoryError.unavailable(let text) { obstacle = .unavailable(text) }
+        try await exportBlocks(includesRest: includesRest)
+        try await exportState(isRequested: includesState)
+        if let obstacle { throw obstacle }
+        let manifest = try files.manifest(exporter.layout)
+        try checkLayoutChange(to: manifest)
+        if !manifest.files.isEmpty { try await publish(manifest) }
         return manifest
     }
 
-    /// Publishes each full file once its blocks are final, until the task is cancelled.
+    /// Publishes each full file once its blocks are final, and repairs lost files, until the task is cancelled.
     package mutating func follow() async {
-        var (done, lastWarning): ([UInt64], String?) = ([], nil)
+        let context = context
+        let census = HolderCensus(name: name, node: nil, context: context).start()
+        defer { census.cancel() }
+        var exported: [UInt64] = []
+        var lastWarning: String?
+        var interval = context.timing.poll
+        var nextLookup = ContinuousClock.now
+        var nextRestore = ContinuousClock.now
         while !Task.isCancelled {
-            var pause: Duration = context.timing.poll
+            var pause = context.timing.poll
             do {
-                let size: UInt64 = UInt64(exporter.layout.fileBlocks)
-                let firstFile: UInt64 = (try ChainHistory(exporter.chain).firstCompleteBlock() + size - 1) / size
-                if case let state = [firstFile, try exporter.end() / size], state != done {
+                if try await files.removeDamaged() { exported = [] }
+                let size = UInt64(exporter.layout.fileBlocks)
+                let firstFile = (try ChainHistory(exporter.chain).firstCompleteBlock() + size - 1) / size
+                if case let state = [firstFile, try exporter.end() / size], state != exported || nextLookup <= .now {
                     try await update(includesRest: false)
-                    done = state
+                    exported = state
+                    nextLookup = .now + interval
+                    interval = min(interval * 2, context.timing.maxNameInterval)
+                }
+                try await previous?.keepSeeded(context)
+                if let manifest = previous?.manifest {
+                    try files.updateMirror(manifest)
+                    let missing = manifest.allFiles.filter { !files.has($0) }
+                    context.health.update(layout: manifest.layout, missingFiles: missing.count, completeShards: [])
+                    if !missing.isEmpty, nextRestore <= .now {
+                        let isRestored = try await restore(missing[failedRestores % missing.count], manifest.layout)
+                        if isRestored { pause = .zero } else { nextRestore = .now + context.timing.patience }
+                    }
                 }
             } catch {
                 context.warn(error, last: &lastWarning)
@@ -112,33 +124,131 @@ package struct HistorySeeder {
         }
     }
 
-    private mutating func reuse(_ key: String) async throws -> HistoryManifest.File? {
-        if let file = seeded[key], try exporter.isCanonical(file) { return file }
-        guard let export = try exporter.recorded(key, in: context.directory) else { return nil }
-        context.report(.progress(done: 0, total: 1, "checking \(export.file.name)"))
-        return try await seed(export, as: key)
-    }
-
-    private mutating func seed(_ export: HistoryExporter.Export, as key: String) async throws -> HistoryManifest.File {
-        try await context.network.seed(export.metainfo, from: context.directory.filesPath)
-        if let old = seeded.updateValue(export.file, forKey: key), old != export.file { replaced.append(old.infoHash) }
-        return export.file
-    }
-
-    private mutating func publish(_ manifest: HistoryManifest, keys: [String]) async throws {
-        guard !isPublished || manifest != previous?.manifest else { return }
-        let signed: SignedManifest =
-            try previous.flatMap { $0.manifest == manifest ? $0 : nil }
-            ?? SignedManifest(manifest, key: key, after: previous?.value, in: context.directory)
-        try await signed.share(replacing: previous, context)
-        (previous, isPublished) = (signed, true)
-        for key in Set(seeded.keys).subtracting(keys) {
-            replaced += seeded.removeValue(forKey: key).map { [$0.infoHash] } ?? []
+    /// Merges the name's manifest if this data directory doesn't know it, as after a restore from a backup.
+    private mutating func lookUpName() async throws {
+        guard let value = try? await context.network.resolve(name.publicKey) else { return }
+        if value != newest, value.sequence >= newest?.sequence ?? 0 {
+            do {
+                try await merge(SignedManifest.infoHash(in: value))
+                context.report(.info("the name already lists \(inherited?.summary ?? ""); keeping them"))
+            } catch HistoryError.unavailable {
+                let fact = "the name points to a manifest that neither this node nor a peer has"
+                guard try ChainHistory(exporter.chain).firstCompleteBlock() <= 1 else {
+                    throw HistoryError.unavailable(
+                        "\(fact), and a new one would lack the blocks that this node has pruned: start a holder, or "
+                            + "move history/key away to publish under a new name")
+                }
+                context.report(.warning("\(fact); replacing it with this node's full history"))
+            }
+            newest = value
+            isPublished = false
         }
-        for hash in replaced { await context.network.remove(hash) }
-        replaced = []
-        try context.directory.keep(only: keys, in: .entries)
-        try context.directory.keep(only: manifest.allFiles.map(\.name), in: .files)
-        context.report(.info("published \(manifest.summary)"))
+        // After a publication, the value may come from this node's own DHT store.
+        if !isPublished { isNameConfirmed = true }
+    }
+
+    private mutating func exportBlocks(includesRest: Bool) async throws {
+        let end = try exporter.end()
+        let size = exporter.layout.fileBlocks
+        let available = try ChainHistory(exporter.chain).firstCompleteBlock()
+        let listed = Dictionary(grouping: try files.manifest(exporter.layout).files, by: \.blocks.lowerBound)
+        var omitted: [Range<UInt64>] = []
+        for first in stride(from: 0, to: end, by: size) {
+            try Task.checkCancellation()
+            let file = listed[first]?.first
+            var blocks = first..<min(end, first + UInt64(size))
+            if file?.blocks.count ?? 0 >= blocks.count || !includesRest && blocks.count < size {
+                guard let file, !files.has(file), try file.isCanonical(in: exporter.chain) == true else { continue }
+                blocks = file.blocks
+            }
+            guard max(first, 1) >= available else {
+                omitted.append(
+                    (file.flatMap { files.has($0) ? $0.blocks.upperBound : nil } ?? first)..<blocks.upperBound)
+                continue
+            }
+            let record = try exporter.export(blocks, context) { [context] share in
+                let done = first + UInt64(share * Double(blocks.count))
+                context.report(.progress(done: min(done, end), total: end, "exporting \(blocks.blockText)"))
+            }
+            try await files.add(record)
+            if let file, file.blocks == blocks { context.report(.info("restored \(file.name) from the database")) }
+        }
+        guard let first = omitted.first, let last = omitted.last else { return }
+        let text =
+            "\(omitted.reduce(0) { $0 + $1.count }) of the \((first.lowerBound..<last.upperBound).blockText) can't be exported: "
+            + "this node pruned them (--history), or never downloaded them"
+        context.warn(HistoryError.local(text), last: &lastOmission)
+    }
+
+    private mutating func exportState(isRequested: Bool) async throws {
+        let manifest = try files.manifest(exporter.layout)
+        if isRequested, let last = manifest.files.last?.blocks.last, manifest.snapshot?.blocks.last != last {
+            try await files.add(exporter.exportState(after: last, context))
+        } else if let lost = manifest.snapshot, !files.has(lost),
+            // If the state has been pruned, the holders restore the file.
+            let record = try? exporter.exportState(after: lost.blocks.lowerBound, context)
+        {
+            try await files.add(record)
+            context.report(.info("restored \(lost.name) from the database"))
+        }
+    }
+
+    /// A manifest can't list files of another layout, so it must replace all of them.
+    private func checkLayoutChange(to manifest: HistoryManifest) throws {
+        guard let old = inherited, old.layout != manifest.layout else { return }
+        for file in old.allFiles
+        where try manifest.replacements(for: file, isSnapshot: file == old.snapshot, chain: exporter.chain) == nil {
+            throw HistoryError.local(
+                "this history was published with \(old.layout.summary), and other settings would drop \(file.name): "
+                    + "remove --history-file-blocks and --history-shards")
+        }
+    }
+
+    private mutating func publish(_ manifest: HistoryManifest) async throws {
+        let isNew = !isPublished || manifest != previous?.manifest
+        if newest == nil, !isNameConfirmed {
+            context.report(
+                .warning(
+                    "neither this data directory nor the DHT has an earlier manifest of the name; if history/key comes from "
+                        + "a backup, pass a holder's address with --dht.bootstrap, so that the earlier files are merged"
+                ))
+        }
+        if isNew {
+            var signed =
+                try previous.flatMap { $0.manifest == manifest && $0.value == newest ? $0 : nil }
+                ?? SignedManifest(
+                    manifest, key: key, after: newest, isConfirmed: isNameConfirmed, in: context.directory)
+            try context.directory.markKeyUsed()
+            try await signed.share(replacing: previous, context)
+            previous = signed
+            newest = signed.value
+            inherited = nil
+            isPublished = true
+        }
+        try files.updateMirror(manifest)
+        try await files.prune(to: manifest)
+        if isNew { context.report(.info("published \(manifest.summary)")) }
+    }
+
+    /// Downloads a listed file that can't be exported, and returns whether that succeeded.
+    private mutating func restore(_ file: HistoryManifest.File, _ layout: HistoryManifest.Layout) async throws -> Bool {
+        // The operator may have copied it from a backup.
+        try await files.load(file)
+        guard !files.has(file) else { return true }
+        do {
+            let path = try await retriever.retrieve(file, layout, held: [:]) { [context] bytes, text in
+                context.report(.progress(done: bytes, total: file.size, text))
+            }
+            await context.network.remove(file.infoHash)
+            try exporter.install(path, as: file.name, file.blocks, context.directory)
+        } catch let error as HistoryError {
+            failedRestores += 1
+            context.report(.warning("\(file.name) stays listed, but isn't restored yet: \(error)"))
+            return false
+        }
+        try await retriever.discard()
+        try await files.load(file)
+        context.report(.info("restored \(file.name) from the holders"))
+        return files.has(file)
     }
 }

@@ -10,4 +10,10 @@ struct HistoryTiming: Sendable {
     var poll: Duration = .seconds(1)
     /// The interval between lookups of the name doubles up to this.
     var maxNameInterval: Duration = .seconds(60)
+    /// How long a downloaded file is shared. Other holders learn of a new file within `maxNameInterval`.
+    var sharing: Duration = .seconds(120)
+    /// How often a file is hashed although its metadata hasn't changed.
+    var scrub: Duration = .seconds(24 * 3_600)
+    /// The period of holders' heartbeats. It is part of their keys, so all nodes must agree on it.
+    var heartbeat: Duration = .seconds(30)
 }

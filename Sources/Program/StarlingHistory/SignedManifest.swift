@@ -1,4 +1,3 @@
-import Files
 import Foundation
 import Primitives
 import StarlingBencode
@@ -7,56 +6,47 @@ import StarlingTorrent
 
 /// A manifest on disk, with the signed value that points a name to it. Whoever has both can keep the name alive.
 struct SignedManifest: Sendable {
-    static let fileName: String = "starling-history.manifest"
-
     let value: SignedValue
-    let manifest: HistoryManifest
-    let metainfo: Metainfo
+    private var file: ManifestFile
 
-    /// Reads the downloaded manifest of a value.
-    init(_ value: SignedValue, in directory: HistoryDirectory) throws {
-        let hash: Hash20 = try Self.infoHash(in: value)
-        let folder: String = directory.path(.manifests, hash.hex)
-        manifest = try HistoryManifest(decoding: HistoryDirectory.smallFile("\(folder)/\(Self.fileName)") ?? [])
-        (self.value, metainfo) = (value, try Metainfo.ofFile(Self.fileName, in: folder))
-        guard metainfo.infoHash == hash else {
-            throw HistoryError.invalid("the manifest doesn't have the info hash \(hash): report this to its publisher")
-        }
+    var manifest: HistoryManifest { file.manifest }
+    var infoHash: Hash20 { file.metainfo.infoHash }
+
+    init(_ value: SignedValue, _ file: ManifestFile) {
+        self.value = value
+        self.file = file
     }
 
     /// Writes and signs a manifest.
-    init(_ manifest: HistoryManifest, key: DHTSigningKey, after previous: SignedValue?, in directory: HistoryDirectory)
-        throws
-    {
-        let bytes: [UInt8] = manifest.encoded
-        guard bytes.count <= HistoryManifest.maxBytes else {
-            throw HistoryError.local(
-                "the manifest has \(bytes.count) bytes, and the limit is \(HistoryManifest.maxBytes): use more blocks per file"
-            )
-        }
-        try directory.write(bytes, as: Self.fileName, in: .scratch)
-        let hash: Hash20 = try Metainfo.ofFile(Self.fileName, in: directory.path(.scratch)).infoHash
-        try Folder.make(directory.path(.manifests, hash.hex))
-        try directory.write(bytes, as: "\(hash.hex)/\(Self.fileName)", in: .manifests)
-        // With the time as its floor, the number also rises if only the key was restored from a backup.
-        let sequence: Int64 = max(min(previous?.sequence ?? 0, .max - 1) + 1, Int64(Date().timeIntervalSince1970))
-        try self.init(
-            key.sign(bencoded: Bencode(["ih": .bytes(hash.bytes)]).encoded, salt: [], sequence: sequence), in: directory
-        )
+    ///
+    /// - Parameter isConfirmed: whether `previous` is known to be the name's newest value. Then the sequence number jumps to
+    ///   the current time. Otherwise it rises by one, so that it loses against a newer value that this node hasn't seen.
+    init(
+        _ manifest: HistoryManifest, key: DHTSigningKey, after previous: SignedValue?, isConfirmed: Bool,
+        in directory: HistoryDirectory
+    ) throws {
+        file = try ManifestFile(manifest, in: directory)
+        let next = min(previous?.sequence ?? 0, .max - 1) + 1
+        let sequence = isConfirmed ? max(next, Int64(Date().timeIntervalSince1970)) : next
+        value = try key.sign(
+            bencoded: Bencode(["ih": .bytes(file.metainfo.infoHash.bytes)]).encoded, salt: [], sequence: sequence)
     }
 
     /// Returns what `share` has stored for a name; nil if it is missing or damaged.
     static func stored(_ name: HistoryName, in directory: HistoryDirectory) -> SignedManifest? {
-        storedValue(name, in: directory).flatMap { try? SignedManifest($0, in: directory) }
+        storedValue(name, in: directory).flatMap {
+            try? SignedManifest($0, ManifestFile(infoHash(in: $0), in: directory))
+        }
     }
 
-    /// Deletes the manifests that no stored name points to, except one that is being downloaded.
+    /// Deletes the manifests that no stored name or pin points to, except one that is being downloaded.
     static func prune(_ directory: HistoryDirectory, except pending: Hash20? = nil) throws {
         let values: [SignedValue] = directory.names(in: .names).compactMap {
             HistoryName($0).flatMap { storedValue($0, in: directory) }
         }
-        try directory.keep(
-            only: (values.map { try? infoHash(in: $0) } + [pending]).compactMap { $0?.hex }, in: .manifests)
+        let named = (values.map { try? infoHash(in: $0) } + [pending]).compactMap { $0?.hex }
+        let pinned = directory.names(in: .pins).map { String($0.suffix(2 * Hash20.byteCount)) }
+        try directory.keep(only: named + pinned, in: .manifests)
     }
 
     private static func storedValue(_ name: HistoryName, in directory: HistoryDirectory) -> SignedValue? {
@@ -75,14 +65,20 @@ struct SignedManifest: Sendable {
         return hash
     }
 
-    /// Stores the signed value, seeds the manifest in place of the previous one, and publishes the value.
-    func share(replacing previous: SignedManifest?, _ context: HistoryContext) async throws {
-        let record: Bencode = Bencode([
+    /// Stores the signed value and seeds the manifest. Later calls repair either file.
+    mutating func keepSeeded(_ context: HistoryContext) async throws {
+        try await file.keepSeeded(context)
+        guard Self.storedValue(HistoryName(value.publicKey), in: context.directory) != value else { return }
+        let record = Bencode([
             "seq": .integer(value.sequence), "v": .bytes(value.bencoded), "sig": .bytes(value.signature),
         ])
         try context.directory.write(record.encoded, as: value.publicKey.hex, in: .names)
-        try await context.network.seed(metainfo, from: context.directory.path(.manifests, metainfo.infoHash.hex))
-        if let old = previous?.metainfo.infoHash, old != metainfo.infoHash { await context.network.remove(old) }
+    }
+
+    /// Seeds the manifest in place of the previous one, and publishes the value.
+    mutating func share(replacing previous: SignedManifest?, _ context: HistoryContext) async throws {
+        try await keepSeeded(context)
+        if let old = previous?.infoHash, old != infoHash { await context.network.remove(old) }
         try Self.prune(context.directory)
         do {
             try await context.network.publish(value)

@@ -26,6 +26,13 @@ package struct TorrentNetwork: ContentNetwork {
 
     package func remove(_ infoHash: Hash20) async { await node.remove(infoHash) }
 
+    package func peerCount(of infoHash: Hash20) -> Int? { node.status(of: infoHash)?.peerCount }
+
+    package func announce(_ key: Hash20, port: UInt16) async {
+        _ = try? await node.provide(key, port: port)
+        await node.withdraw(key)
+    }
+
     package func providers(of infoHash: Hash20) async -> [Endpoint] {
         (try? await node.findProviders(infoHash)) ?? []
     }

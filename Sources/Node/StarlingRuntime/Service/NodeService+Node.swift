@@ -25,7 +25,7 @@ extension NodeService {
             sockets.localCauses = driver.diagnostics.localCauses
             var snapshot = driver.core.snapshot(now: driver.now)
             snapshot.sockets = sockets
-            snapshot.metrics += configuration.transports.flatMap(\.namedMetrics)
+            snapshot.metrics += configuration.transports.flatMap(\.namedMetrics) + configuration.taskMetrics()
             return snapshot
         }
     }

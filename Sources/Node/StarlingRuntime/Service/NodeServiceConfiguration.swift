@@ -21,6 +21,8 @@ public struct NodeServiceConfiguration: Sendable {
     public var proxy: SOCKSProxy?
     /// The transports besides TCP, in order of preference for dials. With `proxy` they only accept connections.
     public var transports: [any Transport] = []
+    /// Returns the metrics of tasks that run beside the node.
+    package var taskMetrics: @Sendable () -> [NamedMetric] = { [] }
     /// The resolver for the TXT records of DNS node lists.
     public var textResolver = TextResolver.system
     /// The address or host name to listen on. `::` listens on IPv4 and IPv6, and only on IPv4 if the machine has no

@@ -2,9 +2,12 @@ import ArgumentParser
 import BlockFiles
 import Chain
 import Files
+import Foundation
 import Networks
 import Primitives
 import RLP
+import StarlingArchives
+import StarlingHistory
 import Storage
 
 extension DatabaseCommand {
@@ -20,8 +23,8 @@ extension DatabaseCommand {
             discussion: """
                 rlp writes one file with all blocks from number 1 on, which 'geth import' reads. era1 writes \
                 archives of 8192 blocks with their receipts into a directory, like 'geth export-history'; it \
-                supports only pre-merge blocks. ere is its successor, for blocks before and after the merge; it \
-                also writes the checksums.txt that 'geth import-history' needs.
+                supports only pre-merge blocks. ere is its successor, for blocks before and after the merge. Both \
+                add checksums.txt and index.html, so that a web server can serve the directory as a mirror.
 
                 A file gets its final name once it is complete. Exit code 2 means that old blocks are missing \
                 because the node pruned them (--history).
@@ -87,7 +90,9 @@ extension DatabaseCommand {
             let signals: SignalTrap = SignalTrap()
             let bar: ProgressBar = ProgressBar(isShown: true)
             defer { bar.clear() }
-            let list: OutputFile = try OutputFile(path + "/checksums.txt")
+            let checksums = "\(path)/\(MirrorIndex.checksumsName)"
+            guard !FileManager.default.fileExists(atPath: checksums) else { throw FileError.exists(path: checksums) }
+            var entries: [MirrorIndex.Entry] = []
             for first in stride(from: 0, through: last, by: EreWriter.capacity) {
                 let count: UInt64 = min(UInt64(EreWriter.capacity), last - first + 1)
                 var writer: EreWriter = try EreWriter(first...first + count - 1, of: chain)
@@ -99,15 +104,27 @@ extension DatabaseCommand {
                     bar.update(done: done, of: last + 1, "block \(done)")
                 }
                 try file.finish(as: writer.name(network: name))
-                // go-ethereum would count a final line break as another checksum.
-                try list.write(Array("\(first == 0 ? "" : "\n")0x\(writer.checksum.hex)".utf8))
+                entries.append(
+                    MirrorIndex.Entry(
+                        name: writer.name(network: name), blocks: first..<first + count, checksum: writer.checksum))
             }
-            try list.finish()
+            try writeIndex(entries)
             return last + 1
+        }
+
+        private func writeIndex(_ entries: [MirrorIndex.Entry]) throws {
+            for (name, text) in MirrorIndex.contents(entries) {
+                do { try AtomicFile.write(text.utf8, to: "\(path)/\(name)", replacing: false) } catch .exists {
+                    warn(
+                        "\(path)/\(name) already exists, and doesn't list the new files: for a mirror, use an empty directory"
+                    )
+                }
+            }
         }
 
         /// - Returns: the number of blocks, with the genesis block.
         private func exportEra1(_ chain: ChainStore, named name: String) throws -> UInt64 {
+            var entries: [MirrorIndex.Entry] = []
             var archive = try ArchiveFile(folder: path, network: name)
             guard let genesis = try chain.canonicalHash(0), let block = try chain.block(genesis) else { return 0 }
             try archive.append(block, chain)
@@ -118,12 +135,12 @@ extension DatabaseCommand {
                     )
                 }
                 if archive.isFull {
-                    try archive.finish()
+                    entries.append(try archive.finish())
                     archive = try ArchiveFile(folder: path, network: name)
                 }
                 try archive.append(block, chain)
             }
-            try archive.finish()
+            try writeIndex(entries + [archive.finish()])
             return count + 1
         }
     }
@@ -131,12 +148,14 @@ extension DatabaseCommand {
 
 /// An era1 file that is being written. It gets its name when it is complete.
 private struct ArchiveFile {
+    private let folder: String
     private let network: String
     private let file: OutputFile
     private var writer = EraWriter()
     private var first: UInt64?
 
     init(folder: String, network: String) throws(FileError) {
+        self.folder = folder
         self.network = network
         file = try OutputFile(folder + "/unfinished")
     }
@@ -144,7 +163,9 @@ private struct ArchiveFile {
     var isFull: Bool { writer.count == EraWriter.capacity }
 
     mutating func append(_ block: Block, _ chain: ChainStore) throws {
-        guard let total = try chain.totalDifficulty(block.hash) else { return }
+        guard let total = try chain.totalDifficulty(block.hash) else {
+            throw SetupError("the total difficulty of block \(block.number) isn't in the database: use --format rlp")
+        }
         let stored = try chain.receipts(block.hash)
         guard let receipts = stored ?? (block.transactions.isEmpty ? [] : nil) else {
             throw SetupError(
@@ -154,9 +175,14 @@ private struct ArchiveFile {
         try file.write(writer.append(block, receipts: receipts, totalDifficulty: total))
     }
 
-    mutating func finish() throws(FileError) {
+    mutating func finish() throws -> MirrorIndex.Entry {
         let (bytes, root) = writer.finish()
         try file.write(bytes)
-        try file.finish(as: EraWriter.name(network: network, first: first ?? 0, root: root))
+        let first = first ?? 0
+        let name = EraWriter.name(network: network, first: first, root: root)
+        try file.finish(as: name)
+        return MirrorIndex.Entry(
+            name: name, blocks: first..<first + UInt64(writer.count),
+            checksum: try FileChecksum.sha256(of: "\(folder)/\(name)"))
     }
 }

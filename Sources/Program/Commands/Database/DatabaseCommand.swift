@@ -45,18 +45,29 @@ struct DatabaseCommand: AsyncParsableCommand {
         /// Opens the database, and runs `body` on it.
         func withStore(_ access: Access, _ body: (RocksStore, NetworkDefinition) throws -> Void) throws {
             do {
-                let network = try NodeSetup.network(network)
-                let store = try open(access)
+                let (store, network) = try openChain(access)
                 defer { store.close() }
-                let chain = ChainStore(store)
-                guard try access == .making || chain.head() != nil else { throw missing }
-                _ = try GenesisState.commit(network.genesis, into: chain, networkID: network.networkID)
                 try body(store, network)
             } catch let status as ExitCode {
                 throw status
             } catch {
                 throw CleanExit.failure("db: \(error)")
             }
+        }
+
+        /// Opens the database, and checks that it belongs to the network. The caller must close it.
+        func openChain(_ access: Access) throws -> (RocksStore, NetworkDefinition) {
+            let network = try NodeSetup.network(network)
+            let store = try open(access)
+            do {
+                let chain = ChainStore(store)
+                guard try access == .making || chain.head() != nil else { throw missing }
+                _ = try GenesisState.commit(network.genesis, into: chain, networkID: network.networkID)
+            } catch {
+                store.close()
+                throw error
+            }
+            return (store, network)
         }
 
         private func open(_ access: Access) throws -> RocksStore {

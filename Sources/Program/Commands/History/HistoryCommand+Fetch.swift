@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Consensus
 import Execution
+import Foundation
 import Networks
 import StarlingHistory
 import Storage
@@ -9,8 +10,9 @@ import Storage
 extension HistoryCommand {
     struct Fetch: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            commandName: "fetch", abstract: "Download the history under a name into the database of a stopped node.",
-            usage: "\(StarlingProgram.name) history fetch [<options>] <name>",
+            commandName: "fetch",
+            abstract: "Download history from a name or a mirror into the database of a stopped node.",
+            usage: "\(StarlingProgram.name) history fetch [<options>] <source>",
             discussion: """
                 Missing and pruned blocks are verified against the node's own headers. Blocks above its head are \
                 imported through the consensus rules, so an empty data directory works too. If no peer has a whole \
@@ -19,9 +21,12 @@ extension HistoryCommand {
                 """)
 
         @Argument(
-            help: ArgumentHelp("The name that 'history seed' prints.", valueName: "name"), transform: HistoryName.option
-        )
-        var name: HistoryName
+            help: ArgumentHelp(
+                "The name that 'history seed' prints; or a mirror's URL, a directory or a file, as for 'db import'.",
+                valueName: "source"))
+        var source: String
+
+        @OptionGroup var blocks: BlockRangeOptions
 
         @Option(
             help: ArgumentHelp("Restore only this many recent blocks, as for 'node --history'.", valueName: "blocks"))
@@ -37,44 +42,68 @@ extension HistoryCommand {
         var trustPublisher: Bool = false
 
         @OptionGroup(title: "BitTorrent") var torrent: StandaloneTorrentFlags
-        @OptionGroup(title: "Network") var network: NetworkOptions
+        @OptionGroup(title: "Network") var target: DatabaseCommand.Target
 
         func validate() throws {
-            guard torrent.torrent.bootstrap != nil else {
+            let settings = torrent.torrent
+            guard HistoryName(source) == nil else {
+                guard settings.bootstrap == nil else { return }
                 throw ValidationError("pass the address of the publisher or of a holder with --dht.bootstrap HOST:PORT")
+            }
+            guard ArchiveSource.isURL(source) || FileManager.default.fileExists(atPath: source) else {
+                throw ValidationError(
+                    "\(source) is neither a URL nor an existing path, and a history name has 64 hexadecimal digits, as "
+                        + "'history seed' prints it")
+            }
+            guard !state, settings.bootstrap == nil, settings.port == nil, torrent.addr == nil, torrent.maxUpload == nil
+            else {
+                throw ValidationError(
+                    "--state, --dht.bootstrap, --torrent.port, --addr and --max-upload need a history name")
             }
         }
 
         func run() async throws {
-            try await HistoryCommand.run(network, torrent, isSeeding: false) { session in
-                let extender: ChainImporter? = try extender(session)
-                let importer: HistoryImporter = HistoryImporter(
-                    session.chain, length: history, mode: .offline(extender))
-                var fetcher: HistoryFetcher = try HistoryFetcher(name, into: importer, session.context)
-                let manifest: HistoryManifest = try await fetcher.fetch(importsState: state)
+            guard let name = HistoryName(source) else {
+                return try await ImportSession.run("starling", [source], into: target) { session in
+                    let importer = try importer(session.chain, session.network)
+                    let spans = try await session.importBlocks(with: importer)
+                    return try shortfalls(of: importer, head: session.chain.head()?.number ?? 0, spans: spans)
+                }
+            }
+            try await HistoryCommand.run(target.network, torrent, isSeeding: false) { session in
+                let importer = try importer(session.chain, session.network)
+                var fetcher = try HistoryFetcher(name, into: importer, session.context)
+                let end = try await fetcher.fetch(importsState: state).files.last?.blocks.upperBound ?? 0
                 guard let head = try session.chain.head() else { return }
                 session.context.report(.info("head \(head.number) \(head.hash)"))
-                var missing: [String] = try importer.gaps().map {
-                    "\($0.blockText) are still missing, because the manifest doesn't list them: run the node to get them from its peers"
-                }
-                if extender == nil, let end = manifest.files.last?.blocks.upperBound, head.number + 1 < end {
-                    missing.append(
-                        "\((head.number + 1..<end).blockText) weren't imported, because this node has no trusted headers for them: "
-                            + "sync the node first, or pass --trust-publisher")
-                }
-                for text in missing { session.context.report(.warning(text)) }
-                if !missing.isEmpty { throw ExitCode.partial }
+                let span = blocks.range.clamped(to: 0..<max(end, head.number + 1))
+                let warnings = try shortfalls(of: importer, head: head.number, spans: span.isEmpty ? [] : [span])
+                for text in warnings { session.context.report(.warning(text)) }
+                if !warnings.isEmpty { throw ExitCode.partial }
             }
         }
 
+        private func shortfalls(of importer: HistoryImporter, head: UInt64, spans: [Range<UInt64>]) throws -> [String] {
+            let warnings = try blocks.shortfalls(of: importer, head: head, spans: spans)
+            guard importer.extender == nil, let end = spans.last?.upperBound, head + 1 < end else { return warnings }
+            return warnings + [
+                "\((head + 1..<end).blockText) weren't imported, because this node has no trusted headers for them: "
+                    + "sync the node first, or pass --trust-publisher"
+            ]
+        }
+
+        private func importer(_ chain: ChainStore, _ network: NetworkDefinition) throws -> HistoryImporter {
+            HistoryImporter(chain, length: history, range: blocks.range, mode: .offline(try extender(chain, network)))
+        }
+
         /// Returns nil if the consensus rules can't tell whether a block belongs to the chain.
-        private func extender(_ session: Session) throws -> ChainImporter? {
-            let genesis: Genesis = session.network.genesis
-            let executor: any BlockExecutor = try network.applications.executor(
+        private func extender(_ chain: ChainStore, _ network: NetworkDefinition) throws -> ChainImporter? {
+            let genesis = network.genesis
+            let executor = try target.network.applications.executor(
                 of: genesis, beside: ProgramOptions.executor(at: nil))
-            let choice: ConsensusChoice = try ConsensusChoice(session.network, key: nil, executor: executor)
+            let choice = try ConsensusChoice(network, key: nil, executor: executor)
             guard !choice.isFollowing || trustPublisher else { return nil }
-            var chain: ChainStore = session.chain
+            var chain = chain
             chain.statesKept = try StateRetention(chain).required(requested: StateHead.rowsKept)
             let rules: any ConsensusRules = choice.consensus.rules
             return ChainImporter(

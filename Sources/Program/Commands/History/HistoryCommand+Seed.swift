@@ -1,5 +1,7 @@
 import ArgumentParser
 import Chain
+import Primitives
+import StarlingBitTorrent
 import StarlingHistory
 import Storage
 
@@ -17,6 +19,18 @@ extension HistoryCommand {
         @Flag(help: "Also share a state snapshot of the last exported block, for 'history fetch --state'.")
         var state: Bool = false
 
+        @Option(
+            help: ArgumentHelp(
+                "Also list the files of an earlier manifest. Holders log its info hash if a newer one drops files.",
+                valueName: "hash"),
+            transform: { text in
+                guard let hash = Hash20(hex: text) else {
+                    throw ValidationError("an info hash has 40 hexadecimal digits")
+                }
+                return hash
+            })
+        var merge: Hash20?
+
         @OptionGroup var export: HistoryExportFlags
         @OptionGroup(title: "BitTorrent") var torrent: StandaloneTorrentFlags
         @OptionGroup(title: "Network") var network: NetworkOptions
@@ -26,6 +40,7 @@ extension HistoryCommand {
                 let context: HistoryContext = session.context
                 var seeder: HistorySeeder = try HistorySeeder(
                     export.exporter(of: session.chain, network, context.directory), context)
+                if let merge { try await seeder.merge(merge) }
                 let manifest: HistoryManifest = try await seeder.update(includesRest: true, includesState: state)
                 guard !manifest.files.isEmpty else {
                     throw SetupError(
@@ -37,7 +52,7 @@ extension HistoryCommand {
                 context.report(.info("name: \(seeder.name)"))
                 context.report(.info("fetch: \(fetchCommand(seeder.name, network, port: session.port))"))
                 context.report(.info("seeding; Ctrl-C stops"))
-                await Task.untilCancelled()
+                await seeder.follow()
             }
         }
     }

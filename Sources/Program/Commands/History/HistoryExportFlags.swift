@@ -43,7 +43,9 @@ struct HistoryExportFlags: ParsableArguments {
         // Other networks are named by a path, which doesn't belong in a published file name.
         let name: String = network.isPublic || network.isDevnet ? network.network : "chain"
         let layout: HistoryManifest.Layout = layout(overriding: try HistorySeeder.publishedLayout(in: directory))
-        return HistoryExporter(chain, network: name, layout: layout, depth: depth)
+        var exporter = HistoryExporter(chain, network: name, layout: layout, depth: depth)
+        exporter.layoutOptions = { self.layout(overriding: $0) }
+        return exporter
     }
 
     private func layout(overriding published: HistoryManifest.Layout?) -> HistoryManifest.Layout {

@@ -11,10 +11,14 @@ final class HistoryReporter: Sendable {
     }
 
     private let logger: Logger?
+    private let printsProgressLines: Bool
     private let progress: Mutex<Progress> = Mutex(Progress())
 
     /// - Parameter logger: a node's log; nil for a command's own output.
-    init(logger: Logger? = nil) { self.logger = logger }
+    init(logger: Logger? = nil, printsProgressLines: Bool = true) {
+        self.logger = logger
+        self.printsProgressLines = printsProgressLines
+    }
 
     @Sendable func report(_ event: HistoryEvent) {
         let hasBar: Bool = logger == nil && OutputDescriptor.standardError.isScreen
@@ -30,6 +34,7 @@ final class HistoryReporter: Sendable {
                 guard progress.shownAt + (hasBar ? .milliseconds(100) : .seconds(10)) <= .now else { return }
                 progress.shownAt = .now
                 guard !hasBar else { return progress.bar.update(done: done, of: total, text) }
+                guard printsProgressLines else { return }
                 inform(total > 1 ? "\(Int(Double(done) / Double(total) * 100)) %, \(text)" : text, on: .standardError)
             }
         }

@@ -17,6 +17,7 @@ struct NodeHistory: Sendable {
     private let node: NodeID
     private let directory: HistoryDirectory
     private let exporter: HistoryExporter?
+    private let health: HistoryHealth = HistoryHealth()
 
     /// Prepares the database, so call it before the node starts. Returns nil if no option asks for the task.
     init?(_ flags: HistorySharingFlags, _ network: NetworkOptions, _ setup: NodeSetup, _ chain: ChainStore) throws {
@@ -31,10 +32,15 @@ struct NodeHistory: Sendable {
         }
     }
 
+    func addMetrics(to configuration: inout NodeServiceConfiguration) {
+        configuration.taskMetrics = { [health] in health.namedMetrics }
+    }
+
     /// Cancel the task, and wait for it, before the node stops.
     func start(_ torrents: TorrentNode, beside service: NodeService, logger: Logger) throws -> Task<Void, Never>? {
         let context: HistoryContext = HistoryContext(
-            directory: directory, network: TorrentNetwork(torrents), report: HistoryReporter(logger: logger).report)
+            directory: directory, network: TorrentNetwork(torrents), health: health,
+            report: HistoryReporter(logger: logger).report)
         if let exporter {
             var seeder: HistorySeeder = try HistorySeeder(exporter, context)
             context.report(.info("name: \(seeder.name)"))

@@ -67,6 +67,7 @@ struct NodeRun {
         let history: NodeHistory? = try NodeHistory(sharing, network, setup, ChainStore(store))
         let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store), logger: log.logger)
         configuration.transports = transports.all
+        history?.addMetrics(to: &configuration)
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)
         let validators: Task<Void, Never> = watchValidators(of: service, store)
