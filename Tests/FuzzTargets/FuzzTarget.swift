@@ -77,6 +77,12 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "bittorrent", "a BitTorrent client and its peers", maxBytes: 4096, seeds: Seeds.peerWire, run: fuzzPeerWire),
         FuzzTarget("dht", "a DHT node and its datagrams", maxBytes: 4096, seeds: Seeds.dht, run: fuzzDHT),
+        FuzzTarget("ere", "ere and era1 archives", maxBytes: 8192, seeds: Seeds.ere, run: fuzzEre),
+        FuzzTarget("shard", "Reed-Solomon shard files", maxBytes: 2048, seeds: Seeds.shard, run: fuzzShard),
+        FuzzTarget(
+            "manifest", "history manifests and mirror indexes", maxBytes: 4096, seeds: Seeds.manifest, run: fuzzManifest
+        ),
+        FuzzTarget("snapshot", "state snapshots", maxBytes: 8192, seeds: { Seeds.snapshots }, run: fuzzSnapshot),
         FuzzTarget("node", "a whole node and all its inputs", maxBytes: 2048, seeds: Seeds.node, run: fuzzNode),
     ]
 }

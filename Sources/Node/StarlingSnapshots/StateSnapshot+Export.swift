@@ -20,7 +20,7 @@ extension StateSnapshot {
         try export(from: chain, block: block, to: path, rangeBytes: SnapshotFormat.rangeBytes, progress: progress)
     }
 
-    static func export(
+    package static func export(
         from chain: ChainStore, block: UInt64?, to path: String, rangeBytes: Int, progress: Progress
     ) throws(SnapshotError) -> StateSnapshot {
         let frozen: ChainStore = ChainStore(

@@ -2,7 +2,7 @@ import CSnappy
 
 /// Snappy's framing format (google/snappy, framing_format.txt): a stream of chunks, each with a checksum. Messages of devp2p have
 /// the raw format instead.
-enum SnappyFrames {
+package enum SnappyFrames {
     enum Failure: Error, Hashable {
         /// The stream isn't snappy's, or is cut.
         case malformed
@@ -73,7 +73,7 @@ enum SnappyFrames {
     }
 
     /// Compresses bytes to a stream.
-    static func compress(_ content: [UInt8]) -> [UInt8] {
+    package static func compress(_ content: [UInt8]) -> [UInt8] {
         var stream = identifier
         var start = 0
         while start < content.count {
