@@ -19,6 +19,16 @@ struct ImportTests {
         try expectState(of: source, in: target)
     }
 
+    @Test func anArchiveKeepsItsStates() throws {
+        let (source, scratch) = (try TestChain(blocks: 3), try Scratch())
+        let (file, archive) = (try scratch.export(source.chain), try TestChain(blocks: 2).chain)
+        try archive.store.write(TestChain.batch(adding: source.headers[3]), durable: false)
+        try StateRetention(archive).set(.max)
+        #expect(refusal { try scratch.load(file, into: archive) }.contains("would delete the states of blocks 0 to 2"))
+        try StateRetention(archive).set(StateHead.rowsKept)
+        #expect(try scratch.load(file, into: archive) != nil)
+    }
+
     @Test func everyChangedByteIsRefusedAndChangesNothing() throws {
         let (source, scratch) = (try TestChain(accounts: 6, slots: [9, 1], blocks: 1), try Scratch())
         let (file, target) = (try scratch.export(source.chain, rangeBytes: 150), try source.follower())

@@ -2,6 +2,7 @@ package import Chain
 package import Files
 package import KeyValue
 package import Primitives
+import Storage
 
 /// Why a state snapshot can't be exported or imported.
 package enum SnapshotError: Error, Sendable {
@@ -17,6 +18,8 @@ package enum SnapshotError: Error, Sendable {
     case truncated(offset: Int)
     /// `offset` is the position of the record in the uncompressed file.
     case damaged(offset: Int, reason: String)
+    /// The database keeps more states than the default, and the import would delete them.
+    case stateHistoryKept(ClosedRange<UInt64>)
     case interrupted
     case input(InputError)
     case output(FileError)
@@ -48,6 +51,10 @@ extension SnapshotError: CustomStringConvertible {
         case .truncated(let offset): "the snapshot is truncated after \(offset) bytes: download or export it again"
         case .damaged(let offset, let reason):
             "the snapshot is damaged at byte \(offset) (\(reason)): download or export it again"
+        case .stateHistoryKept(let blocks):
+            "importing a state would delete the states of blocks \(blocks.lowerBound) to \(blocks.upperBound), which "
+                + "--state-history keeps: let the node execute the blocks, or start it once with --state-history "
+                + "\(StateHead.rowsKept) --shrink-state-history"
         case .interrupted: "interrupted; run the same command to start again"
         case .input(let error): "\(error)"
         case .output(let error): "\(error)"

@@ -19,6 +19,7 @@ extension StateSnapshot {
         let claimed: StateSnapshot = try reader.readHeader()
         try claimed.checkHeader(in: chain)
         guard try storing({ () throws(StorageError) in try claimed.isNeeded(by: chain) }) else { return nil }
+        try checkStateIsReplaceable(in: chain)
         _ = try claimed.read(&reader, into: nil, progress)
 
         reader = try SnapshotReader(path)
@@ -36,6 +37,15 @@ extension StateSnapshot {
         }
         try storing { () throws(StorageError) in try snapshot.activate(incoming, in: chain, progress) }
         return snapshot
+    }
+
+    /// Refuses to replace the state of an archive node, because its earlier states would go with it.
+    private static func checkStateIsReplaceable(in chain: ChainStore) throws(SnapshotError) {
+        let (head, kept) = try storing { () throws(StorageError) in
+            (try chain.stateHead(), try StateRetention(chain).required(requested: StateHead.rowsKept))
+        }
+        guard let head, head.rowsFrom < head.block.number, kept > StateHead.rowsKept else { return }
+        throw .stateHistoryKept(head.rowsFrom...head.block.number)
     }
 
     private func checkHeader(in chain: ChainStore) throws(SnapshotError) {

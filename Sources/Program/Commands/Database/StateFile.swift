@@ -40,14 +40,12 @@ struct StateFile {
     }
 
     private func load(into chain: ChainStore?, _ verb: String) throws -> (root: Hash32, rest: WriteBatch) {
-        let signals = SignalTrap()
         let bar = ProgressBar(isShown: true)
         defer { bar.clear() }
         var loader = StateLoader(into: chain)
         for (index, entry) in dump.accounts.enumerated() {
-            guard !signals.wasCaught else {
-                throw SetupError("interrupted; there is no state until the import is repeated")
-            }
+            // The writing pass has deleted the old state, so it isn't interrupted.
+            if chain == nil { try Task.checkCancellation() }
             try loader.add(entry.account, at: entry.hash, code: entry.code, slots: entry.slots)
             if index % 4096 == 0 {
                 bar.update(Double(index) / Double(dump.accounts.count), "\(index) accounts \(verb)")
