@@ -2,7 +2,7 @@
 FROM swift:6.3-bookworm AS build
 WORKDIR /starling
 COPY . .
-RUN ./Tools/package --output /package
+RUN ./Tools/setup --quic && ./Tools/package --output /package
 
 FROM debian:bookworm-slim
 COPY --from=build /package/*.deb /package/

@@ -65,6 +65,8 @@ jobs:
       # The package's version includes the commit.
       - name: Let Git use the workspace
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install the libraries, including those for QUIC
+        run: ./Tools/setup --quic
       - name: Build the Debian package and the archive
         run: ./Tools/package --output dist
       - uses: actions/upload-artifact@v6

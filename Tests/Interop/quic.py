@@ -29,7 +29,8 @@ from aioquic.quic.events import (
     HandshakeCompleted,
     StreamDataReceived,
 )
-from aioquic.quic.packet import QuicFrameType, pull_quic_header
+from aioquic.quic.packet import QuicFrameType, QuicPacketType, pull_quic_header
+from aioquic.quic.packet_builder import QuicPacketBuilder
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -263,29 +264,70 @@ def dial_node(network: Network, node: Node) -> None:
     wait_for(lambda: node.peer_count() == 0, "the node notices CONNECTION_CLOSE", 10, 0.05)
 
 
-def repeat_retired_id(network: Network, node: Node) -> None:
-    """Announces a connection ID twice after its retirement. That fails an assertion in libngtcp2 0.12.1."""
-    stream = Stream.dial(quic_port(node))
+def write_new_id(builder: QuicPacketBuilder, number: int, retire_before: int) -> None:
+    frame = builder.start_frame(QuicFrameType.NEW_CONNECTION_ID, capacity=28)
+    # An ID of 8 bytes, and its reset token.
+    frame.push_bytes(bytes([number, retire_before, 8]) + bytes([number]) * 24)
 
-    def write_frames(builder, *_arguments, **_options) -> None:
-        for number, retire_before in [(20, 10), (9, 0), (9, 0)]:
-            frame = builder.start_frame(QuicFrameType.NEW_CONNECTION_ID, capacity=28)
-            # An ID of 8 bytes, and its reset token.
-            frame.push_bytes(bytes([number, retire_before, 8]) + bytes([number]) * 24)
+
+def repeat_retired_id(node: Node) -> None:
+    """Announces a connection ID twice after its retirement. That fails an assertion in libngtcp2 before 1.4."""
+    stream = Stream.dial(quic_port(node))
+    pending = [(20, 10), (9, 0), (9, 0)]
+
+    def write_frames(builder: QuicPacketBuilder, *_arguments: object, **_options: object) -> None:
+        while pending:
+            write_new_id(builder, *pending.pop(0))
 
     stream.connection._write_ping_frame = write_frames
     stream.connection.send_ping(0)
-    stream.flush()
+    stream.run_until(lambda: not pending)
     stream.close()
-    Stream.dial(quic_port(node)).close()
-    network.ok("the node survives frames that libngtcp2 doesn't expect")
+
+
+def retire_first_id(node: Node) -> None:
+    """A listener retires its first connection ID during the handshake. libngtcp2 before 1.22 asserts that none does."""
+    udp, settings = bound_socket(), configuration(is_client=False)
+    record = listener_record(coincurve.PrivateKey(), udp, settings)
+    node.call("admin_addPeer", record)
+    data, address = udp.recvfrom(65536)
+    original = pull_quic_header(Buffer(data=data), settings.connection_id_length).destination_cid
+    connection = QuicConnection(configuration=settings, original_destination_connection_id=original)
+
+    def write_packet(builder: QuicPacketBuilder, *_arguments: object) -> None:
+        builder.start_packet(QuicPacketType.ONE_RTT, connection._cryptos[tls.Epoch.ONE_RTT])
+        write_new_id(builder, 1, 1)
+
+    connection._write_application = write_packet
+    connection.receive_datagram(data, address, time.monotonic())
+    # In one datagram, so that the node reads all of it before it responds.
+    udp.sendto(b"".join(data for data, _ in connection.datagrams_to_send(time.monotonic())), address)
+    udp.recv(65536)
+    node.call("admin_removePeer", record)
+    udp.close()
+
+
+def survive_unexpected_frames(network: Network, node: Node) -> None:
+    bystander = Peer(Stream.dial(quic_port(node)), coincurve.PrivateKey(), node)
+    for send, what in [(repeat_retired_id, "a repeated retired"), (retire_first_id, "an early retirement of a")]:
+        send(node)
+        bystander.ping()
+        Stream.dial(quic_port(node)).close()
+        check_only_peer(node, is_inbound=True)
+        network.ok(f"after {what} connection ID, the node keeps its other QUIC peer and accepts connections")
+    bystander.stream.close()
+    wait_for(lambda: node.peer_count() == 0, "the peer has left", TIMEOUT, 0.05)
+
+
+def listener_record(key: coincurve.PrivateKey, udp: socket.socket, settings: QuicConfiguration) -> str:
+    """Nothing listens on its TCP port, so a fallback can't pass a test."""
+    entries = {b"ip": socket.inet_aton("127.0.0.1"), b"tcp": free_port(), b"quic": udp.getsockname()[1]}
+    return signed_record(key, {**entries, b"qh": certificate_hash(settings.certificate)})
 
 
 def accept_node(network: Network, node: Node) -> None:
     udp, settings, key = bound_socket(), configuration(is_client=False), coincurve.PrivateKey()
-    # Nothing listens on the TCP port, so a fallback can't pass the test.
-    entries = {b"ip": socket.inet_aton("127.0.0.1"), b"tcp": free_port(), b"quic": udp.getsockname()[1]}
-    node.call("admin_addPeer", signed_record(key, {**entries, b"qh": certificate_hash(settings.certificate)}))
+    node.call("admin_addPeer", listener_record(key, udp, settings))
     peer = Peer(Stream.accept(udp, settings), key, node)
     peer.ping()
     check_only_peer(node, is_inbound=False)
@@ -307,7 +349,7 @@ def main(program: str) -> None:
             assert len(announced) == 32 * hash_count, f"qh has {len(announced)} bytes {hours} hours before a rotation"
             network.ok(f"{hours} hours before a certificate rotation, qh has {len(announced)} bytes")
             dial_node(network, node)
-            repeat_retired_id(network, node)
+            survive_unexpected_frames(network, node)
             accept_node(network, node)
 
 

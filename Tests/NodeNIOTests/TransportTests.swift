@@ -12,7 +12,9 @@ import Testing
 
 @testable import StarlingRuntime
 
-@Suite("Whole nodes over QUIC", .timeLimit(.minutes(1)))
+@Suite(
+    "Whole nodes over QUIC", .timeLimit(.minutes(1)),
+    .enabled(if: QUICTransport.unavailability == nil, Comment(rawValue: QUICTransport.unavailability ?? "")))
 struct TransportTests {
     /// Starts two nodes with QUIC, and stops them after `body`.
     private func withNodes(

@@ -9,6 +9,8 @@ final class Forwarder: Sendable {
         var forwardsResponses = true
         /// Every datagram with a multiple of this number is lost.
         var lossInterval = Int.max
+        /// Longer datagrams are lost.
+        var maxLength = Int.max
         var count = 0
         var requests: [ByteBuffer] = []
         var responses: [ByteBuffer] = []
@@ -63,7 +65,8 @@ final class Forwarder: Sendable {
             if isRequest { state.client = envelope.remoteAddress }
             if isRequest { state.requests.append(envelope.data) } else { state.responses.append(envelope.data) }
             let isForwarded = isRequest ? state.forwardsRequests : state.forwardsResponses
-            guard isForwarded, state.count % state.lossInterval != 0 else { return (nil, nil) }
+            guard isForwarded, state.count % state.lossInterval != 0, envelope.data.readableBytes <= state.maxLength
+            else { return (nil, nil) }
             return isRequest ? (state.outer, server) : (state.inner, state.client)
         }
         guard let channel, let address else { return }

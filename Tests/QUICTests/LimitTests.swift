@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 
 @Suite(
-    "Floods, garbage and limits", .enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
+    "Floods, garbage and limits", .needsQUIC, .hangLimit)
 struct LimitTests {
     @Test func aHandshakeFloodGetsRetryAndOthersStillConnect() async throws {
         let server = try await TestNode { $0.unvalidated.total = 8 }

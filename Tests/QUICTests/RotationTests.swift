@@ -22,7 +22,7 @@ struct RotationTests {
         #expect(rotations.count == 5, "nodes rotate at different times")
     }
 
-    @Test(.enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
+    @Test(.needsQUIC, .hangLimit)
     func aRecordFromBeforeARestartStaysValid() async throws {
         try await withNodes(TestNode(), TestNode(secret: Hash32(sameByte: 7))) { client, server in
             let earlier = try server.contact()
@@ -36,19 +36,30 @@ struct RotationTests {
         }
     }
 
-    @Test(.enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
+    @Test(.needsQUIC, .hangLimit)
     func connectionsAndRecentRecordsSurviveARotation() async throws {
-        let server = try await TestNode { ($0.certificatePeriod, $0.certificateOverlap) = (.seconds(2), .seconds(1)) }
+        let secret = Hash32(sameByte: 7)
+        var limits = QUICLimits()
+        limits.certificatePeriod = .milliseconds(200)
+        limits.certificateOverlap = .milliseconds(100)
+        // The test begins in the first half of an epoch.
+        let clock = ManualClock(at: 1_800_000_000_000_000_000)
+        if CertificateSchedule(secret: secret, limits: limits).announcedEpochs(at: clock.now()).count == 2 {
+            clock.advance(by: limits.certificateOverlap)
+        }
+        let server = try await TestNode(secret: secret, clock: clock) {
+            $0.certificatePeriod = limits.certificatePeriod
+            $0.certificateOverlap = limits.certificateOverlap
+        }
         try await withNodes(TestNode(), server) { client, server in
-            // The test begins with an epoch.
-            try await eventually { server.transport.certificateHashes.count == 2 }
-            try await eventually { server.transport.certificateHashes.count == 1 }
             let (first, outdated) = (server.transport.certificateHashes[0], try server.contact())
             let (dialed, accepted) = try await client.connect(to: server)
+            clock.advance(by: limits.certificateOverlap)
             try await eventually { (try? server.contact())?.record?.bytes(of: "qh")?.count == 64 }
             let recent = try server.contact()
             _ = try await client.connect(to: server, outdated)
 
+            clock.advance(by: limits.certificateOverlap)
             try await eventually { server.transport.certificateHashes[0] != first }
             _ = try await client.connect(to: server, recent)
             await #expect(throws: QUICError.wrongCertificate) { try await client.dial(outdated) }

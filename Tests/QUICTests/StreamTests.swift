@@ -7,7 +7,7 @@ import Testing
 
 @Suite(
     "A QUIC stream behaves like a TCP socket",
-    .enabled(if: QUICTransport.unavailability == nil, "the QUIC libraries are missing"))
+    .needsQUIC, .hangLimit)
 struct StreamTests {
     @Test func megabytesArriveInBothDirections() async throws {
         try await withNodes(TestNode(), TestNode()) { client, server in
@@ -35,6 +35,20 @@ struct StreamTests {
             let (dialed, accepted) = try await client.connect(to: server, server.contact(through: forwarder))
             forwarder.state.withLock { $0.lossInterval = 23 }
             try await dialed.exchange(300_000, with: accepted)
+        }
+    }
+
+    @Test(arguments: [1300, 300_000])
+    func aStreamSurvivesAShrinkingMTU(count: Int) async throws {
+        // Small packets still arrive, so neither end is idle.
+        try await withNodes(TestNode { $0.keepAlive = .milliseconds(50) }, TestNode()) { client, server in
+            let forwarder = try await Forwarder(to: server.transport.port)
+            defer { forwarder.close() }
+            let (dialed, accepted) = try await client.connect(to: server, server.contact(through: forwarder))
+            // Both ends discover that the path carries larger packets.
+            try await dialed.exchange(100_000, with: accepted)
+            forwarder.state.withLock { $0.maxLength = 1200 }
+            try await dialed.exchange(count, with: accepted)
         }
     }
 

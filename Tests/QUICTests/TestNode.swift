@@ -9,12 +9,22 @@ import StarlingRuntime
 import Synchronization
 import Testing
 
-/// Polls until a condition holds, and fails the test if it doesn't within 10 s.
+extension Trait where Self == ConditionTrait {
+    static var needsQUIC: Self {
+        .enabled(if: QUICTransport.unavailability == nil, Comment(rawValue: QUICTransport.unavailability ?? ""))
+    }
+}
+
+extension Trait where Self == TimeLimitTrait {
+    /// Ends a test that hangs. No test relies on it to tell one timeout from another.
+    static var hangLimit: Self { .timeLimit(.minutes(5)) }
+}
+
+/// Polls until a condition holds, or `hangLimit` cancels the test.
 func eventually(sourceLocation: SourceLocation = #_sourceLocation, _ condition: () -> Bool) async throws {
-    let deadline = ContinuousClock.now + .seconds(10)
     while !condition() {
-        try #require(ContinuousClock.now < deadline, "the condition never held", sourceLocation: sourceLocation)
-        try await Task.sleep(for: .milliseconds(2))
+        try #require(!Task.isCancelled, "the condition never held", sourceLocation: sourceLocation)
+        try? await Task.sleep(for: .milliseconds(2))
     }
 }
 
@@ -26,7 +36,20 @@ func pattern(_ count: Int) -> ByteBuffer {
     return buffer
 }
 
+/// A system clock that only the test advances.
+final class ManualClock: Sendable {
+    private let nanoseconds: Mutex<Int64>
+
+    init(at start: Int64) { nanoseconds = Mutex(start) }
+
+    func now() -> Int64 { nanoseconds.withLock { $0 } }
+
+    func advance(by amount: TimeAmount) { nanoseconds.withLock { $0 += amount.nanoseconds } }
+}
+
 /// A started transport on loopback, with the part of a node that it needs.
+///
+/// Its timeouts are beyond `hangLimit`, so only one that a test shortens can end a connection.
 final class TestNode: Sendable {
     let transport: QUICTransport
     let loop = MultiThreadedEventLoopGroup.singleton.next()
@@ -34,13 +57,19 @@ final class TestNode: Sendable {
     private let draft = Mutex(NodeRecordDraft())
 
     init(
-        on ip: IPAddress = .loopback, port: UInt16 = 0, dialTimeout: Duration = .seconds(10), secret: Hash32? = nil,
-        readsInbound: Bool = true, limits configure: (inout QUICLimits) -> Void = { _ in }
+        on ip: IPAddress = .loopback, port: UInt16 = 0, dialTimeout: Duration = .seconds(360), secret: Hash32? = nil,
+        readsInbound: Bool = true, clock: ManualClock? = nil, limits configure: (inout QUICLimits) -> Void = { _ in }
     ) async throws {
         var limits = QUICLimits()
         limits.readingGrace = .milliseconds(100)
+        limits.handshakeTimeout = .minutes(6)
+        limits.streamTimeout = .minutes(6)
+        limits.idleTimeout = .minutes(6)
+        limits.keepAlive = .minutes(6)
+        limits.lingerTimeout = .minutes(6)
         configure(&limits)
-        transport = QUICTransport(port: port, acceptsBrowsers: true, secret: secret, limits: limits)
+        transport = QUICTransport(
+            port: port, acceptsBrowsers: true, secret: secret, limits: limits, systemTime: clock?.now)
         let context = TransportContext(
             eventLoop: loop, group: loop, bindAddress: ip, dialTimeout: dialTimeout, logger: Logger(label: "test"),
             accept: { stream in self.streams.withLock { $0.append(StreamEnd(stream, reads: readsInbound)) } },

@@ -3,6 +3,7 @@
 import math
 import os
 import shlex
+import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -13,7 +14,7 @@ from scheduler import succeeds_in_isolation
 
 # Arguments of Tools/setup. A test that lacks one of these fails, or reports a skip.
 DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
-NETWORK_PACKAGES: str = f"--quic {DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
+NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
 INTEGRATION_PACKAGES: str = f"""
     {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
     binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9
@@ -94,6 +95,10 @@ def no_routers() -> str:
     return "" if succeeds_in_isolation("nft", nat) else "needs root, network namespaces and nftables"
 
 
+def no_quic() -> str:
+    return subprocess.run([ROOT / "Tools/setup", "--check-quic"], capture_output=True, text=True, check=False).stdout.strip()
+
+
 def no_geth() -> str:
     return "" if os.environ.get("STARLING_GETH") else "only with STARLING_GETH, the path of a geth binary"
 
@@ -117,9 +122,9 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("history mirror", run + "history_mirror.py {starling}"),
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
         interop("torrents", run + "bittorrent.py bittorrent --only own,replay --starling {starling}", WAITS, no_routers),
-        interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS),
+        interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
-        interop("aioquic", run + "quic.py {starling}", WAITS),
+        interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("resume", run + "resume.py {starling}", WAITS),
@@ -155,6 +160,7 @@ def long_scripts() -> list[Part]:
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
     }
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
+    parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]
     return [*parts, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 

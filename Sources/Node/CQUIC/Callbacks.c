@@ -13,7 +13,8 @@ static int result(bool is_success) { return is_success ? 0 : NGTCP2_ERR_CALLBACK
 
 // MARK: Handshake
 
-static int crypto_received(ngtcp2_conn *conn, quic_level level, uint64_t offset, const uint8_t *bytes, size_t length, void *user) {
+static int crypto_received(
+    ngtcp2_conn *conn, ngtcp2_encryption_level level, uint64_t offset, const uint8_t *bytes, size_t length, void *user) {
     quic_connection *connection = user;
     // Only session tickets may follow the handshake, and they aren't used.
     if (connection->status.phase != QUIC_PHASE_HANDSHAKE) return 0;
@@ -41,8 +42,9 @@ static int stream_received(
 }
 
 static int stream_acknowledged(ngtcp2_conn *conn, int64_t stream, uint64_t offset, uint64_t length, void *user, void *unused) {
-    quic_queue *queue = quic_queue_find(user, stream);
-    if (queue) quic_queue_acknowledged(queue, length);
+    quic_connection *connection = user;
+    quic_queue *queue = quic_queue_find(connection, stream);
+    if (queue) quic_queue_acknowledged(queue, length, connection->received_at);
     return 0;
 }
 
@@ -69,9 +71,14 @@ static int id_retired(ngtcp2_conn *conn, const ngtcp2_cid *id, void *user) {
 }
 
 // A stateless reset has no connection ID, so it is routed by its token.
-static int peer_id_changed(ngtcp2_conn *conn, quic_id_status status, uint64_t number, const ngtcp2_cid *id, const uint8_t *token, void *user) {
-    quic_options *options = &((quic_connection *)user)->options;
+static int peer_id_changed(
+    ngtcp2_conn *conn, ngtcp2_connection_id_status_type status, uint64_t number, const ngtcp2_cid *id, const uint8_t *token, void *user) {
+    quic_connection *connection = user;
+    quic_options *options = &connection->options;
     bool is_added = status == NGTCP2_CONNECTION_ID_STATUS_TYPE_ACTIVATE;
+    if (is_added && number == 0) connection->has_first_id = true;
+    // Before version 1.22, libngtcp2 asserts that a listener doesn't retire its first ID during the handshake.
+    if (!connection->has_first_id) return NGTCP2_ERR_CALLBACK_FAILURE;
     return result(!token || options->route(options->owner, quic_token_route(token), is_added));
 }
 
@@ -81,10 +88,7 @@ static int reset_received(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_reset *r
 }
 
 static int path_validated(
-    ngtcp2_conn *conn, uint32_t flags, const ngtcp2_path *path,
-#if QUIC_IS_VERSION_1
-    const ngtcp2_path *former,
-#endif
+    ngtcp2_conn *conn, uint32_t flags, const ngtcp2_path *path, const ngtcp2_path *former,
     ngtcp2_path_validation_result outcome, void *user) {
     // After a migration the former path is probed too.
     const ngtcp2_addr *current = &quic_lib.ngtcp2_conn_get_path(conn)->remote;
@@ -123,30 +127,32 @@ ngtcp2_callbacks quic_callbacks(void) {
 // MARK: Memory
 
 // Flow control bounds the bytes of streams, but not the library's records of gaps, frames and packets. This limit does.
-static void *limited_realloc(void *former, size_t size, void *user) {
+// It is checked between calls: refusing an allocation would let peers reach the library's least tested error paths.
+int quic_check_heap(const quic_connection *connection) { return connection->heap > connection->options.heap_limit ? NGTCP2_ERR_NOMEM : 0; }
+
+static void *counted_realloc(void *former, size_t size, void *user) {
     quic_connection *connection = user;
-    size_t others = connection->heap - malloc_usable_size(former), limit = connection->options.heap_limit;
-    if (size > limit || others > limit - size) return NULL;
+    size_t others = connection->heap - malloc_usable_size(former);
     void *memory = realloc(former, size > 0 ? size : 1);
     if (memory) connection->heap = others + malloc_usable_size(memory);
     return memory;
 }
 
-static void *limited_malloc(size_t size, void *user) { return limited_realloc(NULL, size, user); }
+static void *counted_malloc(size_t size, void *user) { return counted_realloc(NULL, size, user); }
 
-static void *limited_calloc(size_t count, size_t size, void *user) {
+static void *counted_calloc(size_t count, size_t size, void *user) {
     size_t total;
-    void *memory = __builtin_mul_overflow(count, size, &total) ? NULL : limited_malloc(total, user);
+    void *memory = __builtin_mul_overflow(count, size, &total) ? NULL : counted_malloc(total, user);
     return memory ? memset(memory, 0, total) : NULL;
 }
 
-static void limited_free(void *memory, void *user) {
+static void counted_free(void *memory, void *user) {
     ((quic_connection *)user)->heap -= malloc_usable_size(memory);
     free(memory);
 }
 
 ngtcp2_mem quic_allocator(quic_connection *connection) {
-    return (ngtcp2_mem){connection, limited_malloc, limited_free, limited_calloc, limited_realloc};
+    return (ngtcp2_mem){connection, counted_malloc, counted_free, counted_calloc, counted_realloc};
 }
 
 #endif

@@ -77,9 +77,7 @@ static ngtcp2_transport_params server_parameters(const quic_options *options) {
     ngtcp2_transport_params parameters = common_parameters(options);
     parameters.initial_max_streams_bidi = options->accepts_browsers ? 2 : 1;
     parameters.stateless_reset_token_present = 1;
-#if QUIC_IS_VERSION_1
     parameters.original_dcid_present = 1;
-#endif
     if (options->accepts_browsers) {
         parameters.initial_max_streams_uni = ONE_WAY_STREAMS;
         parameters.initial_max_stream_data_uni = ONE_WAY_WINDOW;
@@ -100,10 +98,8 @@ quic_connection *quic_connection_accept(quic_socket *socket, const quic_options 
         parameters.retry_scid = header.dcid;
         parameters.retry_scid_present = 1;
         settings.token = header.token;
-#if QUIC_IS_VERSION_1
         settings.tokenlen = header.tokenlen;
         settings.token_type = NGTCP2_TOKEN_TYPE_RETRY;
-#endif
     }
     quic_connection *connection = allocate(socket, options);
     if (!connection) return NULL;
@@ -123,10 +119,8 @@ quic_connection *quic_connection_accept(quic_socket *socket, const quic_options 
     return NULL;
 }
 
-static void delete_conn(quic_call *call) { quic_lib.ngtcp2_conn_del(call->connection->conn); }
-
 void quic_connection_free(quic_connection *connection) {
-    if (connection->conn) quic_guarded(delete_conn, &(quic_call){.connection = connection});
+    if (connection->conn) quic_lib.ngtcp2_conn_del(connection->conn);
     quic_session_free(connection);
     for (size_t index = 0; index < QUIC_MAX_QUEUES; index++) quic_queue_free(&connection->queues[index]);
     free(connection);
@@ -143,22 +137,19 @@ quic_address quic_connection_remote(const quic_connection *connection) {
 
 void quic_connection_limit_heap(quic_connection *connection, size_t limit) { connection->options.heap_limit = limit; }
 
-static void read_packet(quic_call *call) {
-    quic_connection *connection = call->connection;
-    const quic_packet *packet = call->packet;
+void quic_connection_receive(quic_connection *connection, const quic_packet *packet, uint64_t now) {
+    if (quic_has_ended(connection)) return;
+    connection->received_at = now;
     ngtcp2_path path = quic_path_view(&packet->path);
-    int error = quic_lib.ngtcp2_conn_read_pkt(connection->conn, &path, NULL, packet->bytes, packet->length, call->now);
+    int error = quic_lib.ngtcp2_conn_read_pkt(connection->conn, &path, NULL, packet->bytes, packet->length, now);
+    if (error == 0) error = quic_check_heap(connection);
     if (error != 0) {
-        quic_connection_fail(connection, error, call->now);
+        quic_connection_fail(connection, error, now);
     } else if (connection->session && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
         // Key updates don't need the TLS session, which is a large part of an idle connection's memory.
         quic_lib.ngtcp2_conn_set_tls_native_handle(connection->conn, NULL);
         quic_session_free(connection);
     }
-}
-
-void quic_connection_receive(quic_connection *connection, const quic_packet *packet, uint64_t now) {
-    if (!quic_has_ended(connection)) quic_guarded(read_packet, &(quic_call){.connection = connection, .packet = packet, .now = now});
 }
 
 #endif

@@ -15,6 +15,8 @@ enum {
     QUIC_ID_LENGTH = 12,
     // The largest UDP payload that path MTU discovery tries: an Ethernet frame with IPv6.
     QUIC_MAX_PACKET = 1452,
+    // The UDP payload that every path must support (RFC 9000, section 14).
+    QUIC_BASE_PACKET = 1200,
     // The kernel segments at most 64 KiB and 64 packets in one call.
     QUIC_MAX_BATCH = 44,
     // WebTransport writes to a control stream, the CONNECT stream and the page's stream.
@@ -53,6 +55,8 @@ typedef struct {
     quic_chunk *cursor;
     size_t cursor_offset;
     quic_backlog backlog;
+    // Since when the oldest byte in flight has been the next to be acknowledged.
+    uint64_t waiting_since;
 } quic_queue;
 
 struct quic_connection {
@@ -70,23 +74,13 @@ struct quic_connection {
     uint8_t hashes[2 * QUIC_HASH_LENGTH];
     size_t hashes_length;
     bool is_browser, is_refused, has_wrong_certificate, was_reset;
+    // Whether libngtcp2 has activated the connection ID that the peer chose in the handshake.
+    bool has_first_id;
+    // The arrival time of the latest packet.
+    uint64_t received_at;
+    uint64_t small_packets_until;
     quic_queue queues[QUIC_MAX_QUEUES];
 };
-
-// Assertions.c
-
-// The arguments and the result of a guarded call.
-typedef struct {
-    quic_connection *connection;
-    const quic_packet *packet;
-    uint64_t now, expiry;
-    bool is_refusal;
-} quic_call;
-
-// Redirects the assertions of the loaded library that contains a function.
-bool quic_redirect_assertions(void *function);
-// Runs `body`. If an assertion of libngtcp2 fails, it is cut short, and the connection has failed.
-void quic_guarded(void (*body)(quic_call *), quic_call *call);
 
 // Socket.c
 
@@ -115,6 +109,8 @@ void quic_session_free(quic_connection *connection);
 
 ngtcp2_callbacks quic_callbacks(void);
 ngtcp2_mem quic_allocator(quic_connection *connection);
+// Returns NGTCP2_ERR_NOMEM if the connection has exceeded its heap limit, or 0.
+int quic_check_heap(const quic_connection *connection);
 
 // Streams.c
 
@@ -122,9 +118,16 @@ ngtcp2_mem quic_allocator(quic_connection *connection);
 quic_queue *quic_queue_find(quic_connection *connection, int64_t stream);
 // Fills two vectors with the next unsent bytes, and returns how many it has used.
 size_t quic_queue_peek(const quic_queue *queue, ngtcp2_vec *vectors);
-void quic_queue_sent(quic_queue *queue, size_t length);
-void quic_queue_acknowledged(quic_queue *queue, size_t length);
+void quic_queue_sent(quic_queue *queue, size_t length, uint64_t now);
+void quic_queue_acknowledged(quic_queue *queue, size_t length, uint64_t now);
 void quic_queue_free(quic_queue *queue);
+
+// PacketSize.c
+
+// Falls back to small packets if a stream has stalled.
+void quic_detect_black_hole(quic_connection *connection, uint64_t now);
+// The length of the largest packet that may be sent, including probes for a larger MTU.
+size_t quic_packet_limit(const quic_connection *connection, uint64_t now);
 
 // Sending.c
 

@@ -1,4 +1,6 @@
-// The functions of libngtcp2 and GnuTLS, and the differences between the supported versions.
+// The functions of libngtcp2 and GnuTLS.
+//
+// Tools/setup touches this file, because a build doesn't notice that a missing header has been installed.
 
 #ifndef STARLING_CQUIC_LIBRARY_H
 #define STARLING_CQUIC_LIBRARY_H
@@ -7,7 +9,8 @@
 
 #if defined(__linux__) && defined(__LP64__) && __has_include(<ngtcp2/ngtcp2_crypto_gnutls.h>) && __has_include(<gnutls/gnutls.h>)
 #include <ngtcp2/version.h>
-#if NGTCP2_VERSION_NUM >> 8 == 0x000c || NGTCP2_VERSION_NUM >> 16 == 1
+// With Debian 12's version 0.12, one packet can abort the process.
+#if NGTCP2_VERSION_NUM >= 0x010b00 && NGTCP2_VERSION_NUM < 0x020000
 #define QUIC_IS_BUILT
 #endif
 #endif
@@ -21,26 +24,6 @@
 #include <ngtcp2/ngtcp2_crypto.h>
 #include <ngtcp2/ngtcp2_crypto_gnutls.h>
 
-// Structures have other layouts in other versions, so only the files that match the headers may be loaded.
-#if NGTCP2_VERSION_NUM >= 0x010000
-#define QUIC_IS_VERSION_1 1
-#define QUIC_CORE_VERSION "16"
-#define QUIC_HELPER_VERSION "8"
-#define QUIC_TOKEN(header) ((ngtcp2_vec){(uint8_t *)(header).token, (header).tokenlen})
-typedef ngtcp2_encryption_level quic_level;
-typedef ngtcp2_connection_id_status_type quic_id_status;
-#else
-#define QUIC_IS_VERSION_1 0
-#define QUIC_CORE_VERSION "9"
-#define QUIC_HELPER_VERSION "2"
-#define QUIC_TOKEN(header) ((header).token)
-#define NGTCP2_CCERR_TYPE_APPLICATION NGTCP2_CONNECTION_CLOSE_ERROR_CODE_TYPE_APPLICATION
-#define NGTCP2_CCERR_TYPE_TRANSPORT NGTCP2_CONNECTION_CLOSE_ERROR_CODE_TYPE_TRANSPORT
-typedef ngtcp2_connection_close_error ngtcp2_ccerr;
-typedef ngtcp2_crypto_level quic_level;
-typedef int quic_id_status;
-#endif
-
 #define QUIC_FUNCTIONS(F) \
     F(gnutls_alpn_get_selected_protocol) F(gnutls_alpn_set_protocols) F(gnutls_certificate_allocate_credentials) \
     F(gnutls_certificate_free_credentials) F(gnutls_certificate_get_peers) F(gnutls_certificate_set_x509_key) \
@@ -52,7 +35,7 @@ typedef int quic_id_status;
     F(gnutls_x509_crt_set_key) F(gnutls_x509_crt_set_serial) F(gnutls_x509_crt_set_version) F(gnutls_x509_crt_sign2) \
     F(gnutls_x509_privkey_deinit) F(gnutls_x509_privkey_import_ecc_raw) F(gnutls_x509_privkey_init) \
     F(ngtcp2_accept) F(ngtcp2_conn_client_new_versioned) F(ngtcp2_conn_del) F(ngtcp2_conn_extend_max_offset) \
-    F(ngtcp2_conn_extend_max_stream_offset) F(ngtcp2_conn_get_expiry) F(ngtcp2_conn_get_path) \
+    F(ngtcp2_conn_extend_max_stream_offset) F(ngtcp2_conn_get_expiry) F(ngtcp2_conn_get_path) F(ngtcp2_conn_get_pto) \
     F(ngtcp2_conn_get_path_max_tx_udp_payload_size) F(ngtcp2_conn_get_send_quantum) F(ngtcp2_conn_get_tls_alert) \
     F(ngtcp2_conn_handle_expiry) F(ngtcp2_conn_open_bidi_stream) F(ngtcp2_conn_open_uni_stream) \
     F(ngtcp2_conn_read_pkt_versioned) F(ngtcp2_conn_server_new_versioned) F(ngtcp2_conn_set_keep_alive_timeout) \

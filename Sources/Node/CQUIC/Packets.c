@@ -59,12 +59,11 @@ quic_initial quic_read_initial(
     const quic_socket *socket, const quic_packet *packet, uint64_t now, ngtcp2_pkt_hd *header, ngtcp2_cid *original) {
     if (!read_initial_header(packet, header)) return QUIC_INITIAL_INVALID;
     *original = header->dcid;
-    ngtcp2_vec token = QUIC_TOKEN(*header);
     // Another kind of token is from a server that had this address before.
-    if (token.len == 0 || token.base[0] != NGTCP2_CRYPTO_TOKEN_MAGIC_RETRY) return QUIC_INITIAL_UNVALIDATED;
+    if (header->tokenlen == 0 || header->token[0] != NGTCP2_CRYPTO_TOKEN_MAGIC_RETRY) return QUIC_INITIAL_UNVALIDATED;
     ngtcp2_addr remote = quic_path_view(&packet->path).remote;
     int error = quic_lib.ngtcp2_crypto_verify_retry_token(
-        original, token.base, token.len, socket->retry_key, sizeof socket->retry_key, header->version, remote.addr,
+        original, header->token, header->tokenlen, socket->retry_key, sizeof socket->retry_key, header->version, remote.addr,
         remote.addrlen, &header->dcid, RETRY_LIFETIME, now);
     return error == 0 ? QUIC_INITIAL_VALIDATED : QUIC_INITIAL_INVALID;
 }

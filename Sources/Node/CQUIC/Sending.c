@@ -32,19 +32,14 @@ static void send_close(quic_connection *connection, ngtcp2_ccerr reason, uint64_
 static ngtcp2_ccerr transport_error(uint64_t code) { return (ngtcp2_ccerr){.type = NGTCP2_CCERR_TYPE_TRANSPORT, .error_code = code}; }
 
 // There is no closing period: if the packet is lost, the peer's next packet gets a stateless reset.
-static void close_orderly(quic_call *call) {
-    quic_connection *connection = call->connection;
-    ngtcp2_ccerr reason = transport_error(call->is_refusal ? NGTCP2_CONNECTION_REFUSED : NGTCP2_NO_ERROR);
-    if (!call->is_refusal && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
-        reason = (ngtcp2_ccerr){.type = NGTCP2_CCERR_TYPE_APPLICATION, .error_code = connection->is_browser ? H3_NO_ERROR : 0};
-    }
-    send_close(connection, reason, call->now);
-    connection->status.phase = QUIC_PHASE_CLOSED;
-}
-
 void quic_connection_close(quic_connection *connection, bool is_refusal, uint64_t now) {
     if (quic_has_ended(connection)) return;
-    quic_guarded(close_orderly, &(quic_call){.connection = connection, .now = now, .is_refusal = is_refusal});
+    ngtcp2_ccerr reason = transport_error(is_refusal ? NGTCP2_CONNECTION_REFUSED : NGTCP2_NO_ERROR);
+    if (!is_refusal && connection->status.phase == QUIC_PHASE_ESTABLISHED) {
+        reason = (ngtcp2_ccerr){.type = NGTCP2_CCERR_TYPE_APPLICATION, .error_code = connection->is_browser ? H3_NO_ERROR : 0};
+    }
+    send_close(connection, reason, now);
+    connection->status.phase = QUIC_PHASE_CLOSED;
 }
 
 void quic_connection_fail(quic_connection *connection, int error, uint64_t now) {
@@ -67,7 +62,7 @@ void quic_connection_fail(quic_connection *connection, int error, uint64_t now) 
 static bool has_output(const quic_queue *queue) { return queue->backlog.unsent > 0 || queue->wants_fin != queue->has_sent_fin; }
 
 // Writes one packet, with bytes of the first stream that can send. Returns its length, 0 or an error.
-static ngtcp2_ssize write_packet(quic_connection *connection, ngtcp2_path *path, uint8_t *packet, uint64_t now) {
+static ngtcp2_ssize write_packet(quic_connection *connection, ngtcp2_path *path, uint8_t *packet, size_t limit, uint64_t now) {
     for (quic_queue *queue = connection->queues; queue < connection->queues + QUIC_MAX_QUEUES; queue++) {
         if (!has_output(queue)) continue;
         ngtcp2_vec vectors[2] = {0};
@@ -75,7 +70,7 @@ static ngtcp2_ssize write_packet(quic_connection *connection, ngtcp2_path *path,
         bool is_last = queue->wants_fin && vectors[0].len + vectors[1].len == queue->backlog.unsent;
         ngtcp2_ssize taken = -1;
         ngtcp2_ssize length = quic_lib.ngtcp2_conn_writev_stream(
-            connection->conn, path, NULL, packet, QUIC_MAX_PACKET, &taken, is_last ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0,
+            connection->conn, path, NULL, packet, limit, &taken, is_last ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0,
             queue->stream, vectors, count, now);
         if (length == NGTCP2_ERR_STREAM_DATA_BLOCKED) continue;
         if (length == NGTCP2_ERR_STREAM_SHUT_WR || length == NGTCP2_ERR_STREAM_NOT_FOUND) {
@@ -85,12 +80,12 @@ static ngtcp2_ssize write_packet(quic_connection *connection, ngtcp2_path *path,
             continue;
         }
         if (length >= 0 && taken >= 0) {
-            quic_queue_sent(queue, (size_t)taken);
+            quic_queue_sent(queue, (size_t)taken, now);
             queue->has_sent_fin = is_last && queue->backlog.unsent == 0;
         }
         return length;
     }
-    return quic_lib.ngtcp2_conn_writev_stream(connection->conn, path, NULL, packet, QUIC_MAX_PACKET, NULL, 0, -1, NULL, 0, now);
+    return quic_lib.ngtcp2_conn_writev_stream(connection->conn, path, NULL, packet, limit, NULL, 0, -1, NULL, 0, now);
 }
 
 // Consecutive packets for one system call. They have the same path and length, except that the last may be shorter.
@@ -110,6 +105,8 @@ static void send_run(quic_socket *socket, packet_run *run) {
 // Returns 1 if the batch was full, 0 if nothing more can be sent now, or an error.
 static int send_batch(quic_connection *connection, uint64_t now) {
     size_t usual = quic_lib.ngtcp2_conn_get_path_max_tx_udp_payload_size(connection->conn);
+    size_t limit = quic_packet_limit(connection, now);
+    if (usual > limit) usual = limit;
     size_t count = quic_lib.ngtcp2_conn_get_send_quantum(connection->conn) / usual;
     count = count < 1 ? 1 : count > QUIC_MAX_BATCH ? QUIC_MAX_BATCH : count;
     packet_run run = {.start = connection->socket->batch};
@@ -117,7 +114,7 @@ static int send_batch(quic_connection *connection, uint64_t now) {
     for (; count > 0; count--) {
         quic_path storage;
         ngtcp2_path path = empty_path(&storage);
-        length = write_packet(connection, &path, run.start + run.length, now);
+        length = write_packet(connection, &path, run.start + run.length, limit, now);
         if (length <= 0) break;
         storage.local.length = path.local.addrlen;
         storage.remote.length = path.remote.addrlen;
@@ -128,11 +125,13 @@ static int send_batch(quic_connection *connection, uint64_t now) {
         if ((size_t)length < run.segment || (size_t)length > usual) send_run(connection->socket, &run);
     }
     send_run(connection->socket, &run);
-    return length > 0 ? 1 : (int)length;
+    int error = length < 0 ? (int)length : quic_check_heap(connection);
+    return error != 0 ? error : length > 0;
 }
 
-// Returns the time of the next call.
-static uint64_t send_batches(quic_connection *connection, uint64_t now) {
+uint64_t quic_connection_send(quic_connection *connection, uint64_t now) {
+    if (quic_has_ended(connection)) return UINT64_MAX;
+    quic_detect_black_hole(connection, now);
     ngtcp2_conn *conn = connection->conn;
     bool is_established = connection->status.phase == QUIC_PHASE_ESTABLISHED;
     int outcome = quic_lib.ngtcp2_conn_get_expiry(conn) <= now ? quic_lib.ngtcp2_conn_handle_expiry(conn, now) : 0;
@@ -153,14 +152,6 @@ static uint64_t send_batches(quic_connection *connection, uint64_t now) {
     }
     // This also keeps a timer that libngtcp2 can't serve yet from spinning the event loop.
     return expiry < now + TIMER_SLACK ? now + TIMER_SLACK : expiry;
-}
-
-static void send_output(quic_call *call) { call->expiry = send_batches(call->connection, call->now); }
-
-uint64_t quic_connection_send(quic_connection *connection, uint64_t now) {
-    quic_call call = {.connection = connection, .now = now, .expiry = UINT64_MAX};
-    if (!quic_has_ended(connection)) quic_guarded(send_output, &call);
-    return call.expiry;
 }
 
 #endif

@@ -46,7 +46,8 @@ size_t quic_queue_peek(const quic_queue *queue, ngtcp2_vec *vectors) {
     return count;
 }
 
-void quic_queue_sent(quic_queue *queue, size_t length) {
+void quic_queue_sent(quic_queue *queue, size_t length, uint64_t now) {
+    if (queue->backlog.unacknowledged == queue->backlog.unsent) queue->waiting_since = now;
     queue->backlog.unsent -= length;
     queue->cursor_offset += length;
     while (queue->cursor && queue->cursor_offset > queue->cursor->length) {
@@ -55,7 +56,8 @@ void quic_queue_sent(quic_queue *queue, size_t length) {
     }
 }
 
-void quic_queue_acknowledged(quic_queue *queue, size_t length) {
+void quic_queue_acknowledged(quic_queue *queue, size_t length, uint64_t now) {
+    if (length > 0) queue->waiting_since = now;
     queue->backlog.unacknowledged -= length;
     queue->acknowledged += length;
     while (queue->first && queue->acknowledged >= queue->first->length) {

@@ -1,4 +1,4 @@
-// The build without the libraries' headers. `quic_load` fails, so the other functions exist only for the linker.
+// The build with missing or outdated headers. `quic_load` fails, so the other functions exist only for the linker.
 
 #include "Library.h"
 
@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 const char *quic_load(void) {
-    return "this program was built without libngtcp2 (0.12 or 1.x, on 64-bit Linux). Install the packages libngtcp2-dev, "
-           "libngtcp2-crypto-gnutls-dev and libgnutls28-dev, and make a clean build.";
+    return "this binary was built without libngtcp2 1.11 or newer. Run ./Tools/setup --quic, which installs libngtcp2-dev and "
+           "libngtcp2-crypto-gnutls-dev (on Debian 12, from bookworm-backports), and build again.";
 }
 
 quic_certificate *quic_certificate_new(

@@ -28,21 +28,23 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     private var pending: [QUICConnection] = []
     private var willProcess: Bool = false
     private var resetRate: RateLimit
+    private let systemTime: @Sendable () -> Int64
     private var rotation: RepeatedTask?
     /// Set while stopping; succeeds when the last connection has ended.
     private var drained: EventLoopPromise<Void>?
 
     init(
         _ socket: QUICSocket, context: TransportContext, acceptsBrowsers: Bool, limits: QUICLimits,
-        status: SharedStatus, secret: Hash32
+        status: SharedStatus, secret: Hash32, systemTime: @escaping @Sendable () -> Int64
     ) throws(QUICError) {
         (self.socket, self.context, self.acceptsBrowsers) = (socket, context, acceptsBrowsers)
         (self.limits, self.status) = (limits, status)
+        self.systemTime = systemTime
         boundAddress = quic_address(SocketAddress(socket.local))
         slots = ConnectionSlots(limits)
         resetRate = RateLimit(perSecond: limits.resetsPerSecond)
         certificateSchedule = CertificateSchedule(secret: secret, limits: limits)
-        epochs = certificateSchedule.announcedEpochs(at: NodeClock.systemTime())
+        epochs = certificateSchedule.announcedEpochs(at: systemTime())
         certificates = try epochs.map(certificateSchedule.certificate)
     }
 
@@ -184,7 +186,7 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     // MARK: Certificates
 
     private func rotate() {
-        let due: ClosedRange<Int64> = certificateSchedule.announcedEpochs(at: NodeClock.systemTime())
+        let due: ClosedRange<Int64> = certificateSchedule.announcedEpochs(at: systemTime())
         guard due != epochs else { return }
         do {
             (certificates, epochs) = (try due.map(certificateSchedule.certificate), due)

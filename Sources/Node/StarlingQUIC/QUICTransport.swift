@@ -9,7 +9,7 @@ import Synchronization
 
 /// QUIC as in go-ethereum's draft (pull request 35535), and WebTransport for browsers, on one UDP port. Experimental.
 ///
-/// It loads libngtcp2 and GnuTLS at run time. Check `unavailability` before adding it to a node.
+/// It loads libngtcp2 1.11 or newer and GnuTLS at run time. Check `unavailability` before adding it to a node.
 public final class QUICTransport: Transport {
     /// Why QUIC can't be used on this system, with the remedy; nil if the libraries are loaded.
     public static var unavailability: String? { loadFailure }
@@ -22,6 +22,7 @@ public final class QUICTransport: Transport {
     private let acceptsBrowsers: Bool
     private let limits: QUICLimits
     private let secret: Hash32
+    private let systemTime: @Sendable () -> Int64
     private let status: SharedStatus = SharedStatus()
     private let endpoint: Mutex<QUICEndpoint?> = Mutex(nil)
 
@@ -42,8 +43,14 @@ public final class QUICTransport: Transport {
         self.init(port: port, acceptsBrowsers: acceptsBrowsers, secret: Self.secret(of: nodeKey))
     }
 
-    /// - Parameter secret: the source of certificates and stateless resets; nil for a random one.
-    package init(port: UInt16, acceptsBrowsers: Bool, secret: Hash32?, limits: QUICLimits = QUICLimits()) {
+    /// - Parameters:
+    ///   - secret: the source of certificates and stateless resets; nil for a random one.
+    ///   - systemTime: the clock that rotates certificates, in nanoseconds since 1970; nil for the system's.
+    package init(
+        port: UInt16, acceptsBrowsers: Bool, secret: Hash32?, limits: QUICLimits = QUICLimits(),
+        systemTime: (@Sendable () -> Int64)? = nil
+    ) {
+        self.systemTime = systemTime ?? { NodeClock.systemTime() }
         requestedPort = port
         self.acceptsBrowsers = acceptsBrowsers
         self.limits = limits
@@ -82,7 +89,7 @@ public final class QUICTransport: Transport {
         let started: EventLoopFuture<QUICEndpoint> = context.eventLoop.submit { [self] in
             let endpoint: QUICEndpoint = try QUICEndpoint(
                 socket, context: context, acceptsBrowsers: acceptsBrowsers, limits: limits, status: status,
-                secret: secret)
+                secret: secret, systemTime: systemTime)
             try endpoint.start()
             return endpoint
         }

@@ -94,7 +94,7 @@ typedef struct {
     bool (*_Nonnull receive)(void *_Nonnull owner, int64_t stream, const void *_Nullable bytes, size_t length, bool is_last);
     quic_certificate *_Nonnull certificate;
     uint64_t idle_timeout, keep_alive;
-    // The bytes that libngtcp2 may allocate for the connection.
+    // The connection ends when libngtcp2 has allocated more bytes for it.
     size_t heap_limit;
     bool accepts_browsers;
 } quic_options;

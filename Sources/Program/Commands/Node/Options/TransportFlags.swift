@@ -8,7 +8,8 @@ struct TransportFlags: ParsableArguments {
         name: .customLong("quic.port"),
         help: ArgumentHelp(
             "Experimental: accept QUIC on this UDP port, and prefer it when dialing nodes that offer it. With --browser.port, "
-                + "the port also accepts WebTransport. Default: off.", valueName: "port"))
+                + "the port also accepts WebTransport. Not recommended for validators. Default: off.", valueName: "port"
+        ))
     var quicPort: UInt16?
 
     @Option(
