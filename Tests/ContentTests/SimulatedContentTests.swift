@@ -65,7 +65,7 @@ struct SimulatedContentTests {
     }
 
     private func seed(at node: SimulatedNode, isPrivate: Bool = false) throws -> Hash20 {
-        files[node.index].write(content[...], to: "in/file", at: 0)
+        files[node.index].write(content[...], to: "file", below: "in/", at: 0)
         let torrent = try Metainfo.create(
             name: "file", content: .file(length: UInt64(content.count)), in: "in", files: files[node.index])
         let request = TorrentRequest(infoHash: torrent.infoHash, metainfo: torrent.encoded, directory: "in")

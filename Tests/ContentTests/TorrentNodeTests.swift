@@ -1,5 +1,6 @@
 import Foundation
 import StarlingBitTorrent
+import StarlingRuntime
 import Testing
 
 @Suite("The BitTorrent library on loopback", .timeLimit(.minutes(1)))
@@ -71,6 +72,39 @@ struct TorrentNodeTests {
             #expect(error?.description.contains("it is a symbolic link") == true)
             #expect(error?.description.contains("database") == false)
             #expect(try Data(contentsOf: victim) == Data([1]))
+        }
+    }
+
+    @Test(arguments: ["set", "set/sub"]) func aLinkedDirectoryIsNotFollowed(path: String) async throws {
+        try await withNodes { first, second, torrent in
+            let (link, outside) = (folder.appending(path: "out/" + path), folder.appending(path: "outside"))
+            for directory in [link.deletingLastPathComponent(), outside] {
+                try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+            }
+            try FileManager.default.createSymbolicLink(at: link, withDestinationURL: outside)
+            try await first.seed(torrent, from: folder.path)
+            let error = await #expect(throws: TorrentError.self) {
+                try await second.download(torrent, to: folder.path + "/out", options: DownloadOptions(overwrites: true))
+            }
+            #expect(error?.description.contains("out/\(path)\": it is a symbolic link") == true)
+            // A link may also appear after that check. The combining mark joins its slash into one character.
+            #expect(throws: (any Error).self) {
+                try DiskFiles().write([1], to: path + "/\u{301}file", below: folder.path + "/out/", at: 0)
+            }
+            #expect(try FileManager.default.contentsOfDirectory(atPath: outside.path).isEmpty)
+            // The user may choose a target that is a link.
+            try await second.download(torrent, to: link.path)
+            #expect(try FileManager.default.contentsOfDirectory(atPath: outside.path) == ["set"])
+        }
+    }
+
+    @Test func skippedLinksAreNamed() async throws {
+        try await withNodes { _, _, torrent in
+            try FileManager.default.createSymbolicLink(atPath: folder.path + "/set/link", withDestinationPath: "sub")
+            var warnings: [String] = []
+            let again = try Metainfo(
+                contentsOf: folder.path + "/set", onProgress: { _ in }, onSkip: { warnings.append($0) })
+            #expect(again == torrent && warnings.count == 1 && warnings.joined().contains("set/link is left out"))
         }
     }
 

@@ -109,7 +109,7 @@ private struct FuzzedTorrent {
             case .close(let stream): try require(closed.insert(stream).inserted, "a stream is closed twice")
             case .send(let stream, _): try require(!closed.contains(stream), "bytes for a closed stream")
             case .dial(_, let peer): try require(!peer.ip.isLAN, "a public peer has caused a dial to \(peer)")
-            case .fetch: throw BrokenProperty("an HTTP request that the operator hasn't allowed")
+            case .fetch, .resolve: throw BrokenProperty("a request that the operator hasn't allowed")
             default: break
             }
         }
@@ -134,6 +134,7 @@ private struct FuzzedTorrent {
         for number in 0...streamCount { try handle(.closed(.accepted(number))) }
         context = SocketContext(now: context.now + .seconds(61), random: context.random, files: files)
         try handle(.deadlineReached)
+        while !jobs.isEmpty { try complete(jobs.removeFirst()) }
         try require(
             client.namedMetrics.first { $0.name == "torrent_buffered_bytes" }?.value == 0, "memory stays reserved")
     }

@@ -4,14 +4,18 @@
     Tools/interop bittorrent [--only PART,…]
 
 own       a download through the DHT, a resume after SIGKILL, a mirror, hostile torrents, and the dht commands
+sources   HTTPS with SSL_CERT_FILE, a UDP tracker, and host names that hang or appear later
+restrict  --netrestrict on TCP and UDP, inbound and outbound
 replay    the recording of a node that serves the DHT replays
-foreign   libtorrent, aria2 and Transmission each fetch from Starling, and Starling from each
+foreign   libtorrent, aria2 and Transmission, with their defaults, each fetch from Starling, and Starling from each
 values    immutable values, signed values and providers cross with libtorrent's DHT in both directions
 swarm     one seed and 20 downloaders at 1 MB/s each, beside libtorrent
 memory    the peak memory of a download of 100 MB and of 1 GB
+large     two files of a sparse 458 GB torrent from libtorrent, through one UDP tracker among 164 dead ones, in 256 MiB
 """
 
 import filecmp
+import hashlib
 import random
 import re
 import signal
@@ -21,6 +25,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import sparse_torrent
 from nodes import Network, wait_for
 from sites import Site, run_parts
 
@@ -60,6 +65,10 @@ class Program:
         assert self.process.wait(90) == status, self.text
         return self.text
 
+    @property
+    def peak_mebibytes(self) -> int:
+        return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[1]) >> 10
+
     def interrupt(self, status: int = 0) -> str:
         self.process.send_signal(signal.SIGINT)
         return self.finish(status)
@@ -67,6 +76,21 @@ class Program:
 
 def starling(site: Site, *arguments: object) -> Program:
     return Program(site, site.host.network.starling, *arguments)
+
+
+def start_trackers(site: Site) -> Program:
+    program = Program(site, sys.executable, Path(__file__).with_name("udp_tracker.py"))
+    program.says("ready")
+    return program
+
+
+def starling_with_names(site: Site, dns: str, *arguments: object) -> Program:
+    """Runs Starling with this DNS server, and with the file `hosts` of the network's directory as /etc/hosts."""
+    network = site.host.network
+    Path(network.folder, "resolv.conf").write_text(f"nameserver {dns}\noptions timeout:30 attempts:5\n")
+    Path(network.folder, "hosts").touch()
+    script = 'for file in hosts resolv.conf; do mount --bind "$0/$file" "/etc/$file"; done; exec "$@"'
+    return Program(site, "unshare", "-m", "sh", "-ec", script, network.folder, network.starling, *arguments)
 
 
 def make_content(network: Network, sizes: dict[str, int]) -> tuple[Path, Path, str]:
@@ -151,6 +175,71 @@ def hostile(network: Network, site: Site) -> None:
     network.ok("hostile torrents get a one-line refusal, and nothing is written")
 
 
+def sources(network: Network) -> None:
+    path, torrent, link = make_content(network, MIXED)
+    hub, ours, out = Site(network), Site(network), Path(network.folder)
+    request = f"openssl req -x509 -newkey ed25519 -nodes -subj /CN=mirror -addext subjectAltName=IP:{hub.v4} -out cert -keyout key"
+    subprocess.run(request.split(), cwd=out, check=True, capture_output=True)
+    Program(hub, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 443, out / "cert", out / "key").says("ready")
+    fetch = ["torrent", "fetch", torrent, "--mirror", f"https://{hub.v4}/", "--dir"]
+    untrusting = starling(ours, *fetch, out / "untrusted")
+    Program(ours, "env", f"SSL_CERT_FILE={out}/cert", network.starling, *fetch, out / "trusted").finish()
+    assert_same(path, out / "trusted")
+
+    tracker, hosts = start_trackers(hub), out / "hosts"
+    seed = starling(hub, "torrent", "seed", path, "--tracker", f"udp://{hub.v4}:6969")
+    tracker.says(f"{hub.v4} started")
+    hosts.write_text(f"{hub.v4} hub\n")
+    # Each of these lookups hangs for longer than `finish` waits.
+    options = ["--tracker=udp://", "--tracker=http://", "--mirror=http://", "--peer=", "--dht.bootstrap="]
+    dead = [f"{option}dead{number}.invalid:7000" for option in options for number in range(10)]
+    starling_with_names(ours, hub.v4, "torrent", "fetch", link, "--dir", out / "udp", *dead, "--tracker=udp://hub:6969").finish()
+    assert_same(path, out / "udp")
+    tracker.says(f"{ours.v4} stopped")
+    network.ok("a UDP tracker finds the seed and learns of the stop, while 50 host names hang")
+
+    listing = ["torrent", "fetch", link, "--list", "--select", "sub/deep"]
+    late = [starling_with_names(ours, "127.0.0.1", *listing, option, f"late:{PORT}") for option in ("--peer", "--dht.bootstrap")]
+    for program in late:
+        program.says("late has no .*address")
+    hosts.write_text(f"{hub.v4} late\n")
+    assert all(re.findall(r"content/\S+", program.finish()) == ["content/sub/deep/small"] for program in late)
+    starling(ours, "dht", "put", "x", "--dht.bootstrap", f"{hub.v4}:{PORT}", "--dht.bootstrap", f"{hub.v4}:7000").finish()
+    seed.interrupt()
+    tracker.says(f"{hub.v4} stopped")
+    network.ok("a peer and a bootstrap node are used once their names resolve")
+    untrusting.says("certificate")
+    network.ok("an HTTPS mirror with a private certificate needs SSL_CERT_FILE")
+
+
+def restrict(network: Network) -> None:
+    path, torrent, _ = make_content(network, {"": 100_000})
+    ours, inside, outside, out = Site(network), Site(network), Site(network), Path(network.folder)
+    limit = ["--netrestrict", f"{inside.v4}/32"]
+    tracker = start_trackers(outside)
+    for site in (inside, outside):
+        starling(site, "torrent", "seed", path).says("Seeding")
+    starling(ours, "torrent", "seed", path, *limit, "--tracker", f"udp://{outside.v4}:6969").says("Seeding")
+    node = starling(ours, "node", "--datadir", out / "node", "--addr", ours.v4, "--nodiscover", "--torrent.port", PORT + 1, *limit)
+    node.says("BitTorrent on")
+
+    def attempts(site: Site) -> list[Program]:
+        return [
+            starling(site, "torrent", "fetch", torrent, "--dir", out / f"in{site.number}", "--peer", f"{ours.v4}:{PORT}"),
+            starling(ours, "torrent", "fetch", torrent, "--dir", out / f"out{site.number}", "--peer", f"{site.v4}:{PORT}", *limit),
+            starling(site, "dht", "put", "x", "--dht.bootstrap", f"{ours.v4}:{PORT + 1}"),
+            starling(ours, "dht", "put", "x", "--dht.bootstrap", f"{site.v4}:{PORT}", *limit),
+        ]
+
+    for program in attempts(inside):
+        program.finish()
+    refused = attempts(outside)
+    for program in refused:
+        program.says("no peers are connected|no DHT node responded")
+    assert all("--netrestrict" in program.text for program in refused[1::2]) and ours.v4 not in tracker.text
+    network.ok("--netrestrict admits only its range, on TCP and UDP and in both directions")
+
+
 def replay(network: Network) -> None:
     site, recording = Site(network), f"{network.folder}/run"
     options = ["--datadir", f"{network.folder}/node", "--addr", site.v4, "--nodiscover", "--record", recording, "--record-keys"]
@@ -171,7 +260,7 @@ def foreign(network: Network) -> None:
     Program(hub, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 8000).says("ready")
     tracker, tracked = f"http://{hub.v4}:8000/announce", path.with_name("tracked.torrent")
     subprocess.run([network.starling, "torrent", "create", path, "--out", tracked, "--tracker", tracker], check=True, capture_output=True)
-    aria = ["aria2c", "--no-conf", "--enable-dht=false", "--bt-enable-lpd=false", f"--listen-port={PORT}", "--summary-interval=1", "-V"]
+    aria = ["env", f"HOME={network.folder}", "aria2c", "--no-conf", f"--listen-port={PORT}", "--summary-interval=1", "-V"]
 
     def command(client: str, directory: Path, peer: str, source: object) -> tuple[list, str]:
         """Returns the command line, and the output that means that the files are complete."""
@@ -179,9 +268,7 @@ def foreign(network: Network) -> None:
             return [*LIBTORRENT, "torrent", source, directory, "--peer", peer], "complete"
         if client == "aria2":
             return [*aria, "--seed-ratio=0", "-d", directory, tracked if source == torrent else f"{link}&tr={tracker}"], "SEED"
-        settings = Path(tempfile.mkdtemp(dir=network.folder), "settings.json")
-        settings.write_text('{"dht-enabled": false, "lpd-enabled": false, "utp-enabled": false, "port-forwarding-enabled": false}')
-        return ["stdbuf", "-o0", "transmission-cli", "-g", settings.parent, "-w", directory, "-p", PORT, tracked], "Seeding"
+        return ["stdbuf", "-o0", "transmission-cli", "-g", tempfile.mkdtemp(dir=network.folder), "-w", directory, "-p", PORT, tracked], "Seeding"
 
     for client, source in [("libtorrent", torrent), ("libtorrent", link), ("aria2", torrent), ("aria2", link), ("Transmission", torrent)]:
         ours, theirs, last = Site(network), Site(network), Site(network)
@@ -276,11 +363,51 @@ def memory(network: Network) -> None:
         fetch = starling(second, "torrent", "fetch", link, "--dir", directory, "--peer", f"{first.v4}:{PORT}", "--seed")
         fetch.says("Verified", 600)
         seconds = time.monotonic() - began
-        peaks.append([int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{one.process.pid}/status").read_text())[1]) >> 10 for one in (seed, fetch)])
+        peaks.append([seed.peak_mebibytes, fetch.peak_mebibytes])
         assert_same(path, directory)
         network.ok("{} MB in {:.1f} s: the seed peaks at {} MiB, and the downloader at {} MiB".format(size // 10**6, seconds, *peaks[-1]))
     assert all(large <= 1.25 * small for small, large in zip(*peaks)), peaks
 
 
+def large(network: Network) -> None:
+    hub, theirs, ours, out = Site(network), Site(network), Site(network), Path(network.folder)
+    content, chosen = out / "seed/history", [700, 1500]
+    info, names = sparse_torrent.create(content, chosen), list(map(sparse_torrent.file_name, chosen))
+    info_hash = hashlib.sha1(sparse_torrent.bencode(info)).hexdigest()
+    tracker = start_trackers(hub)
+    (out / "seed.torrent").write_bytes(sparse_torrent.bencode({"announce": f"udp://{hub.v4}:6969/announce", "info": info}))
+    Program(theirs, *LIBTORRENT, "torrent", out / "seed.torrent", content.parent, "--unchecked")
+    tracker.says(f"{theirs.v4} started {info_hash}")
+    # A third each are silent, refuse connections, and have names whose lookups hang. The live tracker comes last.
+    dead = [[f"{hub.v4}:{7000 + index}", f"{hub.v4}:{8000 + index}", f"dead{index}.invalid:80"][index % 3] for index in range(164)]
+    urls = [f"{'http' if index < 48 else 'udp'}://{host}/announce" for index, host in enumerate([*dead, "hub:6969"])]
+    (out / "hosts").write_text(f"{hub.v4} hub\n")
+    link = f"magnet:?xt=urn:btih:{info_hash}" + "".join(f"&tr={url}" for url in urls)
+
+    def start(directory: Path) -> Program:
+        options = ["--listed-sources", "--seed", "--dir", directory, *(f"--select={name}" for name in names)]
+        return starling_with_names(ours, hub.v4, "torrent", "fetch", link, *options)
+
+    def complete(directory: Path) -> float:
+        """Returns the megabytes downloaded."""
+        began, fetch = time.monotonic(), start(directory)
+        fetched = float(fetch.says(r"Verified 2 of 1897 files .* ([\d.]+) MB downloaded", 900)[1])
+        seconds, peak = time.monotonic() - began, fetch.peak_mebibytes
+        fetch.interrupt()
+        assert sorted(file.name for file in (directory / content.name).iterdir()) == names
+        assert all(filecmp.cmp(content / name, directory / content.name / name, shallow=False) for name in names)
+        assert peak <= 256, peak
+        network.ok(f"{directory.name}: two files of 458 GB, {fetched} MB downloaded in {seconds:.0f} s, with a peak of {peak} MiB")
+        return fetched
+
+    whole = complete(out / "fresh")
+    tracker.says(f"{ours.v4} stopped {info_hash}")
+    killed = start(out / "resumed")
+    wait_for(lambda: sum(file.stat().st_blocks for file in out.glob("resumed/history/*")) * 512 > 150e6, "a part has arrived", 900, 0.02)
+    killed.process.kill()
+    killed.process.wait()
+    assert complete(out / "resumed") <= whole - 150
+
+
 if __name__ == "__main__":
-    run_parts("bittorrent", __doc__, own, replay, foreign, values, swarm, memory)
+    run_parts("bittorrent", __doc__, own, sources, restrict, replay, foreign, values, swarm, memory, large)

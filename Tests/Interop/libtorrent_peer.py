@@ -9,7 +9,7 @@ import libtorrent
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-SETTINGS = {
+DHT_SETTINGS = {
     "listen_interfaces": "0.0.0.0:6881",
     "dht_bootstrap_nodes": "",
     "enable_lsd": False,
@@ -32,13 +32,15 @@ def wait(session: libtorrent.session, kind: type, matches=lambda _: True):
 
 
 def torrent(options: argparse.Namespace) -> None:
-    session = libtorrent.session(SETTINGS | {"enable_dht": False, "upload_rate_limit": options.rate})
+    session = libtorrent.session({"upload_rate_limit": options.rate})
     if options.source.startswith("magnet:"):
         parameters = libtorrent.parse_magnet_uri(options.source)
     else:
         parameters = libtorrent.add_torrent_params()
         parameters.ti = libtorrent.torrent_info(options.source)
     parameters.save_path, parameters.peers = options.directory, options.peer
+    if options.unchecked:
+        parameters.flags |= libtorrent.torrent_flags.seed_mode
     handle = session.add_torrent(parameters)
     while not handle.status().is_seeding:
         time.sleep(0.1)
@@ -58,7 +60,7 @@ def dht(options: argparse.Namespace) -> None:
     # All nodes of the test are in 11.0.0.0/8, which libtorrent ignores by default, and the clients ask in quick succession.
     limits = {"dht_restrict_routing_ips": False, "dht_restrict_search_ips": False, "dht_block_ratelimit": 1000}
     limits["dht_ignore_dark_internet"] = False
-    session = libtorrent.session(SETTINGS | limits | {"alert_mask": mask, "dht_read_only": bool(options.do)})
+    session = libtorrent.session(DHT_SETTINGS | limits | {"alert_mask": mask, "dht_read_only": bool(options.do)})
     print("ready", flush=True)
     while not options.do or not has_nodes(session):
         for node in options.nodes:
@@ -99,6 +101,7 @@ def main() -> None:
     command.add_argument("directory")
     command.add_argument("--peer", type=address, action="append", default=[])
     command.add_argument("--rate", type=int, default=0)
+    command.add_argument("--unchecked", action="store_true", help="hash each piece only when it is requested")
     command.set_defaults(run=torrent)
     command = commands.add_parser("dht", help="serve the DHT, or perform one operation and print its result")
     command.add_argument("nodes", type=address, nargs="+")

@@ -1,10 +1,11 @@
 """An HTTP mirror with range requests, and a tracker at /announce, for bittorrent.py.
 
-range_server.py DIRECTORY PORT
+range_server.py DIRECTORY PORT [CERTIFICATE KEY]
 """
 
 import re
 import socket
+import ssl
 import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -30,7 +31,7 @@ class Handler(BaseHTTPRequestHandler):
         peer = socket.inet_aton(self.client_address[0]) + int(query["port"][0]).to_bytes(2, "big")
         others = b"".join(PEERS - {peer})
         (PEERS.discard if query.get("event") == ["stopped"] else PEERS.add)(peer)
-        self.respond(200, b"d8:intervali60e5:peers%d:%se" % (len(others), others))
+        self.respond(200, b"d8:intervali1800e5:peers%d:%se" % (len(others), others))
 
     def respond(self, status: int, body: bytes, content_range: str | None = None) -> None:
         self.send_response(status)
@@ -48,5 +49,9 @@ class Server(ThreadingHTTPServer):
 
 
 with Server(("", int(sys.argv[2])), Handler) as server:
+    if sys.argv[3:]:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*sys.argv[3:])
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
     print("ready", flush=True)
     server.serve_forever()

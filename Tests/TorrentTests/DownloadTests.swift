@@ -11,18 +11,27 @@ import Testing
 
 @testable import StarlingTorrent
 
-/// Files of zeros that take no memory.
+/// A file "data/z" of zeros that takes no memory.
 private struct ZeroFiles: FileAccess {
-    var hasContent = false
+    var length: UInt64 = 0
     var isFull = false
+    let others = MemoryFiles()
 
     func read(_ path: String, at offset: UInt64, count: Int) -> [UInt8] {
-        Array(repeating: 0, count: hasContent ? count : 0)
+        path == "data/z"
+            ? Array(repeating: 0, count: length > 0 ? count : 0) : others.read(path, at: offset, count: count)
     }
 
-    func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: UInt64) throws(StorageError) {
-        if isFull { throw .diskFull(reason: "no space") }
+    func write(_ bytes: ArraySlice<UInt8>, to path: String, below root: String, at offset: UInt64) throws(StorageError)
+    {
+        if isFull, path == "file" { throw .diskFull(reason: "no space") }
+        if path != "z" { others.write(bytes, to: path, below: root, at: offset) }
     }
+
+    func status(of path: String, below root: String) -> FileStatus { FileStatus(length: length, revision: 0) }
+    func list(_ directory: String) -> [String] { others.list(directory) }
+    func sync(_ path: String) {}
+    func remove(_ path: String, below root: String) { others.remove(path, below: root) }
 }
 
 extension TorrentNetwork.Member {
@@ -190,7 +199,7 @@ struct DownloadTests {
     /// The round trip of 200 ms needs a deep pipeline, and the staller's pieces occupy memory.
     @Test(arguments: isLong ? [100, 1000] : [24])
     func memoryIsBoundedOnALongFatLink(megabytes: Int) throws {
-        let zeros = ZeroFiles(hasContent: true)
+        let zeros = ZeroFiles(length: UInt64(megabytes) << 20)
         let metainfo = try Metainfo.create(
             name: "z", content: .file(length: UInt64(megabytes) << 20), in: "data", pieceLength: 1 << 20, files: zeros)
         let sample = Sample(metainfo: metainfo, files: [:])
@@ -217,13 +226,13 @@ struct DownloadTests {
         let member = try network.add(
             sample.request(peers: [network.seed(sample).endpoint]), access: ZeroFiles(isFull: true))
         network.run(seconds: 5)
-        network.send(sample.request(trackers: ["udp://t.example:1"]), to: member)
+        network.send(sample.request(trackers: ["wss://t.example:1"]), to: member)
         network.send(
             .add(TorrentRequest(infoHash: Hash20(), metainfo: sample.metainfo.encoded, directory: "data")), to: member)
         network.run(seconds: 1)
         let reasons = member.events.compactMap { if case .failed(_, let reason) = $0 { reason } else { nil } }
         let expected = [
-            "can't write \"data/file\": the disk is full", "\"udp://t.example:1\" isn't an HTTP",
+            "can't write \"data/file\": the disk is full", "\"wss://t.example:1\" isn't an HTTP",
             "the torrent has the info hash",
         ]
         #expect(reasons.count == 3 && zip(reasons, expected).allSatisfy { $0.hasPrefix($1) })

@@ -7,103 +7,6 @@ import Testing
 
 @testable import StarlingTorrent
 
-/// One client whose peers the test plays. Jobs and upload grants complete at once.
-private final class Bench {
-    let sample: Sample
-    var client = TorrentClient()
-    var context: SocketContext<TorrentEvent>
-    var effects: [SocketEffect] = []
-    var events: [TorrentEvent] = []
-    var grantsUploads = true
-    /// Nil while jobs complete at once.
-    var heldJobs: [Job]?
-    private var readers: [StreamID: PeerWireReader] = [:]
-    private var count: UInt64 = 0
-
-    init(_ sample: Sample, isSeed: Bool = false, peers: [Endpoint] = []) {
-        self.sample = sample
-        context = SocketContext(
-            now: Instant(unixSeconds: 1000), random: NodeRandom(seed: 1),
-            files: MemoryFiles(isSeed ? sample.files : [:]))
-        handle(.started)
-        client.handle(command: sample.request(peers: peers), &context)
-        handle(.listening(port: 6881))
-    }
-
-    var dials: [Endpoint] { effects.compactMap { if case .dial(_, let endpoint) = $0 { endpoint } else { nil } } }
-    var banned: [IPAddress] { events.compactMap { if case .peerBanned(_, let peer, _) = $0 { peer.ip } else { nil } } }
-
-    func handle(_ input: SocketInput) {
-        client.handle(input, &context)
-        let output = context
-        context = SocketContext(now: output.now, random: output.random, files: output.files)
-        effects += output.effects
-        events += output.events
-        for case .send(let stream, let bytes) in output.effects {
-            readers[stream, default: PeerWireReader()].append(bytes)
-        }
-        for case .requestUpload(let bytes) in output.effects where grantsUploads {
-            handle(.uploadGranted(bytes: bytes))
-        }
-        if heldJobs == nil { complete(output.jobs) } else { heldJobs? += output.jobs }
-    }
-
-    func complete(_ jobs: [Job]) {
-        for job in jobs {
-            job.work()
-            handle(.jobCompleted(ticket: job.ticket))
-        }
-    }
-
-    func wait(seconds: Int) {
-        for _ in 0..<seconds {
-            context = SocketContext(now: context.now + .seconds(1), random: context.random, files: context.files)
-            handle(.deadlineReached)
-        }
-    }
-
-    func accept(from ip: IPAddress? = nil) -> StreamID {
-        count += 1
-        handle(.accepted(.accepted(count), from: Endpoint(ip: ip ?? Self.ip(count), port: 40_000)))
-        return .accepted(count)
-    }
-
-    static func ip(_ number: UInt64) -> IPAddress { .v4(0x2200_0001 + UInt32(number) << 16) }
-
-    func handshake(id: Hash20) -> PeerWireMessage {
-        .handshake(infoHash: sample.metainfo.infoHash, peerID: id, hasExtensions: true)
-    }
-
-    func join(from ip: IPAddress? = nil, _ messages: PeerWireMessage...) -> StreamID {
-        let stream = accept(from: ip)
-        send([handshake(id: Hash20(sha1Of: [UInt8(count)]))] + messages, on: stream)
-        return stream
-    }
-
-    func send(_ messages: [PeerWireMessage], on stream: StreamID) {
-        handle(.received(stream, messages.flatMap(\.encoded)))
-    }
-
-    /// The client's messages since the last call.
-    func read(_ stream: StreamID) -> [PeerWireMessage] {
-        var messages: [PeerWireMessage] = []
-        while let message = try? readers[stream]?.next() { messages.append(message) }
-        return messages
-    }
-
-    func requests(_ stream: StreamID) -> [BlockRange] {
-        read(stream).compactMap { if case .request(let range) = $0 { range } else { nil } }
-    }
-
-    func block(_ range: BlockRange, isCorrupt: Bool = false) -> PeerWireMessage {
-        let start = range.piece * sample.metainfo.pieceLength + range.offset
-        let bytes = (sample.files["data/file"] ?? [])[start..<start + range.length]
-        return .block(piece: range.piece, offset: range.offset, isCorrupt ? bytes.reversed()[...] : bytes)
-    }
-
-    func isClosed(_ stream: StreamID) -> Bool { effects.contains(.close(stream)) }
-}
-
 @Suite("One client and scripted peers")
 struct ScriptedPeerTests {
     @Test func anEncryptedHandshakeIsClosedWithoutABan() throws {
@@ -136,9 +39,8 @@ struct ScriptedPeerTests {
         bench.heldJobs = []
         answerAll()
         // Four pieces wait for the disk, and the pipeline of 250 blocks spans at most five more.
-        let waiting = bench.heldJobs.take() ?? []
-        #expect((4...9).contains(waiting.count))
-        bench.complete(waiting)
+        #expect((4 << 20...9 << 20).contains(bench.bufferedBytes))
+        bench.complete(bench.heldJobs.take() ?? [])
         answerAll()
         #expect(bench.events.contains(.completed(bench.sample.metainfo.infoHash)))
     }

@@ -38,13 +38,16 @@ struct Sample {
 
     init(metainfo: Metainfo, files: [String: [UInt8]]) { (self.metainfo, self.files) = (metainfo, files) }
 
-    func request(peers: [Endpoint] = [], magnet: Bool = false, mirrors: [String] = [], trackers: [String] = [])
+    func request(
+        peers: [Endpoint] = [], magnet: Bool = false, mirrors: [String] = [], trackers: [String] = [],
+        selection: [String] = [], mode: TorrentRequest.Mode = .download
+    )
         -> TorrentCommand
     {
         .add(
             TorrentRequest(
                 infoHash: metainfo.infoHash, metainfo: magnet ? nil : metainfo.encoded, directory: "data", peers: peers,
-                mirrors: mirrors, trackers: trackers))
+                mirrors: mirrors, trackers: trackers, selection: selection, mode: mode))
     }
 
     func isStored(in stored: MemoryFiles) -> Bool { files.allSatisfy { stored[$0.key] == $0.value } }

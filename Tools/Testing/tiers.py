@@ -16,7 +16,7 @@ from scheduler import succeeds_in_isolation
 DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
 NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
 INTEGRATION_PACKAGES: str = f"""
-    {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
+    {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl openssl=openssl procps=ps chromium=chromium valgrind=valgrind
     binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9
     nginx-light=/usr/sbin/nginx
 """
@@ -121,7 +121,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
         interop("history mirror", run + "history_mirror.py {starling}"),
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
-        interop("torrents", run + "bittorrent.py bittorrent --only own,replay --starling {starling}", WAITS, no_routers),
+        interop("torrents", run + "bittorrent.py bittorrent --only own,sources,restrict,replay --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),

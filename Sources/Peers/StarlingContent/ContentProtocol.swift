@@ -1,5 +1,5 @@
 package import DevP2P
-import Primitives
+package import Primitives
 package import SansIO
 package import StarlingBencode
 package import StarlingDHT
@@ -11,6 +11,9 @@ package enum ContentCommand: Hashable, Sendable {
     /// Adds a torrent. With `isPrivate` (BEP 27), the DHT doesn't learn of it.
     case add(TorrentRequest, isPrivate: Bool)
     case remove(Hash20)
+    /// Adds peers that the operator has named.
+    case addPeers(Hash20, [Endpoint])
+    case removeAll
     /// Its number must be below 2^63.
     case dht(DHTCommand)
 }
@@ -42,7 +45,7 @@ package struct ContentProtocol: SocketProtocol {
 
     package init(torrents: TorrentOptions, dht: DHTOptions?) {
         (torrentOptions, dhtOptions) = (torrents, dht)
-        client = TorrentClient(options: torrents)
+        client = TorrentClient(options: torrents, sharesUDPSocket: dht != nil)
         self.dht = dht.map { DHTNode($0) }
     }
 
@@ -55,14 +58,13 @@ package struct ContentProtocol: SocketProtocol {
 
     package mutating func handle(_ input: SocketInput, _ context: inout SocketContext<ContentEvent>) {
         switch input {
-        case .bound, .datagram: withDHT(&context) { $0.handle(input, &$1) }
-        case .started, .bindFailed, .stopping:
+        case .started, .bound, .datagram, .bindFailed, .stopping:
             withDHT(&context) { $0.handle(input, &$1) }
             withClient(&context) { $0.handle(input, &$1) }
         case .deadlineReached:
             if dht?.deadline ?? .distantFuture <= context.now { withDHT(&context) { $0.handle(input, &$1) } }
             if client.deadline ?? .distantFuture <= context.now { withClient(&context) { $0.handle(input, &$1) } }
-        case .listening, .accepted, .connected, .received, .sent, .closed, .fetched,
+        case .listening, .accepted, .connected, .received, .sent, .closed, .fetched, .resolved,
             .uploadGranted, .jobCompleted:
             withClient(&context) { $0.handle(input, &$1) }
         }
@@ -76,6 +78,11 @@ package struct ContentProtocol: SocketProtocol {
         case .remove(let infoHash):
             withdraw(infoHash, &context)
             withClient(&context) { $0.handle(command: .remove(infoHash), &$1) }
+        case .addPeers(let infoHash, let peers):
+            withClient(&context) { $0.handle(command: .addPeers(infoHash, peers, areConfigured: true), &$1) }
+        case .removeAll:
+            for infoHash in announced.sorted() { withdraw(infoHash, &context) }
+            withClient(&context) { $0.handle(command: .removeAll, &$1) }
         case .dht(let command):
             if dht == nil { context.events.append(.dht(.completed(request: command.request, .failure(.notRunning)))) }
             withDHT(&context) { $0.handle(command: command, &$1) }
@@ -97,7 +104,8 @@ package struct ContentProtocol: SocketProtocol {
                 request(.findProviders(infoHash), &context)
             case .metadataReceived(let metainfo) where metainfo.isPrivate: withdraw(metainfo.infoHash, &context)
             case .failed(let infoHash, _): withdraw(infoHash, &context)
-            case .bindFailed, .needsPeers, .metadataReceived, .status, .completed, .peerBanned: break
+            case .bindFailed, .needsPeers, .metadataReceived, .status, .completed, .peerBanned, .warning, .removedAll:
+                break
             }
         }
     }

@@ -10,6 +10,7 @@ final class EventRouter: Sendable {
     /// The subject of an event.
     enum Subject: Hashable {
         case ports
+        case shutdown
         case torrent(Hash20)
         case request(UInt64)
     }
@@ -17,13 +18,14 @@ final class EventRouter: Sendable {
     private struct State {
         var subscribers: [Subject: [UInt64: AsyncStream<ContentEvent>.Continuation]] = [:]
         var lastNumber: UInt64 = 0
+        var tasks: [Subject: [Task<Void, Never>]] = [:]
         var statuses: [Hash20: TorrentStatus] = [:]
         var lastSearchWarning: ContinuousClock.Instant?
         var isFinished: Bool = false
     }
 
     private let state: Mutex<State> = Mutex(State())
-    private let warn: @Sendable (String) -> Void
+    let warn: @Sendable (String) -> Void
 
     init(warn: @escaping @Sendable (String) -> Void) { self.warn = warn }
 
@@ -54,6 +56,11 @@ final class EventRouter: Sendable {
         }
     }
 
+    /// Runs a task until its torrent is removed, or the node stops.
+    func run(for subject: Subject, _ work: @escaping @Sendable () async -> Void) {
+        state.withLock { if !$0.isFinished { $0.tasks[subject, default: []].append(Task { await work() }) } }
+    }
+
     func route(_ event: ContentEvent) {
         switch event {
         case .torrent(.listening), .torrent(.bindFailed), .dht(.bound), .dht(.bindFailed): deliver(event, .ports)
@@ -68,6 +75,8 @@ final class EventRouter: Sendable {
             forget(infoHash)
         case .torrent(.peerBanned(let infoHash, let peer, let reason)):
             warn("banned the peer \(peer) of torrent \(infoHash): \(reason)")
+        case .torrent(.warning(let text)): warn(text)
+        case .torrent(.removedAll): deliver(event, .shutdown)
         case .torrent(.needsPeers), .peerSearchFailed(.notRunning): break
         case .peerSearchFailed(let error):
             let isDue: Bool = state.withLock { state in
@@ -82,6 +91,7 @@ final class EventRouter: Sendable {
     /// Ends the subscriptions to a torrent that was removed.
     func forget(_ infoHash: Hash20) {
         state.withLock { $0.statuses[infoHash] = nil }
+        for task in state.withLock({ $0.tasks.removeValue(forKey: .torrent(infoHash)) }) ?? [] { task.cancel() }
         for subscriber in subscribers(of: .torrent(infoHash)) { subscriber.finish() }
     }
 
@@ -91,6 +101,7 @@ final class EventRouter: Sendable {
             state.isFinished = true
             return Array(state.subscribers.keys)
         }
+        for task in state.withLock({ exchange(&$0.tasks, with: [:]) }).values.joined() { task.cancel() }
         for subscriber in subjects.flatMap(subscribers) { subscriber.finish() }
     }
 

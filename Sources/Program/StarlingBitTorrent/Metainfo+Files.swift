@@ -1,5 +1,4 @@
 import Foundation
-import KeyValue
 import StarlingRuntime
 import StarlingSockets
 public import StarlingTorrent
@@ -15,12 +14,21 @@ extension Metainfo {
     public init(
         contentsOf path: String, pieceLength: Int? = nil, onProgress: @escaping @Sendable (Int) -> Void = { _ in }
     ) throws(TorrentError) {
+        try self.init(contentsOf: path, pieceLength: pieceLength, onProgress: onProgress, onSkip: { _ in })
+    }
+
+    /// Creates the torrent of a file or directory, and passes a warning to `onSkip` for each symbolic link and special file
+    /// that it leaves out.
+    public init(
+        contentsOf path: String, pieceLength: Int? = nil, onProgress: (Int) -> Void, onSkip: (String) -> Void
+    ) throws(TorrentError) {
         let url: URL = URL(fileURLWithPath: path).standardized
         do {
             self = try .create(
-                name: url.lastPathComponent, content: Self.content(at: url.resolvingSymlinksInPath().path),
+                name: url.lastPathComponent,
+                content: Self.content(at: url.resolvingSymlinksInPath().path, onSkip: onSkip),
                 in: url.deletingLastPathComponent().path, pieceLength: pieceLength,
-                files: CountedFiles(onRead: onProgress))
+                files: DiskFiles(), onRead: onProgress)
         } catch let error as MetainfoError {
             throw TorrentError("\(path): \(error)")
         } catch {
@@ -30,38 +38,22 @@ extension Metainfo {
         }
     }
 
-    /// Throws if an existing file is too long. Its pieces could all match, and truncating it could destroy other data.
-    func checkLengths(in directory: String) throws(TorrentError) {
-        for file in files where !file.isPadding {
-            let path: String = URL(fileURLWithPath: directory).appendingPathComponent(file.path).path
-            guard (try? DiskFiles().read(path, at: file.length, count: 1))?.isEmpty == false else { continue }
-            throw TorrentError("\(path) is longer than the torrent's file of \(file.length) bytes; move it away")
+    private static func content(at path: String, onSkip: (String) -> Void) throws -> Content {
+        func inspect(_ path: String) throws -> (type: FileAttributeType, length: UInt64) {
+            let attributes = try FileManager.default.attributesOfItem(atPath: path)
+            return (attributes[.type] as? FileAttributeType ?? .typeUnknown, attributes[.size] as? UInt64 ?? 0)
         }
-    }
-
-    private static func content(at path: String) throws -> Content {
-        func length(_ path: String) throws -> UInt64? {
-            let attributes: [FileAttributeKey: Any] = try FileManager.default.attributesOfItem(atPath: path)
-            return attributes[.type] as? FileAttributeType == .typeRegular ? attributes[.size] as? UInt64 : nil
-        }
-        if let bytes = try length(path) { return .file(length: bytes) }
+        if case (.typeRegular, let length) = try inspect(path) { return .file(length: length) }
         var lengths: [String: UInt64] = [:]
-        for name in try FileManager.default.subpathsOfDirectory(atPath: path) {
-            lengths[name] = try length("\(path)/\(name)")
+        for name in try FileManager.default.subpathsOfDirectory(atPath: path).sorted() {
+            switch try inspect("\(path)/\(name)") {
+            case (.typeRegular, let length): lengths[name] = length
+            case (.typeDirectory, _): break
+            case (.typeSymbolicLink, _):
+                onSkip("\(path)/\(name) is left out: it is a symbolic link; to share its target, copy or hard-link it")
+            default: onSkip("\(path)/\(name) is left out: it isn't a regular file")
+            }
         }
         return .directory(lengths)
-    }
-}
-
-private struct CountedFiles: FileAccess {
-    let onRead: @Sendable (Int) -> Void
-
-    func read(_ path: String, at offset: UInt64, count: Int) throws(StorageError) -> [UInt8] {
-        onRead(count)
-        return try DiskFiles().read(path, at: offset, count: count)
-    }
-
-    func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: UInt64) throws(StorageError) {
-        try DiskFiles().write(bytes, to: path, at: offset)
     }
 }

@@ -53,7 +53,10 @@ extension TorrentNode {
     public func withdraw(_ key: Hash20) async { _ = try? await perform(.withdraw(key)) }
 
     package func find(_ action: DHTCommand.Action) async throws(DHTError) -> DHTItem? {
-        if case .item(let item) = try await perform(action) { item } else { nil }
+        if case .item(let item?) = try await perform(action) { return item }
+        // A node that couldn't join its network must not conclude that the value doesn't exist.
+        guard !lacksBootstrapAddress else { throw .noResponse }
+        return nil
     }
 
     private func store(_ action: DHTCommand.Action) async throws(DHTError) -> Int {
@@ -61,6 +64,7 @@ extension TorrentNode {
     }
 
     private func perform(_ action: DHTCommand.Action) async throws(DHTError) -> DHTResult {
+        await waitForBootstrapAddress(atMost: .seconds(30))
         let number: UInt64 = router.nextNumber()
         let events: AsyncStream<ContentEvent> = router.subscribe(to: .request(number))
         await send(.dht(DHTCommand(request: number, action)))

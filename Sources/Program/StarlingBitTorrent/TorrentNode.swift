@@ -18,9 +18,17 @@ import Synchronization
 ///
 /// A started node must be stopped. Cancelling a task ends the operation that it waits for.
 public final class TorrentNode: Sendable {
+    private enum Goal {
+        case metadata
+        case seed
+        case download(DownloadOptions)
+    }
+
     let router: EventRouter
     private let service: NodeService
-    private let hasDHT: Bool
+    let settings: TorrentSettings
+    /// The bootstrap names whose first lookup is running, and whether any bootstrap node has an address.
+    let bootstrap: Mutex<(pendingNames: Int, hasAddress: Bool)>
     private let portEvents: AsyncStream<ContentEvent>
     private let ports: Mutex<(tcp: UInt16, udp: UInt16?)> = Mutex((0, nil))
 
@@ -30,10 +38,14 @@ public final class TorrentNode: Sendable {
     /// `waitUntilListening` after its start. The torrent node stops with it.
     package init(in service: NodeService, _ settings: TorrentSettings) async throws(NodeServiceError) {
         let router: EventRouter = EventRouter(warn: settings.onWarning)
-        (self.service, self.router, hasDHT) = (service, router, settings.dht != .off)
+        self.service = service
+        self.router = router
+        self.settings = settings
+        bootstrap = Mutex((settings.namedBootstrap.count, !settings.bootstrap.isEmpty))
         portEvents = router.subscribe(to: .ports)
         try await service.register(
-            settings.contentProtocol, on: settings.bindHost, onEvent: router.route, onStop: router.finish)
+            settings.contentProtocol, on: settings.bindHost, allows: settings.allowsAddress, onEvent: router.route,
+            onStop: router.finish)
     }
 
     /// Opens the ports, and joins the DHT in the background.
@@ -69,13 +81,22 @@ public final class TorrentNode: Sendable {
             case .torrent(.bindFailed(let reason)), .dht(.bindFailed(let reason)): throw TorrentError(reason)
             default: continue
             }
-            if port != 0, !hasDHT || dhtPort != nil { return }
+            if port != 0, settings.dht == .off || dhtPort != nil { return await resolveBootstrapNames() }
         }
         throw .cancelled
     }
 
-    /// Closes all connections and ports. Verified pieces stay on disk, so a later download resumes.
-    public func stop() async { await service.stop() }
+    /// Notifies the trackers, which takes at most a few seconds, and closes all connections and ports. A later download
+    /// resumes.
+    public func stop() async {
+        // The caller's task may be cancelled already.
+        await Task {
+            let events = router.subscribe(to: .shutdown)
+            guard (try? await service.send(ContentCommand.removeAll, to: .sockets)) != nil else { return }
+            for await _ in events { return }
+        }.value
+        await service.stop()
+    }
 
     /// The TCP port on which the node accepts BitTorrent peers.
     public var port: UInt16 { ports.withLock { $0.tcp } }
@@ -92,24 +113,26 @@ public final class TorrentNode: Sendable {
         _ torrent: Metainfo, from directory: String, sources: TorrentSources = TorrentSources(),
         onStatus: (TorrentStatus) -> Void = { _ in }
     ) async throws(TorrentError) {
-        try await transfer(torrent.infoHash, torrent, directory, sources) { status throws(TorrentError) in
-            onStatus(status)
-            guard status.phase == .downloading else { return }
-            throw TorrentError(
-                "only \(status.verifiedBytes) of \(status.totalBytes) bytes of \(directory)/\(torrent.name) match the torrent; "
-                    + "download it first, or choose the directory that has its files")
-        }
+        try await transfer(torrent.infoHash, torrent, directory, sources, .seed, onStatus)
     }
 
     /// Downloads the pieces that the directory lacks, and then seeds the torrent until `remove` or `stop`.
     ///
     /// It waits for peers without a time limit. `onStatus` is called about once a second, and says what a stalled download
-    /// waits for.
+    /// waits for. It repairs a damaged copy of a file, but throws rather than overwrite an unrelated one.
     public func download(
         _ torrent: Metainfo, to directory: String, sources: TorrentSources = TorrentSources(),
         onStatus: (TorrentStatus) -> Void = { _ in }
     ) async throws(TorrentError) {
-        try await transfer(torrent.infoHash, torrent, directory, sources, onStatus)
+        try await download(torrent, to: directory, sources: sources, options: DownloadOptions(), onStatus: onStatus)
+    }
+
+    /// Downloads a torrent with options, such as a selection of its files.
+    public func download(
+        _ torrent: Metainfo, to directory: String, sources: TorrentSources = TorrentSources(), options: DownloadOptions,
+        onStatus: (TorrentStatus) -> Void = { _ in }
+    ) async throws(TorrentError) {
+        try await transfer(torrent.infoHash, torrent, directory, sources, .download(options), onStatus)
     }
 
     /// Downloads a torrent's metadata from peers, and then its files. The link's peers are added to the sources.
@@ -118,9 +141,23 @@ public final class TorrentNode: Sendable {
         _ link: MagnetLink, to directory: String, sources: TorrentSources = TorrentSources(),
         onStatus: (TorrentStatus) -> Void = { _ in }
     ) async throws(TorrentError) -> Metainfo {
-        var sources: TorrentSources = sources
-        sources.peers += link.peers
-        return try await transfer(link.infoHash, nil, directory, sources, onStatus)
+        try await download(link, to: directory, sources: sources, options: DownloadOptions(), onStatus: onStatus)
+    }
+
+    /// Downloads a magnet link with options, such as a selection of its files.
+    @discardableResult
+    public func download(
+        _ link: MagnetLink, to directory: String, sources: TorrentSources = TorrentSources(), options: DownloadOptions,
+        onStatus: (TorrentStatus) -> Void = { _ in }
+    ) async throws(TorrentError) -> Metainfo {
+        try await transfer(link.infoHash, nil, directory, sources.adding(link.peers), .download(options), onStatus)
+    }
+
+    /// Downloads only the metadata of a torrent that this node doesn't have yet.
+    package func metadata(of link: MagnetLink, sources: TorrentSources, onStatus: (TorrentStatus) -> Void)
+        async throws(TorrentError) -> Metainfo
+    {
+        try await transfer(link.infoHash, nil, "", sources.adding(link.peers), .metadata, onStatus)
     }
 
     /// Stops downloading or seeding a torrent, and keeps its files.
@@ -139,25 +176,34 @@ public final class TorrentNode: Sendable {
     @discardableResult
     private func transfer(
         _ infoHash: Hash20, _ known: Metainfo?, _ directory: String, _ sources: TorrentSources,
-        _ onStatus: (TorrentStatus) throws(TorrentError) -> Void
+        _ goal: Goal, _ onStatus: (TorrentStatus) -> Void
     ) async throws(TorrentError) -> Metainfo {
-        try known?.checkLengths(in: directory)
         let events: AsyncStream<ContentEvent> = router.subscribe(to: .torrent(infoHash))
-        let request: TorrentRequest = TorrentRequest(
+        var request = TorrentRequest(
             infoHash: infoHash, metainfo: known?.encoded, directory: directory, peers: sources.peers,
             mirrors: sources.mirrors, trackers: sources.trackers)
+        switch goal {
+        case .metadata: request.mode = .metadataOnly
+        case .seed: request.mode = .readOnly
+        case .download(let options):
+            request.selection = options.files
+            request.mode = options.overwrites ? .overwrite : .download
+        }
         await send(.add(request, isPrivate: known?.isPrivate == true))
+        resolvePeerNames(of: sources, for: infoHash)
         var metainfo: Metainfo? = known
         do throws(TorrentError) {
             for await case .torrent(let event) in events {
                 switch event {
-                case .status(_, let status): try onStatus(status)
+                case .status(_, let status): onStatus(status)
                 case .metadataReceived(let received):
-                    try received.checkLengths(in: directory)
                     metainfo = received
+                    guard case .metadata = goal else { continue }
+                    await remove(infoHash)
+                    return received
                 case .completed: if let metainfo { return metainfo }
                 case .failed(_, let reason): throw TorrentError(reason)
-                case .listening, .bindFailed, .peerBanned, .needsPeers: break
+                case .listening, .bindFailed, .peerBanned, .needsPeers, .warning, .removedAll: break
                 }
             }
             throw .cancelled

@@ -8,7 +8,7 @@ import StarlingTorrent
 public struct TorrentSettings: Sendable {
     /// How a node takes part in a DHT.
     public enum DHTMode: Sendable {
-        /// It opens no UDP port.
+        /// It opens a UDP port only for UDP trackers.
         case off
         /// It sends queries, but stores nothing for others (BEP 43). Use this for short-lived programs.
         case client
@@ -24,9 +24,13 @@ public struct TorrentSettings: Sendable {
     public var dht: DHTMode = .server
     /// The IPv4 DHT nodes through which to join a network.
     public var bootstrap: [Endpoint]
+    /// Further bootstrap nodes.
+    package var namedBootstrap: [NamedEndpoint] = []
+    /// Whether peers, DHT nodes and UDP trackers may have this address, inbound and outbound. It must not block.
+    public var allowsAddress: @Sendable (IPAddress) -> Bool = { _ in true }
     /// The limits on the node's upload; none by default.
     public var uploadLimits: [UploadLimit] = []
-    /// Receives notices of banned peers, failed seeds and an unreachable DHT. It must not block.
+    /// Receives notices of banned peers, failed seeds, repaired files and an unreachable DHT. It must not block.
     public var onWarning: @Sendable (String) -> Void = { _ in }
 
     /// Creates the settings of a node that serves the DHT.
@@ -44,14 +48,21 @@ public struct TorrentSettings: Sendable {
 public struct TorrentSources: Sendable {
     /// The peers to dial.
     public var peers: [Endpoint]
+    package var namedPeers: [NamedEndpoint] = []
     /// The URLs of HTTP mirrors (BEP 19).
     public var mirrors: [String]
-    /// The announce URLs of HTTP trackers.
+    /// The announce URLs of HTTP and UDP trackers.
     public var trackers: [String]
 
     /// Creates a list of sources.
     public init(peers: [Endpoint] = [], mirrors: [String] = [], trackers: [String] = []) {
         (self.peers, self.mirrors, self.trackers) = (peers, mirrors, trackers)
+    }
+
+    func adding(_ peers: [Endpoint]) -> TorrentSources {
+        var sources = self
+        sources.peers += peers
+        return sources
     }
 }
 

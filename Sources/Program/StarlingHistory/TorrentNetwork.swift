@@ -18,7 +18,9 @@ package struct TorrentNetwork: ContentNetwork {
         _ infoHash: Hash20, into directory: String, peers: [Endpoint],
         progress: @escaping @Sendable (UInt64, UInt64) -> Void
     ) async throws -> Metainfo {
-        try await node.download(MagnetLink(infoHash: infoHash, peers: peers), to: directory) {
+        let link = MagnetLink(infoHash: infoHash, peers: peers)
+        // The directory belongs to this torrent, so a file that differs is a damaged copy.
+        return try await node.download(link, to: directory, options: DownloadOptions(overwrites: true)) {
             // Received bytes count too, because one piece can take long on a slow link.
             progress(min($0.totalBytes, max($0.verifiedBytes, $0.downloadedBytes)), $0.totalBytes)
         }

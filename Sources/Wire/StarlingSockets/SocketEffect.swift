@@ -15,6 +15,10 @@ package enum SocketEffect: Hashable, Sendable {
     case sendDatagram([UInt8], to: Endpoint)
     /// Download over HTTP or HTTPS. The response is `fetched`.
     case fetch(ticket: UInt64, FetchRequest)
+    /// Abort a download. Its `fetched` still follows.
+    case cancelFetch(ticket: UInt64)
+    /// Look up a host name. The response is `resolved`. Each lookup has a thread, so the protocol must limit their number.
+    case resolve(host: String)
     /// Wait until the node's upload limits allow this many bytes of bulk data, at the lowest priority. The response is
     /// `uploadGranted`. Only one request may be pending. Other bytes are sent at once, and count against the limits too.
     case requestUpload(bytes: Int)

@@ -17,6 +17,8 @@ package enum SocketInput: Hashable, Sendable {
     case closed(StreamID)
     case datagram([UInt8], from: Endpoint)
     case fetched(ticket: UInt64, Result<[UInt8], FetchFailure>)
+    /// The addresses of a host name; none if the lookup has failed.
+    case resolved(host: String, [IPAddress])
     /// The response to `requestUpload`. It may grant fewer bytes than requested, but at least one.
     case uploadGranted(bytes: Int)
     case jobCompleted(ticket: UInt64)

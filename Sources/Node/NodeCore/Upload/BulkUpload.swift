@@ -20,7 +20,7 @@ struct BulkUpload: Sendable {
             credit -= covered
             budget.charge(bytes.count - covered, .serving, now: now)
             return bytes.count
-        case .listen, .bind, .dial, .close, .fetch: return 0
+        case .listen, .bind, .dial, .close, .fetch, .cancelFetch, .resolve: return 0
         }
     }
 

@@ -21,6 +21,15 @@ extension StreamID: Field {
     }
 }
 
+extension FileStatus: Field {
+    func write(to out: FieldWriter) { out.put(length).put(revision).put(link) }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        try Self(length: fields.take(), revision: fields.take(UInt64?.self), link: fields.take(String?.self))
+    }
+}
+
+extension TorrentRequest.Mode: Field {}
+
 extension SocketInput: Field {
     func write(to out: FieldWriter) {
         switch self {
@@ -36,6 +45,7 @@ extension SocketInput: Field {
         case .fetched(let ticket, .success(let body)): out.byte(9).put(ticket).bytes(body)
         case .fetched(let ticket, .failure(let failure)):
             out.byte(10).put(ticket).put(failure.status).put(failure.description)
+        case .resolved(let host, let addresses): out.byte(11).put(host).put(addresses)
         case .started, .uploadGranted, .jobCompleted, .deadlineReached, .stopping:
             preconditionFailure("these come from the node core, not from its runtime")
         }
@@ -55,6 +65,7 @@ extension SocketInput: Field {
         case 9: try .fetched(ticket: fields.take(), .success(fields.bytes()))
         case 10:
             try .fetched(ticket: fields.take(), .failure(FetchFailure(status: fields.take(Int?.self), fields.take())))
+        case 11: try .resolved(host: fields.take(), fields.take())
         default: throw MalformedField()
         }
     }
@@ -72,6 +83,8 @@ extension SocketEffect {
         case .sendDatagram(let bytes, let endpoint): out.byte(5).bytes(bytes).put(endpoint)
         case .fetch(let ticket, let request): out.byte(6).put(ticket).put(request.url).put(request.range?.lowerBound)
         case .requestUpload(let bytes): out.byte(7).put(bytes)
+        case .cancelFetch(let ticket): out.byte(8).put(ticket)
+        case .resolve(let host): out.byte(9).put(host)
         }
     }
 }
@@ -95,23 +108,30 @@ extension ContentCommand: Field {
     func write(to out: FieldWriter) {
         switch self {
         case .add(let request, let isPrivate):
-            out.byte(0).put(request.infoHash).optionalBytes(request.metainfo).put(request.directory).put(request.peers)
-            out.put(request.mirrors).put(request.trackers).put(isPrivate)
+            out.byte(3).put(request.infoHash).optionalBytes(request.metainfo).put(request.directory).put(request.peers)
+            out.put(request.mirrors).put(request.trackers).put(request.selection).put(request.mode).put(isPrivate)
         case .remove(let infoHash): out.byte(1).put(infoHash)
         case .dht(let command): out.byte(2).put(command.request).put(command.action)
+        case .addPeers(let infoHash, let peers): out.byte(4).put(infoHash).put(peers)
+        case .removeAll: out.byte(5)
         }
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        switch try fields.byte() {
-        case 0:
+        let tag = try fields.byte()
+        return switch tag {
+        // Version 5 has tag 0, without a selection and a mode.
+        case 0, 3:
             try .add(
                 TorrentRequest(
                     infoHash: fields.take(), metainfo: fields.optionalBytes(), directory: fields.take(),
-                    peers: fields.take(),
-                    mirrors: fields.take(), trackers: fields.take()), isPrivate: fields.take())
+                    peers: fields.take(), mirrors: fields.take(), trackers: fields.take(),
+                    selection: tag == 0 ? [] : fields.take(), mode: tag == 0 ? .overwrite : fields.take()),
+                isPrivate: fields.take())
         case 1: try .remove(fields.take())
         case 2: try .dht(DHTCommand(request: fields.take(), fields.take()))
+        case 4: try .addPeers(fields.take(), fields.take())
+        case 5: .removeAll
         default: throw MalformedField()
         }
     }

@@ -6,9 +6,9 @@
 enum RecordFormat {
     static let magic = Array("starling record\n".utf8)
     /// It changes with each encoding and digest in this module.
-    static let version: UInt8 = 5
-    /// Earlier versions lack only settings and commands: 4 those of BitTorrent, 3 also those of transports, and 2 also those
-    /// of admission, sentries and slow links.
+    static let version: UInt8 = 6
+    /// Earlier versions lack only settings and commands: 5 those of file selection and UDP trackers, 4 all of BitTorrent,
+    /// 3 also those of transports, and 2 also those of admission, sentries and slow links.
     static let readableVersions: ClosedRange<UInt8> = 2...version
     /// The position of the byte that is 1 once the record has its last entry.
     static let closedOffset = magic.count + 1

@@ -68,9 +68,22 @@ final class ReplayedStore: KeyValueStore, FileAccess {
         try answer(.readFile(path, offset: offset, count: count)) { try $0.bytes() }
     }
 
-    func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: UInt64) throws(StorageError) {
-        try expect(.writeFile(path, offset: offset, bytes: bytes))
+    func status(of path: String, below root: String) throws(StorageError) -> FileStatus {
+        try answer(.fileStatus(root + path)) { try $0.take(FileStatus.self) }
     }
+
+    func list(_ directory: String) throws(StorageError) -> [String] {
+        try answer(.listFiles(directory)) { try $0.take([String].self) }
+    }
+
+    func write(_ bytes: ArraySlice<UInt8>, to path: String, below root: String, at offset: UInt64) throws(StorageError)
+    {
+        try expect(.writeFile(root + path, offset: offset, bytes: bytes))
+    }
+
+    func sync(_ path: String) throws(StorageError) { try expect(.syncFile(path)) }
+
+    func remove(_ path: String, below root: String) throws(StorageError) { try expect(.removeFile(root + path)) }
 
     private func expect(_ question: Question) throws(StorageError) { try answer(question) { _ in } }
 

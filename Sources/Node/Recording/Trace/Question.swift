@@ -17,6 +17,10 @@ enum Question: CustomStringConvertible {
     case isLate
     case readFile(String, offset: UInt64, count: Int)
     case writeFile(String, offset: UInt64, bytes: ArraySlice<UInt8>)
+    case fileStatus(String)
+    case listFiles(String)
+    case syncFile(String)
+    case removeFile(String)
 
     var digest: UInt64 {
         let digest =
@@ -38,6 +42,10 @@ enum Question: CustomStringConvertible {
                 Digest().adding(10).adding(path).adding(offset).adding(UInt64(truncatingIfNeeded: count))
             case .writeFile(let path, let offset, let bytes):
                 Digest().adding(11).adding(path).adding(offset).adding(bytes.withUnsafeBytes(Digest.of))
+            case .fileStatus(let path): Digest().adding(12).adding(path)
+            case .listFiles(let path): Digest().adding(13).adding(path)
+            case .syncFile(let path): Digest().adding(14).adding(path)
+            case .removeFile(let path): Digest().adding(15).adding(path)
             }
         return digest.value
     }
@@ -72,6 +80,10 @@ enum Question: CustomStringConvertible {
         case .isLate: "checks the time limit for building a block"
         case .readFile(let path, let offset, let count): "reads \(count) bytes at offset \(offset) of \(path)"
         case .writeFile(let path, let offset, let bytes): "writes \(bytes.count) bytes at offset \(offset) of \(path)"
+        case .fileStatus(let path): "reads the metadata of \(path)"
+        case .listFiles(let path): "lists \(path)"
+        case .syncFile(let path): "syncs \(path)"
+        case .removeFile(let path): "removes \(path)"
         }
     }
 }

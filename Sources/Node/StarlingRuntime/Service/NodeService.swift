@@ -4,7 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 public import NodeCore
-import Primitives
+package import Primitives
 import SansIO
 public import Sidecar
 package import StarlingSockets
@@ -119,15 +119,17 @@ public actor NodeService {
     ///
     /// - Parameters:
     ///   - host: the address on which its ports are bound.
+    ///   - allows: whether its TCP and UDP sockets may exchange data with an address.
     ///   - onEvent: called on the home loop, so it must not block.
     ///   - onStop: called when the node has stopped, or has failed to start.
     package func register<Hosted: SocketProtocol>(
-        _ hosted: Hosted, on host: String, onEvent: @escaping @Sendable (Hosted.Event) -> Void,
+        _ hosted: Hosted, on host: String, allows: @escaping @Sendable (IPAddress) -> Bool,
+        onEvent: @escaping @Sendable (Hosted.Event) -> Void,
         onStop: @escaping @Sendable () -> Void
     ) throws(NodeServiceError) {
         try register(SocketHostConfiguration(hosted, files: DiskFiles()))
         attachments.append(
-            SocketDriver(home: home, host: host, onStop: onStop) {
+            SocketDriver(home: home, host: host, allows: allows, onStop: onStop) {
                 if let event = $0 as? Hosted.Event { onEvent(event) }
             })
     }

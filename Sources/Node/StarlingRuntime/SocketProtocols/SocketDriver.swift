@@ -11,6 +11,8 @@ import StarlingSockets
 final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private let home: any EventLoop
     private let host: String
+    /// Whether streams and datagrams may come from an address, and go to it.
+    let allows: @Sendable (IPAddress) -> Bool
     private let onStop: @Sendable () -> Void
     private let onEvent: @Sendable (any Sendable) -> Void
     /// Nil unless the node is running.
@@ -18,6 +20,7 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private var listener: Listener?
     private var datagrams: DatagramSocket?
     private var fetcher: HTTPFetcher?
+    private var fetches: [UInt64: CurlSession.Transfer] = [:]
     private var streams: [StreamID: StreamHandler] = [:]
     private var acceptedCount: UInt64 = 0
     /// The streams with writes since the last flush.
@@ -25,10 +28,12 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private var isFlushScheduled: Bool = false
 
     init(
-        home: any EventLoop, host: String, onStop: @escaping @Sendable () -> Void,
+        home: any EventLoop, host: String, allows: @escaping @Sendable (IPAddress) -> Bool,
+        onStop: @escaping @Sendable () -> Void,
         onEvent: @escaping @Sendable (any Sendable) -> Void
     ) {
         (self.home, self.host, self.onStop, self.onEvent) = (home, host, onStop, onEvent)
+        self.allows = allows
     }
 
     func open(on driver: NodeDriver) async {
@@ -44,6 +49,7 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
         try? await home.flatSubmit { [self] in
             driver.take()?.relays[.sockets] = nil
             fetcher?.stop()
+            fetches = [:]
             for stream in streams.values { stream.close() }
             streams = [:]
             return EventLoopFuture.andAllComplete(
@@ -72,11 +78,22 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
             scheduleFlush()
         case .close(let id): streams.removeValue(forKey: id)?.close()
         case .sendDatagram(let bytes, let endpoint):
-            datagrams?.send(bytes, to: endpoint)
+            if allows(endpoint.ip) { datagrams?.send(bytes, to: endpoint) }
             scheduleFlush()
         case .fetch(let ticket, let request):
             if fetcher == nil { fetcher = HTTPFetcher() }
-            _ = fetcher?.fetch(request) { result in self.home.execute { self.handle(.fetched(ticket: ticket, result)) } }
+            fetches[ticket] = fetcher?.fetch(request) { result in
+                self.home.execute {
+                    self.fetches[ticket] = nil
+                    self.handle(.fetched(ticket: ticket, result))
+                }
+            }
+        case .cancelFetch(let ticket): if let transfer = fetches[ticket] { fetcher?.cancel(transfer) }
+        case .resolve(let host):
+            Task {
+                let addresses = await HostResolver.unqueued.addresses(host)
+                home.execute { self.handle(.resolved(host: host, addresses)) }
+            }
         // The node core responds to it.
         case .requestUpload: break
         }
@@ -93,6 +110,7 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     }
 
     private func dial(_ id: StreamID, _ endpoint: Endpoint, _ driver: NodeDriver) {
+        guard allows(endpoint.ip) else { return handle(.closed(id)) }
         guard FileDescriptors.areSpare else {
             driver.lackedDescriptors()
             return handle(.closed(id))
@@ -139,7 +157,11 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
         } then: { bound in
             guard self.driver != nil else { return bound.close().whenComplete { _ in } }
             (self.datagrams, bound.faults) = (bound, setup.faults)
-            bound.open { for datagram in $0 { self.handle(.datagram(datagram.bytes, from: datagram.from)) } }
+            bound.open { batch in
+                for datagram in batch where self.allows(datagram.from.ip) {
+                    self.handle(.datagram(datagram.bytes, from: datagram.from))
+                }
+            }
             self.handle(.bound(port: bound.port))
         }
     }

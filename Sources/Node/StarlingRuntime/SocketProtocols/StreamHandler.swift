@@ -47,7 +47,9 @@ final class StreamHandler: ChannelInboundHandler, @unchecked Sendable {
         guard let owner else { return context.close(promise: nil) }
         channel = context.channel
         guard id.isAccepted else { return owner.handle(.connected(id)) }
-        guard let remote = context.remoteAddress.flatMap({ Endpoint($0) }) else { return fail() }
+        guard let remote = context.remoteAddress.flatMap({ Endpoint($0) }), owner.allows(remote.ip) else {
+            return fail()
+        }
         owner.handle(.accepted(id, from: remote))
     }
 

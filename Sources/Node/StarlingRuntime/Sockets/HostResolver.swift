@@ -22,6 +22,14 @@ public struct HostResolver: Sendable {
         (try? await threads.runIfActive { systemAddresses(of: host) }) ?? []
     }
 
+    /// The operating system's resolver with a thread for each call, so that no slow name delays another.
+    package static let unqueued: HostResolver = HostResolver { host in
+        let thread = NIOThreadPool(numberOfThreads: 1)
+        thread.start()
+        defer { thread.shutdownGracefully { _ in } }
+        return (try? await thread.runIfActive { systemAddresses(of: host) }) ?? []
+    }
+
     private static let threads: NIOThreadPool = {
         let threads = NIOThreadPool(numberOfThreads: 8)
         threads.start()

@@ -292,7 +292,7 @@ struct ClusterLayout {
         arguments += (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
         guard let torrentPort = node.torrentPort else { return arguments }
         let bootstrap: [String] = options.dhtBootstrap + nodes.prefix(3).compactMap(\.torrentEndpoint)
-        // These come last, to override the same options in `nodeOptions`.
+        // The port comes last, to override the one in `nodeOptions`. The node ignores repeated bootstrap addresses.
         return arguments + ["--torrent.port", "\(torrentPort)", "--dht.bootstrap", bootstrap.joined(separator: ",")]
     }
 }

@@ -60,16 +60,21 @@ struct AdmissionFlags: ParsableArguments {
     /// Returns the rules without the allowlist.
     private func rules() throws -> AdmissionRules {
         var rules: AdmissionRules = AdmissionRules()
-        rules.networks = try Self.list(netrestrict, "--netrestrict")?.map { text in
+        rules.networks = try Self.ranges(netrestrict)
+        rules.founders = Set(try Self.list(founders, "--founders")?.map { try KeyName.address($0, "--founders") } ?? [])
+        rules.sponsorSlots = sponsorSlots ?? rules.sponsorSlots
+        rules.stakePerSlot = stakePerSlot.map { UInt256($0) &* Self.weiPerEther }
+        return rules
+    }
+
+    /// Parses the value of `--netrestrict`.
+    static func ranges(_ value: String?) throws -> [AddressRange]? {
+        try list(value, "--netrestrict")?.map { text in
             guard let range = AddressRange(text) else {
                 throw ValidationError("--netrestrict \(text): use CIDR notation, such as 10.0.0.0/8 or 2001:db8::/32")
             }
             return range
         }
-        rules.founders = Set(try Self.list(founders, "--founders")?.map { try KeyName.address($0, "--founders") } ?? [])
-        rules.sponsorSlots = sponsorSlots ?? rules.sponsorSlots
-        rules.stakePerSlot = stakePerSlot.map { UInt256($0) &* Self.weiPerEther }
-        return rules
     }
 
     /// An empty list is refused, because an unset shell variable must not open the network.

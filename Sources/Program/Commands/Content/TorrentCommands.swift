@@ -74,10 +74,11 @@ struct TorrentCommands: ParsableCommand {
                 throw CleanExit.failure(
                     "starling: the torrent's content is named \(metainfo.name); rename \(path) to that")
             }
-            let chosen: TorrentSources = try await sources.resolve(listed: metainfo.mirrors, metainfo.trackers)
+            let chosen: TorrentSources = try sources.choose(listed: metainfo.mirrors, metainfo.trackers)
             try await network.withNode(isServer: true) { node in
                 let progress: TransferProgress = TransferProgress()
                 defer { progress.end() }
+                node.warnIfRestricted(chosen.peers, "peer")
                 try await node.seed(
                     metainfo, from: url.deletingLastPathComponent().path, sources: chosen, onStatus: progress.show)
                 progress.end()
@@ -99,39 +100,80 @@ struct TorrentCommands: ParsableCommand {
         @Option(help: ArgumentHelp("The directory for the files.", valueName: "directory"), completion: .directory)
         var dir: String = "."
 
+        @Option(
+            help: ArgumentHelp(
+                "Download only the files with this name or path, or in this directory of the torrent. It may contain the "
+                    + "wildcards *, ? and [a-z]. Repeatable.", valueName: "pattern"))
+        var select: [String] = []
+
+        @Flag(help: "Print the sizes and paths of the selected files, instead of downloading them.")
+        var list: Bool = false
+
+        @Flag(help: "Overwrite existing files even if they aren't partial or damaged copies of the torrent's files.")
+        var overwrite: Bool = false
+
         @Flag(help: "Keep seeding after the download, until Ctrl-C.")
         var seed: Bool = false
 
         @OptionGroup(title: "Sources") var sources: SourceFlags
         @OptionGroup(title: "Network") var network: StandaloneTorrentFlags
 
+        func validate() throws {
+            if list, seed || overwrite {
+                throw ValidationError("--list downloads no files; remove --seed and --overwrite")
+            }
+        }
+
         func run() async throws {
             let (link, known): (MagnetLink, Metainfo?) = try read()
-            let chosen: TorrentSources = try await sources.resolve(listed: link.mirrors, link.trackers)
+            if list, let known { return try Self.printFiles(of: known, select) }
+            let chosen: TorrentSources = try sources.choose(listed: link.mirrors, link.trackers)
             let isReachable: Bool = network.torrent.port != nil || network.torrent.bootstrap != nil
-            guard isReachable || !(link.peers + chosen.peers).isEmpty || !(chosen.mirrors + chosen.trackers).isEmpty
+            guard isReachable || !link.peers.isEmpty || !(sources.peer + chosen.mirrors + chosen.trackers).isEmpty
             else {
                 let listed: String = (link.mirrors + link.trackers).isEmpty ? "" : "--listed-sources, "
                 throw ValidationError(
                     "the download has no source; add \(listed)--peer, --dht.bootstrap, --mirror or --tracker")
             }
             let resume: String = "Interrupted. Run the same command again to resume."
-            try await network.withNode(isServer: seed, interrupted: resume) { [dir, seed] node in
+            let options = DownloadOptions(files: select, overwrites: overwrite)
+            try await network.withNode(isServer: seed, interrupted: resume) { [dir, seed, list] node in
                 let progress: TransferProgress = TransferProgress()
                 defer { progress.end() }
+                node.warnIfRestricted(link.peers + chosen.peers, "peer")
                 let metainfo: Metainfo
-                if let known {
-                    try await node.download(known, to: dir, sources: chosen, onStatus: progress.show)
+                if list {
+                    metainfo = try await node.metadata(of: link, sources: chosen, onStatus: progress.show)
+                } else if let known {
+                    try await node.download(known, to: dir, sources: chosen, options: options, onStatus: progress.show)
                     metainfo = known
                 } else {
-                    metainfo = try await node.download(link, to: dir, sources: chosen, onStatus: progress.show)
+                    metainfo = try await node.download(
+                        link, to: dir, sources: chosen, options: options, onStatus: progress.show)
                 }
                 progress.end()
+                guard !list else { return try Self.printFiles(of: metainfo, options.files) }
+                let files = try metainfo.select(options.files)
+                let size = TransferProgress.size(files.reduce(0) { $0 + metainfo.files[$1].length })
+                let part = options.files.isEmpty ? "" : "\(files.count) of \(try metainfo.select([]).count) files in "
                 let received: String = TransferProgress.size(node.status(of: link.infoHash)?.downloadedBytes ?? 0)
                 OutputDescriptor.standardOutput.writeLine(
-                    "Verified \(dir)/\(metainfo.name): \(TransferProgress.size(metainfo.totalLength)), \(received) downloaded."
+                    "Verified \(part)\(dir)/\(metainfo.name): \(size), \(received) downloaded."
                 )
                 if seed { try await node.keepSeeding(metainfo) }
+            }
+        }
+
+        private static func printFiles(of metainfo: Metainfo, _ patterns: [String]) throws {
+            do {
+                for index in try metainfo.select(patterns) {
+                    let size = TransferProgress.size(metainfo.files[index].length)
+                    print(
+                        String(repeating: " ", count: max(0, 9 - size.count))
+                            + "\(size)  \(metainfo.files[index].path.visible)")
+                }
+            } catch {
+                throw CleanExit.failure("starling: \(error)")
             }
         }
 
@@ -145,43 +187,6 @@ struct TorrentCommands: ParsableCommand {
                 throw CleanExit.failure("starling: \(error)")
             }
         }
-    }
-}
-
-struct SourceFlags: ParsableArguments {
-    @Option(help: ArgumentHelp("Peer to connect to. Repeatable.", valueName: "host:port"))
-    var peer: [String] = []
-
-    @Option(help: ArgumentHelp("HTTP or HTTPS mirror (BEP 19). Repeatable.", valueName: "url"))
-    var mirror: [String] = []
-
-    @Option(help: ArgumentHelp("HTTP or HTTPS tracker. Repeatable.", valueName: "url"))
-    var tracker: [String] = []
-
-    @Flag(help: "Also contact the HTTP and HTTPS mirrors and trackers that the torrent or magnet link lists.")
-    var listedSources: Bool = false
-
-    func validate() throws {
-        for (option, urls) in [("--mirror", mirror), ("--tracker", tracker)] {
-            guard let url = urls.first(where: { !Self.isHTTP($0) }) else { continue }
-            throw ValidationError("\(option) \(url): only http:// and https:// URLs are supported")
-        }
-    }
-
-    func resolve(listed mirrors: [String], _ trackers: [String]) async throws -> TorrentSources {
-        var sources: TorrentSources = TorrentSources(mirrors: mirror, trackers: tracker)
-        for text in peer { sources.peers += try await Endpoint.resolve(text, option: "--peer") }
-        guard listedSources else { return sources }
-        for url in mirrors + trackers where !Self.isHTTP(url) {
-            warn("\(url) is skipped: only HTTP and HTTPS are supported")
-        }
-        sources.mirrors += mirrors.filter(Self.isHTTP)
-        sources.trackers += trackers.filter(Self.isHTTP)
-        return sources
-    }
-
-    private static func isHTTP(_ url: String) -> Bool {
-        ["http://", "https://"].contains(where: url.lowercased().hasPrefix)
     }
 }
 
@@ -202,6 +207,8 @@ extension Metainfo {
                     progress.line.show("hashing, \(TransferProgress.size(progress.bytes))")
                 }
             }
+        } onSkip: {
+            warn($0)
         }
     }
 }
@@ -210,7 +217,8 @@ extension TorrentNode {
     /// Shows the upload until Ctrl-C.
     fileprivate func keepSeeding(_ torrent: Metainfo) async throws {
         let (progress, output): (TransferProgress, OutputDescriptor) = (TransferProgress(), .standardError)
-        output.writeLine("Seeding \(TransferProgress.size(torrent.totalLength)) on \(portsText). Ctrl-C stops.")
+        let size = TransferProgress.size(status(of: torrent.infoHash)?.totalBytes ?? torrent.totalLength)
+        output.writeLine("Seeding \(size) on \(portsText). Ctrl-C stops.")
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             // A warning has given the reason.
             guard let status = status(of: torrent.infoHash) else { throw ExitCode.failure }

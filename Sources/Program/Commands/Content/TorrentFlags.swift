@@ -1,8 +1,8 @@
 import ArgumentParser
 import NodeCore
 import Primitives
+import StarlingAdmission
 import StarlingBitTorrent
-import StarlingRuntime
 
 /// The options of BitTorrent and its DHT, for `starling node` and the commands that share content.
 struct TorrentFlags: ParsableArguments {
@@ -16,25 +16,25 @@ struct TorrentFlags: ParsableArguments {
     @Option(
         name: .customLong("dht.bootstrap"),
         help: ArgumentHelp(
-            "Comma-separated DHT nodes through which to join a network, such as a seed. Default: none, so that no public host "
-                + "is contacted.", valueName: "host:port,…"))
-    var bootstrap: String?
+            "Comma-separated DHT nodes through which to join a network, such as a seed. Repeatable. Default: none, so that no "
+                + "public host is contacted.", valueName: "host:port,…"))
+    var bootstrapLists: [String] = []
+
+    /// All nodes of `--dht.bootstrap`, separated by commas; nil without the option.
+    var bootstrap: String? { bootstrapLists.isEmpty ? nil : bootstrapNodes.joined(separator: ",") }
+
+    private var bootstrapNodes: [String] { bootstrapLists.flatMap(HTTPOptions.list).withoutRepeats }
 
     static let defaultPort: UInt16 = 6881
 
-    /// Resolves the host names.
-    ///
     /// - Parameter isServer: whether others contact this process, which then needs a known port and serves the DHT.
-    func settings(isServer: Bool) async throws -> TorrentSettings {
+    func settings(isServer: Bool) throws -> TorrentSettings {
         var settings: TorrentSettings = TorrentSettings(port: port ?? (isServer ? Self.defaultPort : 0))
-        for text in bootstrap.map(HTTPOptions.list) ?? [] {
-            let found: [Endpoint] = try await Endpoint.resolve(text, option: "--dht.bootstrap").filter(\.ip.isV4)
-            guard !found.isEmpty else {
-                throw ValidationError("--dht.bootstrap \(text): the DHT needs an IPv4 address")
-            }
-            settings.bootstrap += found
+        (settings.bootstrap, settings.namedBootstrap) = try Endpoint.parse(bootstrapNodes, option: "--dht.bootstrap")
+        for node in settings.bootstrap where !node.ip.isV4 {
+            throw ValidationError("--dht.bootstrap \(node): the DHT needs an IPv4 address")
         }
-        settings.dht = isServer ? .server : settings.bootstrap.isEmpty ? .off : .client
+        settings.dht = isServer ? .server : bootstrapNodes.isEmpty ? .off : .client
         return settings
     }
 }
@@ -45,6 +45,12 @@ struct StandaloneTorrentFlags: ParsableArguments {
 
     @Option(help: ArgumentHelp("IP address to listen on. Default: all addresses of this machine.", valueName: "ip"))
     var addr: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Comma-separated CIDR ranges to which peers, DHT nodes and UDP trackers are restricted, such as 10.0.0.0/8.",
+            valueName: "range,…"))
+    var netrestrict: String?
 
     @Option(
         name: .customLong("max-upload"),
@@ -59,24 +65,38 @@ struct StandaloneTorrentFlags: ParsableArguments {
         isServer: Bool, interrupted: String = "Interrupted.",
         _ body: @escaping @Sendable (TorrentNode) async throws -> Void
     ) async throws {
-        var settings: TorrentSettings = try await torrent.settings(isServer: isServer)
+        var settings: TorrentSettings = try torrent.settings(isServer: isServer)
         settings.bindHost = addr ?? settings.bindHost
         settings.uploadLimits = maxUpload.map { [$0] } ?? []
+        if let ranges = try AdmissionFlags.ranges(netrestrict) {
+            settings.allowsAddress = { address in ranges.contains { $0.contains(address) } }
+        }
         settings.onWarning = { warn($0) }
         try await TorrentNode.run(settings, interrupted: interrupted, body)
     }
 }
 
 extension Endpoint {
-    /// Returns the addresses of `HOST:PORT`, at least one.
-    static func resolve(_ text: String, option: String) async throws -> [Endpoint] {
-        let literal: Endpoint? = Endpoint(text)
-        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()), port != 0 else {
-            throw ValidationError("\(option) \(text): expected HOST:PORT, such as 10.0.0.5:\(TorrentFlags.defaultPort)")
+    /// Parses `HOST:PORT` values into those with an IP address and those with a host name.
+    static func parse(_ texts: [String], option: String) throws -> ([Endpoint], [NamedEndpoint]) {
+        var names: [NamedEndpoint] = []
+        for text in texts {
+            guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()), port != 0,
+                colon != text.startIndex, !text.contains("/")
+            else {
+                throw ValidationError(
+                    "\(option) \(text): expected HOST:PORT, such as 10.0.0.5:\(TorrentFlags.defaultPort)")
+            }
+            if Endpoint(text) == nil { names.append(NamedEndpoint(host: String(text[..<colon]), port: port)) }
         }
-        if let literal { return [literal] }
-        let addresses: [IPAddress] = await HostResolver.system.addresses(String(text[..<colon]))
-        guard !addresses.isEmpty else { throw ValidationError("\(option) \(text): the host name has no address") }
-        return addresses.map { Endpoint(ip: $0, port: port) }
+        return (texts.compactMap { Endpoint($0) }, names)
+    }
+}
+
+extension [String] {
+    /// The first occurrence of each element.
+    var withoutRepeats: [String] {
+        var seen: Set<String> = []
+        return filter { seen.insert($0).inserted }
     }
 }

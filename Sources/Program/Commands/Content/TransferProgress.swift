@@ -13,7 +13,8 @@ final class TransferProgress {
         // A stalled status doesn't change again, so it must not fall into the pause between two lines.
         if status.stallReasons != stallReasons { (line, stallReasons) = (ProgressLine(), status.stallReasons) }
         let peers: String = status.peerCount == 1 ? "1 peer" : "\(status.peerCount) peers"
-        let done: String = "\(Self.size(status.verifiedBytes)) of \(Self.size(status.totalBytes))"
+        let received = min(status.totalBytes, status.verifiedBytes + status.partialBytes)
+        let done: String = "\(Self.size(received)) of \(Self.size(status.totalBytes))"
         let activity: String =
             switch status.phase {
             case .metadata: "fetching the metadata, \(peers)"
@@ -24,7 +25,7 @@ final class TransferProgress {
             }
         let text: String = ([activity] + status.stallReasons).joined(separator: "; ")
         if OutputDescriptor.standardError.isScreen, status.phase != .seeding, status.stallReasons.isEmpty {
-            bar.update(done: status.verifiedBytes, of: status.totalBytes, text)
+            bar.update(done: received, of: status.totalBytes, text)
         } else {
             line.show(text)
         }

@@ -100,7 +100,7 @@ struct NodeCommand: AsyncParsableCommand {
         signal(SIGPIPE, SIG_IGN)
         FileDescriptors.raiseLimit()
         do {
-            let node = try await NodeRun(self)
+            let node = try NodeRun(self)
             try await node.run(until: signals)
         } catch let status as ExitCode {
             throw status

@@ -16,6 +16,7 @@ import Primitives
 import Recording
 import RocksStore
 import SansIO
+import StarlingAdmission
 import StarlingBitTorrent
 import Storage
 
@@ -39,7 +40,7 @@ struct NodeRun {
     /// The ports without which the node doesn't start.
     private let ports: [ChosenPort]
 
-    init(_ command: NodeCommand) async throws {
+    init(_ command: NodeCommand) throws {
         setup = try NodeSetup(command)
         http = command.http
         (engine, transports) = (command.engine, command.transports)
@@ -51,7 +52,7 @@ struct NodeRun {
         (states, sharing, network) = (command.history.states, command.sharing, command.network)
         log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
         ports = command.ports
-        torrents = command.usesTorrents ? try await command.torrent.settings(isServer: true) : nil
+        torrents = command.usesTorrents ? try command.torrent.settings(isServer: true) : nil
     }
 
     /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
@@ -141,6 +142,7 @@ struct NodeRun {
     private func registerTorrents(in service: NodeService) async throws -> TorrentNode? {
         guard var settings = torrents else { return nil }
         settings.bindHost = setup.node.bindHost
+        if let rules = setup.admission?.rules { settings.allowsAddress = { rules.allows($0) } }
         settings.onWarning = { [log] in log.logger.warning("\($0)") }
         return try await TorrentNode(in: service, settings)
     }

@@ -46,7 +46,7 @@ struct NodeSetup {
 
     private static let openTorrentPortWarning: String =
         "the admission policy applies only to devp2p, so any host can download what this node shares over BitTorrent; "
-        + "restrict --torrent.port with a firewall"
+        + "restrict --torrent.port with --netrestrict or a firewall"
 
     init(_ command: NodeCommand) throws {
         network = try Self.network(command.network)
@@ -96,7 +96,8 @@ struct NodeSetup {
         warnings =
             [
                 merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
-                command.usesTorrents && admission?.summary != nil ? Self.openTorrentPortWarning : nil,
+                command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
+                    ? Self.openTorrentPortWarning : nil,
             ]
             .compactMap(\.self) + (admission?.warnings ?? [])
         reservations = try peers.capability.map(Self.reservation)

@@ -71,6 +71,7 @@ struct Setting: Hashable {
             return
         case (.flag, _): throw invalid("must be true or false, without quotes")
         case (.single, .list): throw invalid("takes one value, not a list")
+        case (.repeated, .list([])) where option.valueName.hasSuffix(",…"): values = [.text("")]
         case (.repeated, .list([])): throw invalid("is an empty list, which has no effect; remove it")
         case (_, .list(let list)): values = list
         case (_, .text), (_, .number), (_, .boolean): values = [value]

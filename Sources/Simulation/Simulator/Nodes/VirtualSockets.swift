@@ -61,7 +61,10 @@ final class VirtualSockets {
         case .sendDatagram(let bytes, let endpoint): send(datagram: bytes, to: endpoint)
         case .fetch(let ticket, let request):
             deliver(.fetched(ticket: ticket, simulation.web(request)), at: now + Self.fetchTime, to: node.remote())
-        case .requestUpload: break
+        case .resolve(let host):
+            let addresses = simulation.hostNames[host] ?? []
+            deliver(.resolved(host: host, addresses), at: now + Self.fetchTime, to: node.remote())
+        case .requestUpload, .cancelFetch: break
         }
     }
 

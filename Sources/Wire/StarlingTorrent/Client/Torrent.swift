@@ -11,28 +11,40 @@ struct Torrent: Sendable {
 
     let infoHash: Hash20
     var group: PeerGroup = PeerGroup()
+    var trackers: TrackerList
     /// The reason why it can't continue. The client then removes it.
     private(set) var failure: String?
     private(set) var nextTick: Instant?
-    private let directory: String
+    /// Without its metainfo.
+    private(set) var request: TorrentRequest
     private var phase: TorrentStatus.Phase = .metadata
     private var mirrors: MirrorDownload
-    private var trackers: TrackerList
-    /// The next piece of the initial check; nil while a job of it runs, and after it.
-    private var nextCheck: Int? = 0
+    /// The initial check; nil while a job of it runs, and after it.
+    private var check: FileCheck?
+    private var isStalled: Bool = false
     private var uploaded: TransferRate = TransferRate()
     private var reported: TorrentStatus?
     private var lastProgress: (at: Instant, bytes: UInt64)
     private var search: PeerSearch = PeerSearch()
 
     init(_ request: TorrentRequest, now: Instant) {
-        (infoHash, directory, lastProgress) = (request.infoHash, request.directory, (now, 0))
-        (mirrors, trackers) = (MirrorDownload(urls: request.mirrors), TrackerList(urls: request.trackers))
+        infoHash = request.infoHash
+        self.request = request
+        self.request.metainfo = nil
+        lastProgress = (now, 0)
+        mirrors = MirrorDownload(urls: request.mirrors)
+        trackers = TrackerList(urls: request.trackers)
     }
 
     mutating func start(_ metainfo: Metainfo, _ resources: inout TorrentResources) {
         phase = .checking
-        group.start(metainfo, directory: directory, &resources)
+        guard request.mode != .metadataOnly else { return }
+        do {
+            group.start(try TorrentStorage(metainfo, request, access: resources.context.files), &resources)
+            check = group.download.map { FileCheck($0.storage, wanted: $0.needed) }
+        } catch {
+            failure = error.description
+        }
     }
 
     /// Repeats the events that a second `add` would otherwise wait for.
@@ -45,27 +57,34 @@ struct Torrent: Sendable {
 
     func stop(_ resources: inout TorrentResources) {
         for stream in resources.connections.streams(of: resources.current.key) { resources.close(stream) }
-        trackers.stop(status, &resources)
-        resources.release(.max)
+        mirrors.stop(&resources)
+        trackers.stop(announce(resources), &resources)
+        resources.charge(-resources.bufferedBytes)
     }
 
     /// Starts whatever is due and within the limits.
     mutating func advance(_ resources: inout TorrentResources) {
         group.removeClosed(&resources)
-        guard phase != .checking else {
-            guard let start = nextCheck, resources.admits(.check) else { return }
-            group.download?.check(from: start, &resources)
-            return nextCheck = nil
+        guard phase != .checking || group.isChecked else {
+            guard let pending = check, resources.admits(.disk(infoHash)), resources.admits(.check) else { return }
+            check = nil
+            return resources.runOnDisk("torrent check", within: .check) { () throws(DiskFailure) in
+                var check = pending
+                try check.step()
+                return .checked(check)
+            }
         }
+        group.download?.advance(&resources)
         group.requestFromAll(&resources)
         group.removeClosed(&resources)
         if phase == .downloading, var download = group.download.take() {
             mirrors.advance(&download, &resources)
             group.download = consume download
         }
-        group.addresses.dial(beside: group.peers, &resources)
+        group.addresses.dial(beside: group.peers, isStalled: isStalled, &resources)
+        if maySearch, group.addresses.count == 0 { search.begin(&resources) }
         // An announce needs the port.
-        if !resources.isAwaitingPort { trackers.advance(status, &resources) }
+        if !resources.isAwaitingPort { trackers.advance(announce(resources), isStalled: isStalled, &resources) }
     }
 
     /// Makes sure that a tick follows within a second, after an input.
@@ -78,22 +97,22 @@ struct Torrent: Sendable {
         group.downloaded.tick(seconds: 2)
         uploaded.tick(seconds: 2)
         var status: TorrentStatus = status
-        let progress: UInt64 = status.verifiedBytes + group.peers.reduce(0) { $0 &+ $1.rate.total }
+        let progress: UInt64 =
+            status.verifiedBytes + status.partialBytes + group.peers.reduce(0) { $0 &+ $1.rate.total }
         if progress > lastProgress.bytes || phase == .checking { lastProgress.at = now }
         lastProgress.bytes = progress
-        let isIncomplete: Bool = phase == .metadata || phase == .downloading
-        let isStalled: Bool = isIncomplete && now >= lastProgress.at + Self.stallTime
+        isStalled = isIncomplete && now >= lastProgress.at + Self.stallTime
         if isStalled { status.stallReasons = stallReasons }
-        let needsPeers: Bool =
-            isIncomplete && group.download?.metainfo.isPrivate != true && (isStalled || group.peers.count < 4)
+        let needsPeers = maySearch && (isStalled || group.peers.count < 4)
         if needsPeers { search.advance(&resources) }
         let isActive: Bool =
-            status != reported || !group.peers.isEmpty || mirrors.isBusy || group.download?.hasPartials == true
+            status != reported || !group.peers.isEmpty || mirrors.isBusy || group.download?.hasUnsavedData == true
             || isIncomplete && !isStalled
         if status != reported { resources.context.events.append(.status(infoHash, status)) }
         reported = status
         let timers: [Instant?] = [
-            group.addresses.nextDial, trackers.nextAnnounce, needsPeers ? search.next : nil,
+            group.addresses.nextDial(isStalled: isStalled), trackers.nextAnnounce(isStalled: isStalled),
+            needsPeers ? search.next : nil,
             phase == .downloading ? mirrors.nextAttempt(after: now) : nil, phase == .checking ? now : nil,
         ]
         // What is overdue waits for a limit, and is normally called earlier from that limit's waiting list.
@@ -104,24 +123,26 @@ struct Torrent: Sendable {
     mutating func fetched(
         _ ticket: UInt64, _ result: Result<[UInt8], FetchFailure>, _ resources: inout TorrentResources
     ) {
-        if let peers = trackers.fetched(ticket, result, &resources) {
-            group.addresses.add(peers, from: .lookup, now: resources.now)
-        } else if var download = group.download.take() {
-            let bytes: Int = mirrors.fetched(ticket, result, &download, &resources)
-            group.download = consume download
-            group.downloaded.add(bytes)
-            resources.metrics.downloadedBytes += UInt64(bytes)
-        }
+        guard var download = group.download.take() else { return }
+        let (bytes, duplicates) = mirrors.fetched(ticket, result, &download, &resources)
+        group.download = consume download
+        group.cancel(duplicates, &resources)
+        group.downloaded.add(bytes)
+        resources.metrics.downloadedBytes += UInt64(bytes)
+    }
+
+    mutating func announced(_ ticket: UInt64, _ result: AnnounceResult, _ resources: inout TorrentResources) {
+        group.addresses.add(trackers.ended(ticket, result, &resources), from: .lookup, now: resources.now)
     }
 
     mutating func jobEnded(_ result: TorrentJobResult, _ resources: inout TorrentResources) {
         switch result {
-        case .checked(let valid, let end):
-            group.markVerified(valid, &resources)
-            guard end == group.download?.metainfo.pieceCount else { return nextCheck = end }
-            group.isChecked = true
-            if group.download?.isComplete == true { finish(&resources) } else { phase = .downloading }
-        case .hashed(let piece, let isValid, let source): hashEnded(piece, isValid: isValid, from: source, &resources)
+        case .checked(let step):
+            group.markVerified(step.valid, &resources)
+            if step.isFinished { checkEnded(step, &resources) } else { check = step }
+        case .written(let outcomes, let bytes):
+            group.download?.writeEnded(outcomes, bytes: bytes, &resources)
+            for outcome in outcomes { hashEnded(outcome, &resources) }
         case .metadata(let metainfo, let bytes, let sender):
             group.metadata.hashEnded(bytes: bytes, &resources)
             guard let metainfo else {
@@ -143,40 +164,51 @@ struct Torrent: Sendable {
         }
     }
 
-    private mutating func hashEnded(
-        _ piece: Int, isValid: Bool, from source: PieceSource, _ resources: inout TorrentResources
-    ) {
-        group.download?.hashEnded(piece, isSuspect: !isValid && source == .severalPeers, &resources)
-        if case .mirror(let mirror) = source {
-            mirrors.hashEnded(piece: piece, from: mirror, isValid: isValid, now: resources.now)
+    private mutating func checkEnded(_ check: FileCheck, _ resources: inout TorrentResources) {
+        guard let storage = group.download?.storage else { return }
+        let isComplete = group.download?.isComplete == true
+        guard isComplete || request.mode != .readOnly else {
+            let path = storage.directory.describe(storage.metainfo.name)
+            failure =
+                "only \(status.verifiedBytes) of \(status.totalBytes) bytes of \(path) match the torrent; "
+                + "download it first, or choose the directory that has its files"
+            return
         }
-        guard isValid else {
-            resources.metrics.corruptPieces += 1
-            guard case .peer(let sender) = source else { return }
-            return group.ban(sender, reason: "it sent all of piece \(piece), which doesn't match its hash", &resources)
-        }
-        resources.metrics.verifiedPieces += 1
-        group.markVerified([piece], &resources)
-        if group.download?.isComplete == true { finish(&resources) }
+        resources.context.events += check.warnings.map(TorrentEvent.warning)
+        group.isChecked = true
+        group.download?.resume(after: check, now: resources.now)
+        if !isComplete { phase = .downloading }
     }
 
-    private func finish(_ resources: inout TorrentResources) {
-        guard let storage = group.download?.storage else { return }
-        resources.run("torrent finish") { [isDownload = phase == .downloading] in
-            do throws(TorrentStorage.Failure) {
-                try storage.createEmptyFiles()
-            } catch {
-                // A seed may serve from a read-only directory.
-                if isDownload { return .failed(error.description) }
-            }
-            return .finished
+    private mutating func hashEnded(_ outcome: PieceOutcome, _ resources: inout TorrentResources) {
+        mirrors.hashEnded(outcome, &group.download, now: resources.now)
+        guard outcome.isValid else {
+            resources.metrics.corruptPieces += 1
+            guard case .peer(let sender) = outcome.source else { return }
+            let reason = "it sent all of piece \(outcome.piece), which doesn't match its hash"
+            return group.ban(sender, reason: reason, &resources)
         }
+        resources.metrics.verifiedPieces += 1
+        group.markVerified([outcome.piece], &resources)
+    }
+
+    private var isIncomplete: Bool { phase == .metadata || phase == .downloading }
+
+    private var maySearch: Bool { isIncomplete && group.download?.metainfo.isPrivate != true }
+
+    private func announce(_ resources: TorrentResources) -> Announce {
+        // Without the metadata the size is unknown, and 0 would mean a seed.
+        let left = group.download.map { $0.metainfo.totalLength - $0.verifiedBytes } ?? 16_384
+        return Announce(
+            infoHash: infoHash, peerID: resources.peerID, port: resources.port ?? 0, uploaded: uploaded.total,
+            downloaded: group.downloaded.total, left: left)
     }
 
     private var status: TorrentStatus {
         TorrentStatus(
             phase: phase, verifiedBytes: group.download?.verifiedBytes ?? 0,
-            totalBytes: group.download?.metainfo.totalLength ?? 0, downloadedBytes: group.downloaded.total,
+            partialBytes: group.download?.partialBytes ?? 0, totalBytes: group.download?.wantedBytes ?? 0,
+            downloadedBytes: group.downloaded.total,
             uploadedBytes: uploaded.total, downloadRate: group.downloaded.bytesPerSecond,
             uploadRate: uploaded.bytesPerSecond, peerCount: group.peers.count)
     }
@@ -193,10 +225,16 @@ struct Torrent: Sendable {
             } else if group.peers.allSatisfy({ $0.isChoking || !$0.isInteresting }) {
                 "all peers that have missing pieces are choking this client"
             } else {
-                "waiting for requested blocks, or for buffer memory"
+                "waiting for requested blocks, for the disk, or for buffer memory"
             }
-        return [reason] + (mirrors.isBusy ? ["waiting for a mirror's response"] : []) + mirrors.problems
-            + trackers.problems
+        return [reason] + (mirrors.isBusy ? ["waiting for a mirror's response"] : [])
+            + Self.summary(mirrors.problems, of: "mirrors")
+            + Self.summary(trackers.problems, of: "trackers")
+    }
+
+    private static func summary(_ problems: [String], of sources: String) -> [String] {
+        problems.count <= 4
+            ? problems : Array(problems.prefix(3)) + ["\(problems.count - 3) more \(sources) have problems"]
     }
 
     /// Formats the first runs of ascending numbers: "3-5, 9 and 12 more".
@@ -217,6 +255,13 @@ private struct PeerSearch: Sendable {
     private var interval: Duration = .seconds(5)
     /// Whether `next` is a slot in the schedule that all torrents share.
     private var hasSlot: Bool = false
+    private var hasBegun: Bool = false
+
+    /// Searches once before the first tick.
+    mutating func begin(_ resources: inout TorrentResources) {
+        guard !exchange(&hasBegun, with: true), resources.immediateSearches.take(now: resources.now) else { return }
+        resources.context.events.append(.needsPeers(resources.current.infoHash))
+    }
 
     mutating func advance(_ resources: inout TorrentResources) {
         guard resources.now >= next else { return }

@@ -1,3 +1,4 @@
+import DequeModule
 package import DevP2P
 import Primitives
 package import SansIO
@@ -11,7 +12,8 @@ package struct TorrentClient: SocketProtocol {
     package typealias Command = TorrentCommand
     package typealias Event = TorrentEvent
 
-    private static let maxURLs: Int = 64
+    /// A uTP packet names no torrent, so it prompts announces only for a client with at most this many.
+    private static let maxHintedTorrents: Int = 16
 
     private var resources: TorrentResources
     private var torrents: [TorrentKey: Torrent] = [:]
@@ -19,11 +21,18 @@ package struct TorrentClient: SocketProtocol {
     private var lastKey: TorrentKey = 0
     private var ticks: DeadlineHeap<TorrentKey> = DeadlineHeap()
     private var isStopped: Bool = false
+    /// Whether `removedAll` is owed.
+    private var isRemovingAll: Bool = false
+    private var nextUTPHint: Instant = Instant(nanoseconds: 0)
 
-    package init(options: TorrentOptions = TorrentOptions()) { resources = TorrentResources(options: options) }
+    /// - Parameter sharesUDPSocket: whether a DHT binds the UDP socket, whose inputs the client then gets too.
+    package init(options: TorrentOptions = TorrentOptions(), sharesUDPSocket: Bool = false) {
+        resources = TorrentResources(options: options, sharesUDPSocket: sharesUDPSocket)
+    }
 
     package var deadline: Instant? {
-        isStopped ? nil : .earliest(ticks.next, resources.connections.handshakeDeadlines.next)
+        isStopped
+            ? nil : .earliest(ticks.next, resources.connections.handshakeDeadlines.next, resources.announcer.deadline)
     }
 
     package var namedMetrics: [NamedMetric] {
@@ -44,9 +53,14 @@ package struct TorrentClient: SocketProtocol {
         run(in: &context) { client in
             switch command {
             case .add(let request): client.add(request)
-            case .addPeers(let infoHash, let peers):
-                client.advance(client.keys[infoHash]) { $0.group.addresses.add(peers, from: .lookup, now: $1.now) }
+            case .addPeers(let infoHash, let peers, let areConfigured):
+                client.advance(client.keys[infoHash]) {
+                    $0.group.addresses.add(peers, from: areConfigured ? .configured : .lookup, now: $1.now)
+                }
             case .remove(let infoHash): client.remove(client.keys[infoHash])
+            case .removeAll:
+                for key in client.torrents.keys.sorted() { client.remove(key) }
+                client.isRemovingAll = true
             }
         }
     }
@@ -56,12 +70,23 @@ package struct TorrentClient: SocketProtocol {
         swap(&resources.context, &context)
         resources.connections.expireBans(now: resources.now)
         body(&self)
-        while !isStopped, let key = resources.nextWaiter() { advance(key) }
-        if !isStopped { serveUploads() }
+        if !isStopped {
+            while let (key, ticket, result) = resources.announcer.results.popFirst() {
+                advance(key) { $0.announced(ticket, result, &$1) }
+            }
+            while let key = resources.nextWaiter() { advance(key) }
+            serveUploads()
+            resources.announcer.advance(&resources.context)
+        }
+        if isRemovingAll, !resources.announcer.delaysShutdown {
+            isRemovingAll = false
+            resources.context.events.append(.removedAll)
+        }
         swap(&resources.context, &context)
     }
 
     private mutating func handle(_ input: SocketInput) {
+        resources.announcer.handle(input, &resources.context)
         switch input {
         case .started:
             resources.peerID = Hash20(Array("-SG0100-".utf8) + resources.context.random.bytes(12)) ?? Hash20()
@@ -92,17 +117,34 @@ package struct TorrentClient: SocketProtocol {
             while let stream = resources.connections.handshakeDeadlines.popDue(resources.now) { close(stream) }
             while let key = ticks.popDue(resources.now) { call(key, wakes: false) { $0.tick(&$1) } }
         case .stopping: isStopped = true
-        case .bound, .datagram: break
+        case .datagram(let bytes, _): handleUTPAttempt(bytes)
+        case .bound, .resolved: break
         }
     }
 
+    /// Asks the trackers for new peers after a uTP ST_SYN (BEP 29), because Transmission 3 doesn't fall back to TCP, but
+    /// accepts our dial. Dialing the sender directly would reveal the info hashes to anyone who sends a datagram.
+    private mutating func handleUTPAttempt(_ packet: [UInt8]) {
+        let isSYN = packet.count >= 20 && packet[0] == 0x41
+        guard isSYN, resources.now >= nextUTPHint, torrents.count <= Self.maxHintedTorrents else { return }
+        nextUTPHint = resources.now + .seconds(1)
+        for key in torrents.keys.sorted() { advance(key) { torrent, _ in torrent.trackers.announceEarly() } }
+    }
+
     private mutating func add(_ request: TorrentRequest) {
+        var request = request
         let metainfo: Metainfo?
         do {
             metainfo = try validate(request)
         } catch {
             remove(keys[request.infoHash])
             return resources.context.events.append(.failed(request.infoHash, reason: error.description))
+        }
+        if let earlier = keys[request.infoHash].flatMap({ torrents[$0]?.request.selection }), !earlier.isEmpty,
+            request.selection.isEmpty || !Set(earlier).isSuperset(of: request.selection)
+        {
+            if !request.selection.isEmpty { request.selection += earlier }
+            remove(keys[request.infoHash])
         }
         if keys[request.infoHash] == nil {
             lastKey += 1
@@ -119,13 +161,16 @@ package struct TorrentClient: SocketProtocol {
         guard keys[request.infoHash] != nil || torrents.count < resources.options.maxTorrents else {
             throw MetainfoError("the client has \(torrents.count) torrents, which is the limit; remove some")
         }
-        let urls: [String] = request.mirrors + request.trackers
-        guard urls.count <= Self.maxURLs else {
-            throw MetainfoError("\(urls.count) mirrors and trackers were given; the limit is \(Self.maxURLs)")
+        let count = max(request.mirrors.count, request.trackers.count)
+        guard count <= SourceURL.maxCount else {
+            throw MetainfoError("\(count) mirrors or trackers were given; the limit is \(SourceURL.maxCount) of each")
         }
-        for url in urls where !["http://", "https://"].contains(where: url.lowercased().hasPrefix) {
+        for url in request.mirrors where SourceURL(mirror: url) == nil {
+            throw MetainfoError("\(quoted(url)) isn't an HTTP or HTTPS URL; other mirrors aren't supported")
+        }
+        for url in request.trackers where SourceURL(tracker: url) == nil {
             throw MetainfoError(
-                "\(quoted(url)) isn't an HTTP or HTTPS URL; other mirrors and trackers aren't supported")
+                "\(quoted(url)) isn't an HTTP, HTTPS or udp://HOST:PORT URL; other trackers aren't supported")
         }
         guard let bytes = request.metainfo else { return nil }
         let metainfo: Metainfo = try Metainfo(bytes)

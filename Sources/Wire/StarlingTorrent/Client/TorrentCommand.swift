@@ -6,16 +6,28 @@ package enum TorrentCommand: Hashable, Sendable {
     /// Checks the files that exist, downloads the rest, and seeds until `remove`.
     ///
     /// For a torrent that was added before, it only adds the peers, and repeats the events `metadataReceived` and
-    /// `completed` if they apply.
+    /// `completed` if they apply. If it selects further files, the torrent restarts with both selections.
     case add(TorrentRequest)
-    /// Adds unverified peer addresses, such as those from the DHT. They are forgotten after a few failed dials.
-    case addPeers(Hash20, [Endpoint])
+    /// Adds peer addresses. Unless the operator has configured them, they give way to new ones after a failed dial.
+    case addPeers(Hash20, [Endpoint], areConfigured: Bool = false)
     /// Closes the torrent's connections, and keeps its files.
     case remove(Hash20)
+    /// Removes all torrents before a shutdown. The response is `removedAll`.
+    case removeAll
 }
 
 /// A torrent to download or seed, and its sources.
 package struct TorrentRequest: Hashable, Sendable {
+    package enum Mode: UInt8, Sendable {
+        /// Writes nothing, and fails unless all pieces are there.
+        case readOnly
+        /// Fails rather than overwrite an unrelated file.
+        case download
+        case overwrite
+        /// Touches no file, and waits for `remove` after `metadataReceived`.
+        case metadataOnly
+    }
+
     package var infoHash: Hash20
     /// The bytes of the .torrent file; nil to download the metadata from peers. Its URLs are never contacted.
     package var metainfo: [UInt8]?
@@ -25,14 +37,19 @@ package struct TorrentRequest: Hashable, Sendable {
     package var peers: [Endpoint]
     /// The URLs of the HTTP mirrors (BEP 19) that the operator has allowed.
     package var mirrors: [String]
-    /// The announce URLs of the HTTP trackers that the operator has allowed.
+    /// The announce URLs of the trackers that the operator has allowed.
     package var trackers: [String]
+    /// The patterns for `Metainfo.select`.
+    package var selection: [String]
+    package var mode: Mode
 
     package init(
         infoHash: Hash20, metainfo: [UInt8]? = nil, directory: String, peers: [Endpoint] = [], mirrors: [String] = [],
-        trackers: [String] = []
+        trackers: [String] = [], selection: [String] = [], mode: Mode = .download
     ) {
         (self.infoHash, self.metainfo, self.directory) = (infoHash, metainfo, directory)
         (self.peers, self.mirrors, self.trackers) = (peers, mirrors, trackers)
+        self.selection = selection
+        self.mode = mode
     }
 }

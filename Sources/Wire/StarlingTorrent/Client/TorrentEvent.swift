@@ -10,12 +10,15 @@ package enum TorrentEvent: Hashable, Sendable {
     case metadataReceived(Metainfo)
     /// At most once a second while the status changes, and directly before `completed`.
     case status(Hash20, TorrentStatus)
-    /// All files are verified and written. The torrent is seeded from now on.
+    /// All selected files are verified and written. The torrent is seeded from now on.
     case completed(Hash20)
     /// The torrent was refused or can't continue, and is removed.
     case failed(Hash20, reason: String)
     case peerBanned(Hash20, Endpoint, reason: String)
     /// A download that isn't private has too few useful peers. The intervals grow from five seconds to five minutes, and
-    /// all torrents together emit at most ten a second.
+    /// all torrents together emit at most ten a second. A download without addresses also emits one when it starts.
     case needsPeers(Hash20)
+    case warning(String)
+    /// The trackers were notified after `removeAll`, or haven't responded in time.
+    case removedAll
 }

@@ -11,9 +11,9 @@ package struct TorrentOptions: Hashable, Sendable {
     package var maxPendingDials: Int = 16
     /// The concurrent jobs that hash existing files.
     package var maxChecks: Int = 2
-    /// The concurrent HTTP requests to mirrors and trackers.
-    package var maxFetches: Int = 16
-    /// The bytes of unverified pieces and metadata in memory. One piece is always allowed.
+    /// The concurrent HTTP requests to mirrors.
+    package var maxFetches: Int = 384
+    /// The memory for requested and unwritten blocks, and for metadata.
     package var maxBufferedBytes: Int = 128 << 20
     /// The peers of each torrent that are unchoked while upload is scarce, including the optimistic one.
     package var uploadSlots: Int = 4

@@ -10,10 +10,10 @@ typealias TorrentKey = Int
 
 /// The result of a torrent's job.
 enum TorrentJobResult: Sendable {
-    /// The pieces before `end` were hashed, and these of them are valid.
-    case checked(valid: [Int], end: Int)
-    /// A downloaded piece was hashed, and written if it is valid.
-    case hashed(piece: Int, isValid: Bool, PieceSource)
+    /// The initial check after one more step.
+    case checked(FileCheck)
+    /// A job of the `DiskQueue` has verified these pieces, and freed this much memory.
+    case written([PieceOutcome], bytes: Int)
     /// Nil if the metadata doesn't match the info hash.
     case metadata(Metainfo?, bytes: Int, from: Endpoint)
     case read(StreamID, messages: [UInt8], contentBytes: Int)
@@ -28,7 +28,10 @@ struct TorrentResources: Sendable {
         case address(IPAddress)
         case memory
         case fetch
+        case mirror(String)
         case check
+        /// The writes of a torrent, including those from before it was removed and added again.
+        case disk(Hash20)
         case read
     }
 
@@ -39,6 +42,7 @@ struct TorrentResources: Sendable {
     }
 
     private static let maxReads: Int = 8
+    private static let maxFetchesPerMirror: Int = 8
     /// Blocks stop far below this, so a peer that reaches it doesn't read at all.
     private static let maxUnsentBytes: Int = SocketEffect.maxUnsentBytes / 2
 
@@ -53,20 +57,27 @@ struct TorrentResources: Sendable {
     var isAwaitingPort: Bool = false
     var connections: ConnectionTable = ConnectionTable()
     var uploads: UploadQueue = UploadQueue()
+    var announcer: Announcer
     var metrics: TorrentMetrics = TorrentMetrics()
     /// The earliest time at which another torrent may emit `needsPeers`.
     var nextPeerSearch: Instant = Instant(nanoseconds: 0)
+    /// Limits the downloads that emit `needsPeers` as soon as they start.
+    var immediateSearches: TokenBucket = TokenBucket(burst: 64, perSecond: 20, now: Instant(nanoseconds: 0))
     private(set) var bufferedBytes: Int = 0
     private var buffered: [TorrentKey: Int] = [:]
     private var jobs: JobTable<(TorrentKey, Limit?, TorrentJobResult)> = JobTable()
-    private var jobCounts: [Limit: Int] = [:]
-    private var fetches: [UInt64: TorrentKey] = [:]
+    /// The running jobs and HTTP requests.
+    private var running: [Limit: Int] = [:]
+    private var fetches: [UInt64: (torrent: TorrentKey, mirror: String)] = [:]
     private var lastNumber: UInt64 = 0
     private var waiters: [Limit: Waiters] = [:]
     /// The limits that have gained capacity during this input, once for each waiting torrent that may try again.
     private var relieved: [Limit] = []
 
-    init(options: TorrentOptions) { self.options = options }
+    init(options: TorrentOptions, sharesUDPSocket: Bool) {
+        self.options = options
+        announcer = Announcer(sharesSocket: sharesUDPSocket)
+    }
 
     var now: Instant { context.now }
 
@@ -83,8 +94,10 @@ struct TorrentResources: Sendable {
         case .address(let ip): connections.count(at: ip) < max(1, options.maxConnectionsPerAddress / 2)
         case .memory: bufferedBytes < options.maxBufferedBytes
         case .fetch: fetches.count < options.maxFetches
-        case .check: jobCounts[.check, default: 0] < options.maxChecks
-        case .read: jobCounts[.read, default: 0] < Self.maxReads
+        case .mirror: running[limit, default: 0] < Self.maxFetchesPerMirror
+        case .disk: running[limit] == nil
+        case .check: running[.check, default: 0] < options.maxChecks
+        case .read: running[.read, default: 0] < Self.maxReads
         }
     }
 
@@ -120,53 +133,69 @@ struct TorrentResources: Sendable {
         if waiters[limit] != nil { relieved += repeatElement(limit, count: 8) }
     }
 
-    /// Reserves memory. One torrent gets at most half of the limit, so that its peers can't block the others.
-    mutating func reserve(_ bytes: Int) -> Bool {
-        let own: Int = buffered[current.key] ?? 0
-        guard own == 0 || own + bytes <= options.maxBufferedBytes / 2 else { return false }
-        guard bufferedBytes == 0 || bufferedBytes + bytes <= options.maxBufferedBytes else {
-            wait(for: .memory)
-            return false
-        }
-        bufferedBytes += bytes
-        buffered[current.key] = own + bytes
-        return true
+    /// One torrent gets at most half of the memory, so that its peers can't block the others.
+    func hasMemory(_ bytes: Int) -> Bool {
+        buffered[current.key, default: 0] + bytes <= options.maxBufferedBytes / 2
+            && bufferedBytes + bytes <= options.maxBufferedBytes
     }
 
-    mutating func release(_ bytes: Int) {
-        let own: Int = buffered[current.key] ?? 0
-        bufferedBytes -= min(own, bytes)
-        buffered[current.key] = own > bytes ? own - bytes : nil
-        relieve(.memory)
+    /// Like `hasMemory`. If other torrents occupy the memory, the current one is called again when they free some.
+    mutating func admitsMemory(_ bytes: Int) -> Bool {
+        if bufferedBytes + bytes > options.maxBufferedBytes { wait(for: .memory) }
+        return hasMemory(bytes)
+    }
+
+    /// Accounts for memory that the current torrent takes, or frees if `bytes` is negative.
+    mutating func charge(_ bytes: Int) {
+        let old = buffered[current.key] ?? 0
+        let new = max(0, old + bytes)
+        bufferedBytes += new - old
+        buffered[current.key] = new > 0 ? new : nil
+        if new < old { relieve(.memory) }
+    }
+
+    /// Runs a job whose error fails the torrent.
+    mutating func runOnDisk(
+        _ name: StaticString, within limit: Limit,
+        _ work: @escaping @Sendable () throws(DiskFailure) -> TorrentJobResult
+    ) {
+        run(name, within: limit) {
+            do throws(DiskFailure) { return try work() } catch { return .failed(error.description) }
+        }
     }
 
     mutating func run(
         _ name: StaticString, within limit: Limit? = nil, _ work: @escaping @Sendable () -> TorrentJobResult
     ) {
         let key: TorrentKey = current.key
-        if let limit { jobCounts[limit, default: 0] += 1 }
+        if let limit { running[limit, default: 0] += 1 }
         context.jobs.append(jobs.add(name) { (key, limit, work()) })
     }
 
     mutating func endJob(_ ticket: UInt64) -> (TorrentKey, TorrentJobResult)? {
         guard let (key, limit, result) = jobs.takeResult(of: ticket) else { return nil }
-        if let limit {
-            jobCounts[limit, default: 0] -= 1
-            relieve(limit)
-        }
+        if let limit { vacate(limit) }
         return (key, result)
     }
 
-    mutating func fetch(_ request: FetchRequest) -> UInt64 {
+    mutating func fetch(_ request: FetchRequest, from mirror: String) -> UInt64 {
         lastNumber += 1
-        fetches[lastNumber] = current.key
+        fetches[lastNumber] = (current.key, mirror)
+        running[.mirror(mirror), default: 0] += 1
         context.effects.append(.fetch(ticket: lastNumber, request))
         return lastNumber
     }
 
     mutating func endFetch(_ ticket: UInt64) -> TorrentKey? {
+        guard let fetch = fetches.removeValue(forKey: ticket) else { return nil }
         relieve(.fetch)
-        return fetches.removeValue(forKey: ticket)
+        vacate(.mirror(fetch.mirror))
+        return fetch.torrent
+    }
+
+    private mutating func vacate(_ limit: Limit) {
+        running[limit] = running[limit].flatMap { $0 > 1 ? $0 - 1 : nil }
+        relieve(limit)
     }
 
     mutating func dial(_ endpoint: Endpoint) {

@@ -14,7 +14,9 @@ public struct TorrentStatus: Hashable, Sendable {
     public internal(set) var phase: Phase = .metadata
     /// The bytes on disk that match their hashes.
     public internal(set) var verifiedBytes: UInt64 = 0
-    /// The size of the content; 0 until the metadata is known.
+    /// The bytes of unfinished pieces, which can't be verified yet.
+    package internal(set) var partialBytes: UInt64 = 0
+    /// The size of the content, or of the pieces that cover the selected files; 0 until the metadata is known.
     public internal(set) var totalBytes: UInt64 = 0
     /// The content bytes received from peers and mirrors since the torrent was added, including duplicates.
     public internal(set) var downloadedBytes: UInt64 = 0

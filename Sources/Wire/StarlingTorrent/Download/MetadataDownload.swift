@@ -67,12 +67,13 @@ struct MetadataDownload: Sendable {
             return abandon(peer.stream, &resources)
         }
         // Memory is reserved as data arrives, so a claimed size costs nothing. The largest attempt gives way.
-        while !resources.reserve(data.count) {
+        while !resources.admitsMemory(data.count) {
             guard let largest = attempts.max(by: { $0.blocks.count < $1.blocks.count })?.stream else { return }
             abandon(largest, &resources)
             if largest == peer.stream { return }
         }
         guard let place = attempts.firstIndex(where: { $0.stream == peer.stream }) else { return }
+        resources.charge(data.count)
         attempts[place].blocks[block] = Array(data)
         attempts[place].deadline = resources.now + Self.timeout
         guard attempts[place].blocks.count == attempts[place].blockCount else {
@@ -83,12 +84,12 @@ struct MetadataDownload: Sendable {
 
     mutating func hashEnded(bytes: Int, _ resources: inout TorrentResources) {
         hashingCount -= 1
-        resources.release(bytes)
+        resources.charge(-bytes)
     }
 
     mutating func abandon(_ stream: StreamID, _ resources: inout TorrentResources) {
         guard let place = attempts.firstIndex(where: { $0.stream == stream }) else { return }
-        resources.release(attempts.remove(at: place).blocks.values.reduce(0) { $0 + $1.count })
+        resources.charge(-attempts.remove(at: place).blocks.values.reduce(0) { $0 + $1.count })
     }
 
     private mutating func verify(_ attempt: Attempt, from sender: Endpoint, _ resources: inout TorrentResources) {

@@ -2,29 +2,41 @@ import Primitives
 import SansIO
 import StarlingSockets
 
-/// Downloads pieces from HTTP mirrors (BEP 19), with one range request for each file that a piece covers.
+/// Downloads runs of blocks from HTTP mirrors (BEP 19), with one range request for each file that a run covers.
+///
+/// A mirror is first probed with a request for one byte, so a dead one never holds blocks or memory. The length and the
+/// number of its runs then follow its speed.
 struct MirrorDownload: Sendable {
     private struct Mirror: Sendable {
         let url: String
         /// The pieces that it may be asked for now; nil until its first use.
         var offered: Bitfield?
+        var isResponsive: Bool = false
+        var runBlocks: Int = firstRunBlocks
+        var transferCount: Int = 0
         var failures: Int = 0
         var pausedUntil: Instant = Instant(nanoseconds: 0)
         /// When it is asked again for the pieces that it has refused.
         var nextReset: Instant?
         var problem: String?
+
+        var maxTransfers: Int { isResponsive && failures == 0 && runBlocks > firstRunBlocks ? 4 : 1 }
     }
 
     private struct Transfer: Sendable {
         let mirror: Int
-        let piece: Int
-        let started: Instant
-        var segments: ArraySlice<TorrentStorage.Segment>
+        /// Empty for a probe.
+        let blocks: [BlockRange]
+        let range: Range<UInt64>
+        var segments: ArraySlice<FileSegment>
         var bytes: [UInt8] = []
         var ticket: UInt64 = 0
+        var requested: Instant = Instant(nanoseconds: 0)
     }
 
-    private static let transfersPerMirror: Int = 4
+    /// 1 MiB and 4 MiB.
+    private static let firstRunBlocks: Int = 64
+    private static let maxRunBlocks: Int = 256
 
     private var mirrors: [Mirror]
     private var transfers: [Transfer] = []
@@ -41,78 +53,115 @@ struct MirrorDownload: Sendable {
         mirrors.map { $0.pausedUntil > now ? $0.pausedUntil : $0.nextReset ?? now }.min()
     }
 
+    func stop(_ resources: inout TorrentResources) {
+        resources.context.effects += transfers.map { .cancelFetch(ticket: $0.ticket) }
+    }
+
     mutating func advance(_ download: inout PieceDownload, _ resources: inout TorrentResources) {
-        let now: Instant = resources.now
-        // Peers may take over from a mirror that hangs.
-        for transfer in transfers where now >= transfer.started + .seconds(10) {
-            download.setMirrored(transfer.piece, false)
+        let now = resources.now
+        // Other suppliers may have delivered all blocks of a transfer.
+        for place in transfers.indices.reversed() {
+            let blocks = transfers[place].blocks
+            guard blocks.isEmpty ? download.isComplete : !blocks.contains(where: download.awaits) else { continue }
+            resources.context.effects.append(.cancelFetch(ticket: transfers[place].ticket))
+            _ = end(transfers.remove(at: place), &download, &resources)
         }
-        for index in mirrors.indices where now >= mirrors[index].pausedUntil {
+        for index in mirrors.indices where now >= mirrors[index].pausedUntil && !download.isComplete {
             if mirrors[index].offered == nil || mirrors[index].nextReset.map({ now >= $0 }) == true {
-                var all: Bitfield = Bitfield()
-                for piece in 0..<download.metainfo.pieceCount { all[piece] = true }
-                for transfer in transfers where transfer.mirror == index { all[transfer.piece] = false }
-                (mirrors[index].offered, mirrors[index].nextReset) = (all, nil)
+                mirrors[index].offered = download.needed
+                mirrors[index].nextReset = nil
             }
-            let limit: Int = mirrors[index].failures > 0 ? 1 : Self.transfersPerMirror
-            while transfers.count(where: { $0.mirror == index }) < limit, resources.admits(.fetch),
-                let piece = download.pieceForMirror(offering: mirrors[index].offered ?? Bitfield(), &resources)
+            while mirrors[index].transferCount < mirrors[index].maxTransfers, resources.admits(.fetch),
+                resources.admits(.mirror(mirrors[index].url)), let transfer = nextTransfer(index, &download, &resources)
             {
-                mirrors[index].offered?[piece] = false
-                let start: UInt64 = download.metainfo.offset(ofPiece: piece)
-                let segments: [TorrentStorage.Segment] = TorrentStorage.segments(
-                    of: start..<start + UInt64(download.metainfo.length(ofPiece: piece)), in: download.metainfo.files)
-                proceed(
-                    Transfer(mirror: index, piece: piece, started: now, segments: segments[...]), &download, &resources)
+                mirrors[index].transferCount += 1
+                resources.charge(transfer.blocks.count * BlockRange.maxLength)
+                _ = proceed(transfer, &download, &resources)
             }
         }
     }
 
-    /// Returns the number of content bytes received.
+    /// Returns the number of content bytes received, and the delivered blocks that peers were asked for too.
     mutating func fetched(
         _ ticket: UInt64, _ result: Result<[UInt8], FetchFailure>, _ download: inout PieceDownload,
         _ resources: inout TorrentResources
-    ) -> Int {
-        guard let place = transfers.firstIndex(where: { $0.ticket == ticket }) else { return 0 }
-        var transfer: Transfer = transfers.remove(at: place)
-        guard let segment = transfer.segments.popFirst() else { return 0 }
+    ) -> (bytes: Int, duplicates: Set<BlockRange>) {
+        guard let place = transfers.firstIndex(where: { $0.ticket == ticket }) else { return (0, []) }
+        var transfer = transfers.remove(at: place)
+        let segment = transfer.segments.removeFirst()
+        let index = transfer.mirror
         let failure: FetchFailure
         switch result {
         case .success(let bytes) where bytes.count == segment.range.count:
-            transfer.bytes += bytes
-            proceed(transfer, &download, &resources)
-            return bytes.count
+            mirrors[index].isResponsive = true
+            guard !transfer.blocks.isEmpty else { return (0, end(transfer, &download, &resources)) }
+            adapt(index, to: resources.now - transfer.requested)
+            if transfer.bytes.isEmpty { transfer.bytes = bytes } else { transfer.bytes += bytes }
+            return (bytes.count, proceed(transfer, &download, &resources))
         case .success(let bytes): failure = FetchFailure("sent \(bytes.count) bytes instead of \(segment.range.count)")
         case .failure(let error): failure = error
         }
-        resources.metrics.failedFetches += 1
-        resources.release(download.metainfo.length(ofPiece: transfer.piece))
-        download.setMirrored(transfer.piece, false)
-        let problem: String = "\(quoted(segment.file.path)): \(failure.description.prefix(200).description.visible)"
-        if failure.status == 404 {
+        mirrors[index].isResponsive = failure.status != nil
+        // A server without range requests fails the probe, but can still deliver small files.
+        if !transfer.blocks.isEmpty || failure.status != 200 {
+            resources.metrics.failedFetches += 1
             // The mirror may still have the other files.
-            let (file, length): (Metainfo.File, UInt64) = (segment.file, UInt64(download.metainfo.pieceLength))
-            for piece in file.offset / length...(file.offset + file.length - 1) / length {
-                mirrors[transfer.mirror].offered?[Int(piece)] = false
+            let lacksFile = failure.status == 404
+            if lacksFile {
+                for piece in download.metainfo.pieces(of: segment.file) { mirrors[index].offered?[piece] = false }
             }
-            note(problem, of: transfer.mirror, pausing: false, now: resources.now)
-        } else {
-            mirrors[transfer.mirror].offered?[transfer.piece] = true
-            note(problem, of: transfer.mirror, pausing: true, now: resources.now)
+            let problem = "\(quoted(segment.file.path)): \(String(failure.description.prefix(200)).visible)"
+            report(problem, of: index, pausing: !lacksFile, now: resources.now)
         }
-        return 0
+        download.abandon([], of: .mirror(index))
+        return (0, end(transfer, &download, &resources))
     }
 
-    mutating func hashEnded(piece: Int, from mirror: Int, isValid: Bool, now: Instant) {
-        guard isValid else {
-            mirrors[mirror].offered?[piece] = false
-            return note("piece \(piece) doesn't match its hash", of: mirror, pausing: true, now: now)
+    mutating func hashEnded(_ outcome: PieceOutcome, _ download: inout PieceDownload?, now: Instant) {
+        guard case .mirror(let index) = outcome.source else { return }
+        guard outcome.isValid else {
+            mirrors[index].offered?[outcome.piece] = false
+            download?.abandon([], of: .mirror(index))
+            return report("piece \(outcome.piece) doesn't match its hash", of: index, pausing: true, now: now)
         }
-        mirrors[mirror].failures = 0
-        if mirrors[mirror].nextReset == nil { mirrors[mirror].problem = nil }
+        mirrors[index].failures = 0
+        if mirrors[index].nextReset == nil { mirrors[index].problem = nil }
     }
 
-    private mutating func note(_ problem: String, of index: Int, pausing: Bool, now: Instant) {
+    private func nextTransfer(_ index: Int, _ download: inout PieceDownload, _ resources: inout TorrentResources)
+        -> Transfer?
+    {
+        let metainfo = download.metainfo
+        let supplier = Supplier(mirror: index, pieces: mirrors[index].offered ?? Bitfield())
+        func transfer(_ blocks: [BlockRange], _ range: Range<UInt64>) -> Transfer {
+            Transfer(
+                mirror: index, blocks: blocks, range: range, segments: FileSegment.split(range, in: metainfo.files)[...]
+            )
+        }
+        guard mirrors[index].isResponsive else {
+            let file = download.storage.selected.members.lazy.map { metainfo.files[$0] }.first { $0.length > 0 }
+            return file.map { transfer([], $0.offset..<$0.offset + 1) }
+        }
+        // With little memory left, runs get shorter, so that slow mirrors can't take all of it.
+        var limit = mirrors[index].runBlocks
+        while limit > 1, !resources.hasMemory(4 * limit * BlockRange.maxLength) { limit /= 2 }
+        guard resources.admitsMemory(limit * BlockRange.maxLength) else { return nil }
+        let pending = transfers.filter { $0.mirror == index }.map(\.range)
+        let blocks = download.requestRun(
+            from: supplier, limit: limit, besides: { pending.contains(where: metainfo.range(of: $0).overlaps) },
+            &resources)
+        guard let first = blocks.first, let last = blocks.last else { return nil }
+        return transfer(blocks, metainfo.range(of: first).lowerBound..<metainfo.range(of: last).upperBound)
+    }
+
+    /// Keeps responses within a few seconds, so that the download shows progress and a failure loses little.
+    private mutating func adapt(_ index: Int, to time: Duration) {
+        let blocks = mirrors[index].runBlocks
+        if time < .seconds(2) { mirrors[index].runBlocks = min(Self.maxRunBlocks, 2 * blocks) }
+        if time > .seconds(8) { mirrors[index].runBlocks = max(Self.firstRunBlocks / 4, blocks / 2) }
+    }
+
+    private mutating func report(_ problem: String, of index: Int, pausing: Bool, now: Instant) {
         mirrors[index].problem = problem
         mirrors[index].nextReset = mirrors[index].nextReset ?? now + .seconds(60)
         // Concurrent requests that fail together count once.
@@ -121,25 +170,48 @@ struct MirrorDownload: Sendable {
         mirrors[index].pausedUntil = now + .seconds(1 << min(8, mirrors[index].failures))
     }
 
-    /// Requests the next segment, or passes on the complete piece.
+    /// Requests the next segment, or ends the transfer.
     private mutating func proceed(
         _ transfer: consuming Transfer, _ download: inout PieceDownload, _ resources: inout TorrentResources
-    ) {
+    ) -> Set<BlockRange> {
         while let segment = transfer.segments.first, segment.file.isPadding {
-            transfer.bytes += repeatElement(0, count: segment.range.count)
+            transfer.bytes += [UInt8](repeating: 0, count: segment.range.count)
             transfer.segments.removeFirst()
         }
-        guard let segment = transfer.segments.first else {
-            mirrors[transfer.mirror].offered?[transfer.piece] = true
-            download.hash(transfer.bytes, piece: transfer.piece, from: .mirror(transfer.mirror), &resources)
-            return download.setMirrored(transfer.piece, false)
-        }
-        var url: String = mirrors[transfer.mirror].url
+        guard let segment = transfer.segments.first else { return end(transfer, &download, &resources) }
+        let base = mirrors[transfer.mirror].url
+        var url = base
         // Only the URL of a single-file torrent can name the file itself.
         if url.hasSuffix("/") || segment.file.path != download.metainfo.name {
             url += (url.hasSuffix("/") ? "" : "/") + PercentEncoding.encode(segment.file.path.utf8, keeping: "/")
         }
-        transfer.ticket = resources.fetch(FetchRequest(url: url, range: segment.range, maxBytes: segment.range.count))
+        let request = FetchRequest(url: url, range: segment.range, maxBytes: segment.range.count)
+        transfer.ticket = resources.fetch(request, from: base)
+        transfer.requested = resources.now
         transfers.append(transfer)
+        return []
+    }
+
+    /// Stores the blocks that have arrived, and frees the others. Returns the stored ones that peers were asked for too.
+    private mutating func end(
+        _ transfer: Transfer, _ download: inout PieceDownload, _ resources: inout TorrentResources
+    )
+        -> Set<BlockRange>
+    {
+        mirrors[transfer.mirror].transferCount -= 1
+        resources.charge(-transfer.blocks.count * BlockRange.maxLength)
+        var bytes = transfer.bytes[...]
+        var blocks = transfer.blocks[...]
+        var duplicates: Set<BlockRange> = []
+        while let block = blocks.first, block.length <= bytes.count {
+            let peers = download.store(
+                bytes.prefix(block.length), block, from: .mirror(transfer.mirror), now: resources.now)
+            if peers > 0 { duplicates.insert(block) }
+            bytes.removeFirst(block.length)
+            blocks.removeFirst()
+        }
+        if !blocks.isEmpty { download.abandon(Array(blocks), of: .mirror(transfer.mirror)) }
+        download.advance(&resources)
+        return duplicates
     }
 }

@@ -5,103 +5,163 @@ import StarlingSockets
 /// Who has sent a piece, and so is to blame if it is corrupt.
 enum PieceSource: Hashable, Sendable {
     case peer(Endpoint)
-    case severalPeers
     case mirror(Int)
+    /// Several senders, or those of an earlier run.
+    case unknown
 }
 
-/// A piece that is being downloaded from peers.
+/// A peer or a mirror that blocks are requested from.
+struct Supplier: Sendable {
+    enum ID: Hashable, Sendable {
+        case peer(StreamID)
+        case mirror(Int)
+    }
+
+    let id: ID
+    let source: PieceSource
+    let pieces: Bitfield
+
+    init(_ peer: TorrentPeer) {
+        id = .peer(peer.stream)
+        source = .peer(peer.identity)
+        pieces = peer.pieces
+    }
+
+    init(mirror: Int, pieces: Bitfield) {
+        id = .mirror(mirror)
+        source = .mirror(mirror)
+        self.pieces = pieces
+    }
+}
+
+/// A piece that is being downloaded. Its latest blocks are in memory, and the others in its partial file.
 struct PartialPiece: Sendable {
+    /// The pending requests for a block.
+    private struct Requests: Equatable, Sendable {
+        var peers: UInt16 = 0
+        var mirrors: UInt16 = 0
+    }
+
     let index: Int
     let started: Instant
-    /// The number of its copies from several peers that were corrupt.
+    /// The number of its copies from several senders that were corrupt.
     var failures: Int
-    /// The peer that is asked for its blocks. Others help only when they have nothing else to send.
-    private(set) var owner: StreamID?
-    private(set) var bytes: [UInt8]
+    /// The supplier that is asked for its blocks. Others help only when they have nothing else to send.
+    var owner: Supplier.ID?
+    /// The received blocks that aren't queued for the disk yet, by number.
+    var buffered: [Int: [UInt8]] = [:]
     private(set) var source: PieceSource?
     private(set) var lastActivity: Instant
+    /// The number of pending requests to peers.
     private(set) var pendingCount: Int = 0
     /// The number of blocks that are neither received nor requested.
     private(set) var openCount: Int
-    private var missingCount: Int
-    /// The pending requests for each block; nil once it is received.
-    private var requests: [UInt8?]
+    private(set) var receivedCount: Int
+    private let length: Int
+    /// Nil for a block that is received.
+    private var requests: [Requests?]
+    /// The blocks with a pending request.
+    private var requested: Bitfield = Bitfield()
     /// No block before this one is open.
     private var firstOpen: Int = 0
 
-    init(index: Int, length: Int, failures: Int, now: Instant) {
-        (self.index, self.failures, started, lastActivity) = (index, failures, now, now)
-        bytes = [UInt8](repeating: 0, count: length)
-        requests = [UInt8?](repeating: 0, count: (length - 1) / BlockRange.maxLength + 1)
-        (openCount, missingCount) = (requests.count, requests.count)
+    /// - Parameter stored: the blocks from an earlier run.
+    init(index: Int, length: Int, failures: Int, stored: Bitfield = Bitfield(), now: Instant) {
+        self.index = index
+        self.length = length
+        self.failures = failures
+        started = now
+        lastActivity = now
+        requests = Array(repeating: Requests(), count: BlockRange.count(in: length))
+        receivedCount = stored.count
+        openCount = requests.count - stored.count
+        source = stored.count > 0 ? .unknown : nil
+        for block in stored.members { requests[block] = nil }
     }
 
-    var isComplete: Bool { missingCount == 0 }
+    var isComplete: Bool { receivedCount == requests.count }
+
+    var isIdle: Bool { requested.count == 0 }
+
+    var hasFile: Bool { receivedCount > buffered.count }
 
     /// Whether only the owner is asked for blocks, so that another corrupt copy is likely to have one sender.
     var isExclusive: Bool { failures > 0 }
 
-    /// Whether a new owner starts over. One failure isn't enough, because in a busy swarm few unchokes last a whole piece.
-    private var restarts: Bool { failures > 1 }
+    /// The blocks that are requested and haven't arrived, in order.
+    var pendingBlocks: [BlockRange] { requested.members.map(range) }
 
-    /// Whether the peer may continue this piece. A large one that would restart waits for its sender to unchoke again;
+    /// Whether the supplier must start over. One failure isn't enough, because in a busy swarm few unchokes last a whole piece.
+    func restarts(for supplier: Supplier) -> Bool { failures > 1 && source != nil && source != supplier.source }
+
+    /// Whether the supplier may continue this piece. A large one that would restart waits for its sender to unchoke again;
     /// otherwise seeds that take turns would never complete it.
-    func isAvailable(to peer: TorrentPeer, now: Instant) -> Bool {
-        guard owner == nil, openCount > 0, peer.pieces[index] else { return false }
-        let isLarge: Bool = (requests.count - missingCount) * BlockRange.maxLength >= 1 << 20
-        return !restarts || !isLarge || source == .peer(peer.identity) || now >= lastActivity + .seconds(45)
+    func isAvailable(to supplier: Supplier, now: Instant) -> Bool {
+        guard owner == nil, openCount > 0, supplier.pieces[index] else { return false }
+        let isLarge = receivedCount * BlockRange.maxLength >= 1 << 20
+        return !restarts(for: supplier) || !isLarge || now >= lastActivity + .seconds(45)
     }
 
-    mutating func assign(to peer: TorrentPeer, now: Instant) {
-        if restarts, let source, source != .peer(peer.identity) {
-            self = PartialPiece(index: index, length: bytes.count, failures: failures, now: now)
+    func awaits(_ range: BlockRange) -> Bool { requested[range.number] }
+
+    /// Requests the first open block, and the open ones that directly follow it, up to `limit`.
+    mutating func requestOpen(from supplier: Supplier.ID, limit: Int = 1) -> [BlockRange] {
+        guard let first = requests[firstOpen...].firstIndex(of: Requests()) else { return [] }
+        firstOpen = first
+        let run = (first..<requests.count).prefix(limit).prefix { requests[$0] == Requests() }.map(range)
+        for block in run { request(block, from: supplier) }
+        return run
+    }
+
+    /// Requests a pending block from a further peer. It takes the last one, which the first supplier would send last.
+    mutating func requestDuplicate(from peer: TorrentPeer) -> BlockRange? {
+        let block = requested.members.last { requests[$0]?.peers ?? 2 < 2 && !peer.pipeline.contains(range(of: $0)) }
+        guard let range = block.map(range) else { return nil }
+        request(range, from: .peer(peer.stream))
+        return range
+    }
+
+    mutating func request(_ range: BlockRange, from supplier: Supplier.ID) {
+        guard var counts = requests[range.number] else { return }
+        if case .peer = supplier { counts.peers += 1 } else { counts.mirrors += 1 }
+        update(range.number, to: counts)
+    }
+
+    mutating func cancel(_ range: BlockRange, from supplier: Supplier.ID) {
+        guard var counts = requests[range.number] else { return }
+        if case .peer = supplier {
+            counts.peers -= min(1, counts.peers)
+        } else {
+            counts.mirrors -= min(1, counts.mirrors)
         }
-        owner = peer.stream
+        update(range.number, to: counts)
     }
 
-    mutating func abandon(by stream: StreamID) { if owner == stream { owner = nil } }
-
-    /// Requests the first open block.
-    mutating func requestOpen() -> BlockRange? {
-        guard let block = requests[firstOpen...].firstIndex(of: 0) else { return nil }
-        firstOpen = block
-        return request(block)
+    /// Stores a requested block, and returns the number of peers that were asked for it.
+    mutating func store(_ data: ArraySlice<UInt8>, _ range: BlockRange, from sender: PieceSource, now: Instant) -> Int {
+        guard let counts = requests[range.number], awaits(range) else { return 0 }
+        update(range.number, to: nil)
+        buffered[range.number] = Array(data)
+        receivedCount += 1
+        lastActivity = now
+        source = source == nil || source == sender ? sender : .unknown
+        return Int(counts.peers)
     }
 
-    /// Requests a block a second time. It takes the last one, which the first peer would send last.
-    mutating func requestDuplicate(besides pipeline: RequestPipeline) -> BlockRange? {
-        guard !isExclusive, pendingCount > 0 else { return nil }
-        return requests.indices.last { requests[$0] == 1 && !pipeline.contains(range(of: $0)) }.map { request($0) }
-    }
-
-    mutating func cancel(_ range: BlockRange) {
-        let block: Int = range.offset / BlockRange.maxLength
-        guard let count = requests[block], count > 0 else { return }
-        requests[block] = count - 1
-        pendingCount -= 1
-        if count == 1 { (openCount, firstOpen) = (openCount + 1, min(firstOpen, block)) }
-    }
-
-    /// Stores a requested block, and returns whether another peer has a request for it too.
-    mutating func store(_ data: ArraySlice<UInt8>, at offset: Int, from sender: Endpoint, now: Instant) -> Bool {
-        let block: Int = offset / BlockRange.maxLength
-        guard let count = requests[block], count > 0 else { return false }
-        bytes.replaceSubrange(offset..<offset + data.count, with: data)
-        requests[block] = nil
-        (pendingCount, missingCount, lastActivity) = (pendingCount - Int(count), missingCount - 1, now)
-        source = source == nil || source == .peer(sender) ? .peer(sender) : .severalPeers
-        return count > 1
-    }
-
-    private mutating func request(_ block: Int) -> BlockRange {
-        if requests[block] == 0 { openCount -= 1 }
-        requests[block]? += 1
-        pendingCount += 1
-        return range(of: block)
+    private mutating func update(_ block: Int, to new: Requests?) {
+        let old = exchange(&requests[block], with: new)
+        let isOpen = new == Requests()
+        pendingCount += Int(new?.peers ?? 0) - Int(old?.peers ?? 0)
+        if old == Requests() { openCount -= 1 }
+        if isOpen {
+            openCount += 1
+            firstOpen = min(firstOpen, block)
+        }
+        requested[block] = new != nil && !isOpen
     }
 
     private func range(of block: Int) -> BlockRange {
-        let offset: Int = block * BlockRange.maxLength
-        return BlockRange(piece: index, offset: offset, length: min(BlockRange.maxLength, bytes.count - offset))
+        let offset = block * BlockRange.maxLength
+        return BlockRange(piece: index, offset: offset, length: min(BlockRange.maxLength, length - offset))
     }
 }

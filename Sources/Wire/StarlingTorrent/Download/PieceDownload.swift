@@ -2,56 +2,73 @@ import Primitives
 import SansIO
 import StarlingSockets
 
-/// The pieces of one torrent: which are verified, which are being downloaded, and which to request next.
+/// The pieces of one torrent: which are verified, which are being downloaded, and which blocks to request next.
 struct PieceDownload: Sendable {
     /// Rarest first compares this many candidates, so that a choice takes constant time in a large torrent.
     private static let sampleSize: Int = 1024
     private static let maxPartials: Int = 512
-    /// One job of the initial check hashes about this much, so that it shares the workers and reports progress.
-    private static let checkBytes: Int = 8 << 20
-    /// No further piece starts while this much waits to be hashed and written, so a fast link can't outrun the disk.
-    private static let maxHashingBytes: Int = 4 << 20
+    /// A piece's blocks go to its partial file when there are this many (1 MiB), or when none has arrived for a while.
+    private static let maxBufferedBlocks: Int = 64
+    private static let bufferTime: Duration = .seconds(2)
+    /// Nothing is requested while this much waits for the disk, so a fast link can't outrun it.
+    private static let maxQueuedBytes: Int = 4 << 20
 
     let metainfo: Metainfo
-    let storage: TorrentStorage
+    /// The size of the pieces that cover the selected files.
+    let wantedBytes: UInt64
     private(set) var verified: Bitfield = Bitfield()
     private(set) var verifiedBytes: UInt64 = 0
-    /// The pieces that are verified, being hashed, or being downloaded.
-    private var claimed: Bitfield = Bitfield()
-    private var hashing: Set<Int> = []
-    private var mirrored: Set<Int> = []
-    /// For each piece, the number of copies from several peers that were corrupt.
+    /// The wanted pieces that aren't verified.
+    private(set) var needed: Bitfield
+    private var disk: DiskQueue
+    /// The pieces that aren't needed, are being hashed, or are being downloaded.
+    private var claimed: Bitfield
+    /// For each piece, the number of copies from several senders that were corrupt.
     private var suspect: [Int: Int] = [:]
     private var partials: [PartialPiece] = []
+    /// The memory for the blocks that are requested from peers, buffered, or queued for the disk.
+    private var reservedBytes: Int = 0
     /// The number of peers that have each piece. It is empty while none has any, and when all pieces are verified.
     private var availability: [Int32] = []
     /// Seeds aren't asked for pieces with more holders than this; nil for no limit.
     private var maxHoldersForOrigins: Int32?
 
-    init(_ metainfo: Metainfo, directory: String, files: any FileAccess) {
+    init(_ storage: TorrentStorage) {
+        let metainfo = storage.metainfo
+        let all = 0..<metainfo.pieceCount
+        let covering = storage.selected.members.flatMap { metainfo.pieces(of: metainfo.files[$0]) }
+        let wanted = storage.selectsAll ? Bitfield(all) : Bitfield(covering)
         self.metainfo = metainfo
-        storage = TorrentStorage(files: metainfo.files, directory: directory, access: files)
+        disk = DiskQueue(storage)
+        needed = wanted
+        claimed = Bitfield(all.filter { !wanted[$0] })
+        wantedBytes = wanted.members.reduce(0) { $0 + UInt64(metainfo.length(ofPiece: $1)) }
     }
 
-    var isComplete: Bool { verified.count == metainfo.pieceCount }
+    var storage: TorrentStorage { disk.storage }
 
-    /// Starts a job that hashes the existing pieces from `start` on.
-    func check(from start: Int, _ resources: inout TorrentResources) {
-        resources.run("torrent check", within: .check) { [metainfo, storage] in
-            var (valid, piece, hashed): ([Int], Int, Int) = ([], start, 0)
-            while piece < min(metainfo.pieceCount, start + 1024), hashed < Self.checkBytes {
-                let (offset, length): (UInt64, Int) = (metainfo.offset(ofPiece: piece), metainfo.length(ofPiece: piece))
-                do throws(TorrentStorage.Failure) {
-                    if metainfo.matches(try storage.read(offset..<offset + UInt64(length)), piece: piece) {
-                        valid.append(piece)
-                    }
-                    hashed += length
-                } catch {
-                    guard error.isMissing else { return .failed(error.description) }
-                }
-                piece += 1
+    var isComplete: Bool { needed.count == 0 }
+
+    /// Whether a later tick has something to write.
+    var hasUnsavedData: Bool { reservedBytes > 0 || disk.isBusy }
+
+    /// The size of the blocks of unfinished pieces.
+    var partialBytes: UInt64 { UInt64(partials.reduce(0) { $0 + $1.receivedCount } * BlockRange.maxLength) }
+
+    /// The missing pieces that no peer has.
+    var unavailable: [Int] { needed.members.filter { holders(of: $0) == 0 } }
+
+    /// Continues with the partial pieces of an earlier run.
+    mutating func resume(after check: FileCheck, now: Instant) {
+        guard !isComplete else { return }
+        disk.begin(check.progress, verified: verified)
+        for (piece, blocks) in check.partials {
+            guard needed[piece], blocks.count > 0, partials.count < Self.maxPartials else {
+                disk.append(.discard(piece: piece))
+                continue
             }
-            return .checked(valid: valid, end: piece)
+            let place = begin(piece, stored: blocks, now: now)
+            if partials[place].isComplete { flush(place) }
         }
     }
 
@@ -62,78 +79,56 @@ struct PieceDownload: Sendable {
         for piece in pieces { availability[piece] += change }
     }
 
-    /// The missing pieces that no peer has.
-    var unavailable: [Int] { (0..<metainfo.pieceCount).filter { !verified[$0] && holders(of: $0) == 0 } }
-
     /// Leaves the seeds' upload to the rarest pieces while the other peers will complete the download within ten seconds
     /// anyway. Call it once a second, before the peers' rates tick.
     mutating func spareOrigins(among peers: [TorrentPeer]) {
         let fromOrigins: Int = peers.reduce(0) { $0 + ($1.isOrigin ? $1.rate.recent : 0) }
         let fromOthers: Int = peers.reduce(0) { $0 + $1.rate.recent } - fromOrigins
-        let isSpared: Bool = fromOthers > fromOrigins && 10 * fromOthers > metainfo.totalLength - verifiedBytes
+        let isSpared: Bool = fromOthers > fromOrigins && 10 * fromOthers > wantedBytes - verifiedBytes
         maxHoldersForOrigins = isSpared ? Int32(peers.count(where: \.isOrigin)) : nil
     }
 
-    /// Fills a peer's pipeline.
-    mutating func request(from peer: inout TorrentPeer, _ resources: inout TorrentResources) {
-        var messages: [UInt8] = []
-        while peer.pipeline.hasCapacity(now: resources.now), let range = nextBlock(for: peer, &resources) {
-            peer.pipeline.add(range, now: resources.now)
-            messages += PeerWireMessage.request(range).encoded
-        }
-        resources.send(messages, to: peer.stream)
+    // MARK: Receiving
+
+    /// Stores a requested block, and returns the number of peers that were asked for it. Call `advance` afterwards.
+    mutating func store(_ data: ArraySlice<UInt8>, _ range: BlockRange, from sender: PieceSource, now: Instant) -> Int {
+        guard let place = place(of: range.piece) else { return 0 }
+        let count = partials[place].store(data, range, from: sender, now: now)
+        if partials[place].isComplete || partials[place].buffered.count >= Self.maxBufferedBlocks { flush(place) }
+        return count
     }
 
-    /// Frees the blocks that a peer was asked for, and returns them.
-    @discardableResult
-    mutating func abandon(_ peer: inout TorrentPeer) -> [BlockRange] {
-        let ranges: [BlockRange] = peer.pipeline.remove { _ in true }
-        for range in ranges { if let place = place(of: range.piece) { partials[place].cancel(range) } }
-        for place in partials.indices { partials[place].abandon(by: peer.stream) }
-        return ranges
-    }
-
-    /// Stores a requested block, and returns whether another peer has a request for it too.
-    mutating func store(
-        _ data: ArraySlice<UInt8>, _ range: BlockRange, from sender: Endpoint, _ resources: inout TorrentResources
-    ) -> Bool {
-        guard let place = place(of: range.piece) else { return false }
-        let isDuplicated: Bool = partials[place].store(data, at: range.offset, from: sender, now: resources.now)
-        if partials[place].isComplete {
-            let piece: PartialPiece = partials.remove(at: place)
-            hash(piece.bytes, piece: piece.index, from: piece.source ?? .severalPeers, &resources)
-        }
-        return isDuplicated
-    }
-
-    /// Starts a job that verifies and writes a piece. It takes over the piece's memory reservation.
-    mutating func hash(_ bytes: [UInt8], piece: Int, from source: PieceSource, _ resources: inout TorrentResources) {
-        guard !verified[piece], hashing.insert(piece).inserted else { return resources.release(bytes.count) }
-        updateClaim(piece)
-        resources.run("torrent piece") { [metainfo, storage] in
-            guard metainfo.matches(bytes, piece: piece) else { return .hashed(piece: piece, isValid: false, source) }
-            do throws(TorrentStorage.Failure) {
-                try storage.write(bytes, at: metainfo.offset(ofPiece: piece))
-                return .hashed(piece: piece, isValid: true, source)
-            } catch {
-                return .failed(error.description)
+    /// Starts the writes that are due, and updates the memory reservation.
+    mutating func advance(_ resources: inout TorrentResources) {
+        // Writes in progress will free memory anyway.
+        let needsMemory = disk.bytes == 0 && !resources.hasMemory(BlockRange.maxLength)
+        let idleSince = resources.now + (.zero - Self.bufferTime)
+        var blocks = 0
+        for place in partials.indices {
+            if !partials[place].buffered.isEmpty, needsMemory || partials[place].lastActivity <= idleSince {
+                flush(place)
             }
+            blocks += partials[place].pendingCount + partials[place].buffered.count
+        }
+        disk.advance(isComplete: isComplete, &resources)
+        let used = blocks * BlockRange.maxLength + disk.bytes
+        resources.charge(used - exchange(&reservedBytes, with: used))
+    }
+
+    mutating func writeEnded(_ outcomes: [PieceOutcome], bytes: Int, _ resources: inout TorrentResources) {
+        disk.jobEnded(outcomes, bytes: bytes, now: resources.now)
+        for outcome in outcomes where !outcome.isValid {
+            if outcome.source == .unknown { suspect[outcome.piece, default: 0] += 1 }
+            claimed[outcome.piece] = false
         }
     }
 
-    mutating func hashEnded(_ piece: Int, isSuspect: Bool, _ resources: inout TorrentResources) {
-        resources.release(metainfo.length(ofPiece: piece))
-        hashing.remove(piece)
-        if isSuspect { suspect[piece, default: 0] += 1 }
-        updateClaim(piece)
-    }
-
-    mutating func markVerified(_ piece: Int, _ resources: inout TorrentResources) {
+    mutating func markVerified(_ piece: Int) {
         verified[piece] = true
+        needed[piece] = false
+        claimed[piece] = true
         verifiedBytes += UInt64(metainfo.length(ofPiece: piece))
         suspect[piece] = nil
-        if let place = place(of: piece) { discard(at: place, &resources) }
-        updateClaim(piece)
         if isComplete { availability = [] }
     }
 
@@ -143,69 +138,126 @@ struct PieceDownload: Sendable {
         for place in partials.indices { partials[place].failures = 0 }
     }
 
-    /// Frees the memory of pieces that no peer has continued for a minute.
-    mutating func discardIdle(_ resources: inout TorrentResources) {
-        for place in partials.indices.reversed()
-        where partials[place].pendingCount == 0 && resources.now >= partials[place].lastActivity + .seconds(60) {
-            discard(at: place, &resources)
+    private mutating func flush(_ place: Int) {
+        let piece = partials[place].index
+        let blocks = exchange(&partials[place].buffered, with: [:])
+        guard partials[place].isComplete else { return disk.append(.store(piece: piece, blocks: blocks)) }
+        disk.append(.verify(piece: piece, blocks: blocks, partials.remove(at: place).source ?? .unknown))
+    }
+
+    // MARK: Requesting
+
+    /// Fills a peer's pipeline.
+    mutating func request(from peer: inout TorrentPeer, _ resources: inout TorrentResources) {
+        var messages: [UInt8] = []
+        while peer.pipeline.hasCapacity(now: resources.now), disk.bytes < Self.maxQueuedBytes,
+            resources.admitsMemory(BlockRange.maxLength), let range = nextBlock(for: peer, &resources)
+        {
+            resources.charge(BlockRange.maxLength)
+            reservedBytes += BlockRange.maxLength
+            peer.pipeline.add(range, now: resources.now)
+            messages += PeerWireMessage.request(range).encoded
         }
+        resources.send(messages, to: peer.stream)
     }
 
-    var hasPartials: Bool { !partials.isEmpty }
-
-    /// Returns the rarest open piece that a mirror offers, or else one that peers have been slow to deliver.
-    mutating func pieceForMirror(offering pieces: Bitfield, _ resources: inout TorrentResources) -> Int? {
-        let slow: Int? = partials.first {
-            pieces[$0.index] && !hashing.contains($0.index) && resources.now >= $0.started + .seconds(10)
-        }?.index
-        guard let piece = rarest(of: pieces, &resources) ?? slow, reserve(piece, &resources) else { return nil }
-        setMirrored(piece, true)
-        return piece
+    /// Requests up to `limit` consecutive blocks from a mirror. The run continues through the next pieces of its file.
+    ///
+    /// - Parameter isPending: whether this mirror was already asked for a block.
+    mutating func requestRun(
+        from mirror: Supplier, limit: Int, besides isPending: (BlockRange) -> Bool, _ resources: inout TorrentResources
+    ) -> [BlockRange] {
+        guard disk.bytes < Self.maxQueuedBytes else { return [] }
+        let piecesPerRun = max(1, limit / BlockRange.count(in: metainfo.pieceLength))
+        guard let place = choosePiece(for: mirror, alignment: piecesPerRun, &resources) else {
+            return duplicateRun(from: mirror, limit: limit, besides: isPending, now: resources.now)
+        }
+        var run = partials[place].requestOpen(from: mirror.id, limit: limit)
+        let fileEnd =
+            metainfo.segments(ofPiece: partials[place].index).first.map { $0.file.offset + $0.file.length } ?? 0
+        while let last = run.last, last.offset + last.length == metainfo.pieceLength, case let next = last.piece + 1,
+            run.count < limit, metainfo.offset(ofPiece: next) < fileEnd, mirror.pieces[next], !claimed[next],
+            partials.count < Self.maxPartials
+        {
+            let place = begin(next, now: resources.now)
+            partials[place].owner = mirror.id
+            run += partials[place].requestOpen(from: mirror.id, limit: limit - run.count)
+        }
+        return run
     }
 
-    /// Peers aren't asked for a piece while it is marked.
-    mutating func setMirrored(_ piece: Int, _ isMirrored: Bool) {
-        if isMirrored { mirrored.insert(piece) } else { mirrored.remove(piece) }
-        updateClaim(piece)
+    func awaits(_ range: BlockRange) -> Bool { place(of: range.piece).map { partials[$0].awaits(range) } ?? false }
+
+    /// Frees the blocks that a peer was asked for, and returns them.
+    @discardableResult
+    mutating func abandon(_ peer: inout TorrentPeer) -> [BlockRange] {
+        let ranges = peer.pipeline.remove { _ in true }
+        abandon(ranges, of: .peer(peer.stream))
+        return ranges
+    }
+
+    /// Frees these blocks, and all pieces that the supplier owns.
+    mutating func abandon(_ ranges: [BlockRange], of supplier: Supplier.ID) {
+        for range in ranges { if let place = place(of: range.piece) { partials[place].cancel(range, from: supplier) } }
+        for place in partials.indices where partials[place].owner == supplier { partials[place].owner = nil }
     }
 
     private mutating func nextBlock(for peer: TorrentPeer, _ resources: inout TorrentResources) -> BlockRange? {
-        if let own = partials.firstIndex(where: { $0.owner == peer.stream && $0.openCount > 0 }) {
-            return partials[own].requestOpen()
+        let maxHolders = peer.isOrigin ? maxHoldersForOrigins ?? .max : .max
+        if let place = choosePiece(for: Supplier(peer), maxHolders: maxHolders, &resources) {
+            return partials[place].requestOpen(from: .peer(peer.stream)).first
         }
-        let maxHolders: Int32 = peer.isOrigin ? maxHoldersForOrigins ?? .max : .max
-        let begun: Int? = partials.firstIndex {
-            $0.isAvailable(to: peer, now: resources.now) && holders(of: $0.index) <= maxHolders
-        }
-        let new: Int? = rarest(of: peer.pieces, &resources).flatMap { holders(of: $0) <= maxHolders ? $0 : nil }
-        // Begun pieces come first, unless that would spend the upload of a piece's only holder on a common piece.
-        let prefersNew: Bool = begun.map { new.map(holders) == 1 && holders(of: partials[$0].index) > 1 } ?? true
-        var chosen: Int? = begun
-        if prefersNew, let new, partials.count < Self.maxPartials, reserve(new, evicting: begun == nil, &resources) {
-            let length: Int = metainfo.length(ofPiece: new)
-            partials.append(
-                PartialPiece(index: new, length: length, failures: suspect[new] ?? 0, now: resources.now))
-            updateClaim(new)
-            chosen = partials.count - 1
-        }
-        if let chosen {
-            partials[chosen].assign(to: peer, now: resources.now)
-            return partials[chosen].requestOpen()
-        }
-        guard maxHolders == .max else { return nil }
-        return sharedBlock(for: peer, isEndgame: claimed.count == metainfo.pieceCount || new != nil, now: resources.now)
-    }
-
-    /// Returns a block of another peer's piece. The endgame, in which blocks are requested twice, begins when no further
-    /// piece can be started, and earlier for a piece that takes long.
-    private mutating func sharedBlock(for peer: TorrentPeer, isEndgame: Bool, now: Instant) -> BlockRange? {
-        let offered: [Int] = partials.indices.filter { peer.pieces[partials[$0].index] && !partials[$0].isExclusive }
-        if let place = offered.first(where: { partials[$0].openCount > 0 }) { return partials[place].requestOpen() }
-        guard peer.pipeline.pending.count < 4 else { return nil }
-        for place in offered where isEndgame || now >= partials[place].started + .seconds(10) {
-            if let range = partials[place].requestDuplicate(besides: peer.pipeline) { return range }
+        guard maxHolders == .max, peer.pipeline.pending.count < 4 else { return nil }
+        // The endgame, in which blocks are requested twice, begins when no further piece can be started, and earlier for
+        // a piece that takes long.
+        let isEndgame = claimed.count == metainfo.pieceCount || partials.count >= Self.maxPartials
+        for place in partials.indices where peer.pieces[partials[place].index] && !partials[place].isExclusive {
+            guard isEndgame || resources.now >= partials[place].started + .seconds(10) else { continue }
+            if let range = partials[place].requestDuplicate(from: peer) { return range }
         }
         return nil
+    }
+
+    /// Requests blocks that another supplier has been slow to deliver.
+    private mutating func duplicateRun(
+        from mirror: Supplier, limit: Int, besides isPending: (BlockRange) -> Bool, now: Instant
+    ) -> [BlockRange] {
+        for place in partials.indices where mirror.pieces[partials[place].index] && !partials[place].isExclusive {
+            guard now >= partials[place].started + .seconds(2) else { continue }
+            let blocks = partials[place].pendingBlocks.filter { !isPending($0) }
+            guard let first = blocks.first else { continue }
+            let run = zip(blocks, first.number..<first.number + limit).prefix { $0.number == $1 }.map(\.0)
+            for block in run { partials[place].request(block, from: mirror.id) }
+            return run
+        }
+        return []
+    }
+
+    /// Returns a partial piece with an open block: the supplier's own, an abandoned one, a new one, or another supplier's.
+    ///
+    /// - Parameter alignment: a new piece is preferably a multiple of it, so that runs leave no short gaps.
+    private mutating func choosePiece(
+        for supplier: Supplier, maxHolders: Int32 = .max, alignment: Int = 1, _ resources: inout TorrentResources
+    ) -> Int? {
+        if let own = partials.firstIndex(where: { $0.owner == supplier.id && $0.openCount > 0 }) { return own }
+        let now = resources.now
+        var chosen = partials.firstIndex {
+            $0.isAvailable(to: supplier, now: now) && holders(of: $0.index) <= maxHolders
+        }
+        if var new = rarest(of: supplier.pieces, &resources), holders(of: new) <= maxHolders {
+            while new % alignment > 0, !claimed[new - 1], supplier.pieces[new - 1] { new -= 1 }
+            if chosen == nil, partials.count >= Self.maxPartials { evict() }
+            // Begun pieces come first, unless that would spend the upload of a piece's only holder on a common piece.
+            let prefersNew = chosen.map { holders(of: new) == 1 && holders(of: partials[$0].index) > 1 } ?? true
+            if prefersNew, partials.count < Self.maxPartials { chosen = begin(new, now: now) }
+        }
+        guard var place = chosen else {
+            guard maxHolders == .max else { return nil }
+            return partials.firstIndex { supplier.pieces[$0.index] && !$0.isExclusive && $0.openCount > 0 }
+        }
+        if partials[place].restarts(for: supplier) { place = begin(discard(at: place), now: now) }
+        partials[place].owner = supplier.id
+        return place
     }
 
     private func rarest(of pieces: Bitfield, _ resources: inout TorrentResources) -> Int? {
@@ -215,27 +267,29 @@ struct PieceDownload: Sendable {
         return candidates.filter { holders(of: $0) == fewest }.randomElement(using: &resources.context.random)
     }
 
-    /// Reserves memory for a piece, if necessary at the cost of one that no peer is asked for.
-    private mutating func reserve(_ piece: Int, evicting: Bool = true, _ resources: inout TorrentResources) -> Bool {
-        guard hashing.count < max(2, Self.maxHashingBytes / metainfo.pieceLength) else { return false }
-        let length: Int = metainfo.length(ofPiece: piece)
-        if resources.reserve(length) { return true }
-        let idleSince: Instant = resources.now + .seconds(-5)
-        guard evicting, let place = partials.firstIndex(where: { $0.pendingCount == 0 && $0.lastActivity <= idleSince })
-        else { return false }
-        discard(at: place, &resources)
-        return resources.reserve(length)
+    /// Adds a partial piece, and returns its place.
+    private mutating func begin(_ piece: Int, stored: Bitfield = Bitfield(), now: Instant) -> Int {
+        let length = metainfo.length(ofPiece: piece)
+        partials.append(
+            PartialPiece(index: piece, length: length, failures: suspect[piece] ?? 0, stored: stored, now: now))
+        claimed[piece] = true
+        return partials.count - 1
     }
 
-    private mutating func discard(at place: Int, _ resources: inout TorrentResources) {
-        let piece: PartialPiece = partials.remove(at: place)
-        resources.release(piece.bytes.count)
-        updateClaim(piece.index)
+    /// Discards the idle piece that has the fewest blocks.
+    private mutating func evict() {
+        let idle = partials.indices.filter { partials[$0].isIdle }
+        if let place = idle.min(by: { partials[$0].receivedCount < partials[$1].receivedCount }) {
+            _ = discard(at: place)
+        }
     }
 
-    private mutating func updateClaim(_ piece: Int) {
-        claimed[piece] =
-            verified[piece] || hashing.contains(piece) || mirrored.contains(piece) || place(of: piece) != nil
+    /// Removes a partial piece, and returns its index.
+    private mutating func discard(at place: Int) -> Int {
+        let piece = partials.remove(at: place)
+        if piece.hasFile { disk.append(.discard(piece: piece.index)) }
+        claimed[piece.index] = false
+        return piece.index
     }
 
     private func holders(of piece: Int) -> Int32 { availability.isEmpty ? 0 : availability[piece] }

@@ -11,11 +11,12 @@ extension Metainfo {
         case directory([String: UInt64])
     }
 
-    /// Hashes files, with one piece in memory at a time. The result depends only on the arguments and the files' bytes.
+    /// Hashes files, with 1 MiB in memory at a time. The result depends only on the arguments and the files' bytes.
     ///
     /// - Parameter pieceLength: nil for a power of two from 256 KiB to 16 MiB that gives at most about 2,000 pieces.
     package static func create(
-        name: String, content: Content, in directory: String, pieceLength: Int? = nil, files access: any FileAccess
+        name: String, content: Content, in directory: String, pieceLength: Int? = nil, files access: any FileAccess,
+        onRead: (_ bytes: Int) -> Void = { _ in }
     ) throws(MetainfoError) -> Metainfo {
         var (length, list): (Bencode?, Bencode?) = (nil, nil)
         switch content {
@@ -31,12 +32,18 @@ extension Metainfo {
         let total: UInt64 = files.reduce(0) { $0 + $1.length }
         let fitting: Int = (18..<24).map { 1 << $0 }.first { total / UInt64($0) < 2048 } ?? 16 << 20
         let pieceLength: Int = try checked(pieceLength: Int64(pieceLength ?? fitting))
-        let storage: TorrentStorage = TorrentStorage(files: files, directory: directory, access: access)
+        let source = TorrentDirectory(directory, access: access)
         var hashes: [UInt8] = []
         for piece in 0..<(try pieceCount(of: total, pieceLength: pieceLength)) {
             let offset: UInt64 = UInt64(piece) * UInt64(pieceLength)
-            do {
-                hashes += Hash20(sha1Of: try storage.read(offset..<min(total, offset + UInt64(pieceLength)))[...]).bytes
+            let chunks = (offset..<min(total, offset + UInt64(pieceLength))).chunks
+            do throws(DiskFailure) {
+                hashes += try Hash20.sha1 { update throws(DiskFailure) in
+                    for segment in chunks.flatMap({ FileSegment.split($0, in: files) }) {
+                        update(try source.read(segment.file.path, exactly: segment.range))
+                        onRead(segment.range.count)
+                    }
+                }.bytes
             } catch {
                 throw MetainfoError(error.description)
             }

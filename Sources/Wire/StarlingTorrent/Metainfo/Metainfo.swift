@@ -42,9 +42,9 @@ public struct Metainfo: Hashable, Sendable {
     let info: [UInt8]
     private let hashes: [UInt8]
 
-    /// Parses a .torrent file.
+    /// Parses a .torrent file. Like other clients, it ignores bytes after the dictionary, such as a line break.
     public init(_ bytes: [UInt8]) throws(MetainfoError) {
-        let root: Bencode = try Self.parse(bytes)
+        let root: Bencode = try Self.parse(bytes, isExact: false)
         guard let value = root["info"],
             let info = try? BencodeReader(bytes[...], maxValues: Self.maxValues).rawValue(at: "info")
         else { throw MetainfoError("the torrent has no info dictionary") }
@@ -55,7 +55,7 @@ public struct Metainfo: Hashable, Sendable {
     }
 
     /// Parses an `info` dictionary.
-    init(info: [UInt8]) throws(MetainfoError) { try self.init(Self.parse(info), info: info) }
+    init(info: [UInt8]) throws(MetainfoError) { try self.init(Self.parse(info, isExact: true), info: info) }
 
     private init(_ value: Bencode, info: [UInt8]) throws(MetainfoError) {
         guard let hashes = value["pieces"]?.bytes else {
@@ -93,8 +93,24 @@ public struct Metainfo: Hashable, Sendable {
 
     func offset(ofPiece piece: Int) -> UInt64 { UInt64(piece) * UInt64(pieceLength) }
 
-    func matches(_ bytes: [UInt8], piece: Int) -> Bool {
-        Hash20(sha1Of: bytes[...]) == Hash20(hashes.dropFirst(piece * Hash20.byteCount).prefix(Hash20.byteCount))
+    func range(ofPiece piece: Int) -> Range<UInt64> {
+        range(of: BlockRange(piece: piece, offset: 0, length: length(ofPiece: piece)))
+    }
+
+    func range(of block: BlockRange) -> Range<UInt64> {
+        let start = offset(ofPiece: block.piece) + UInt64(block.offset)
+        return start..<start + UInt64(block.length)
+    }
+
+    func segments(ofPiece piece: Int) -> [FileSegment] { FileSegment.split(range(ofPiece: piece), in: files) }
+
+    func pieces(of file: File) -> Range<Int> {
+        let size = UInt64(pieceLength)
+        return file.length == 0 ? 0..<0 : Int(file.offset / size)..<Int((file.offset + file.length - 1) / size) + 1
+    }
+
+    func hash(ofPiece piece: Int) -> Hash20 {
+        Hash20(hashes.dropFirst(piece * Hash20.byteCount).prefix(Hash20.byteCount)) ?? Hash20()
     }
 
     static func checked(pieceLength: Int64) throws(MetainfoError) -> Int {
@@ -113,12 +129,13 @@ public struct Metainfo: Hashable, Sendable {
         return Int(count)
     }
 
-    private static func parse(_ bytes: [UInt8]) throws(MetainfoError) -> Bencode {
+    private static func parse(_ bytes: [UInt8], isExact: Bool) throws(MetainfoError) -> Bencode {
         guard bytes.count <= maxBytes else {
             throw MetainfoError("the torrent has \(bytes.count) bytes of metadata; the limit is \(maxBytes)")
         }
         do {
-            return try BencodeReader.parse(bytes[...], maxValues: maxValues)
+            var reader = BencodeReader(bytes[...], maxValues: maxValues)
+            return try isExact ? BencodeReader.parse(bytes[...], maxValues: maxValues) : reader.read()
         } catch {
             throw MetainfoError("not a valid torrent: \(error)")
         }

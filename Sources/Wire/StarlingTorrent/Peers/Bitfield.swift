@@ -1,9 +1,11 @@
-/// A set of piece indices. It grows as needed, because a peer announces pieces before a magnet link's size is known.
+/// A set of piece, block or file indices. It grows as needed, because a peer announces pieces before a magnet link's size is known.
 struct Bitfield: Sendable {
     private var words: [UInt64] = []
     private(set) var count: Int = 0
 
     init() {}
+
+    init(_ members: some Sequence<Int>) { for member in members { self[member] = true } }
 
     /// Reads the wire format, which has the highest bit first.
     init(wire bytes: ArraySlice<UInt8>) {
@@ -11,6 +13,8 @@ struct Bitfield: Sendable {
         for (index, byte) in bytes.enumerated() { words[index / 8] |= UInt64(byte) << (56 - 8 * (index % 8)) }
         count = words.reduce(0) { $0 + $1.nonzeroBitCount }
     }
+
+    var members: [Int] { subtracting(Bitfield()) }
 
     func wire(pieceCount: Int) -> [UInt8] {
         (0..<(pieceCount + 7) / 8).map { UInt8(truncatingIfNeeded: word($0 / 8) >> (56 - 8 * ($0 % 8))) }

@@ -18,6 +18,9 @@ struct DialList: Sendable {
         var failures: Int = 0
         /// Nil while it is being dialed or is connected.
         var nextDial: Instant?
+
+        /// It has failed so often that only a stalled download dials it.
+        var isDormant: Bool { failures >= maxFailures && source != .configured }
     }
 
     private static let maxEntries: Int = 400
@@ -32,7 +35,9 @@ struct DialList: Sendable {
 
     var count: Int { entries.count }
 
-    var nextDial: Instant? { entries.lazy.compactMap(\.nextDial).min() }
+    func nextDial(isStalled: Bool) -> Instant? {
+        entries.filter { isStalled || !$0.isDormant }.compactMap(\.nextDial).min()
+    }
 
     mutating func add(_ endpoints: [Endpoint], from source: Source, now: Instant) {
         let share: Int =
@@ -40,6 +45,7 @@ struct DialList: Sendable {
         for endpoint in endpoints.prefix(share) where RelayRules.isUsable(endpoint.ip, port: endpoint.port) {
             if let index = entries.firstIndex(where: { $0.endpoint == endpoint }) {
                 if source == .configured { entries[index].source = source }
+                if source == .lookup, entries[index].isDormant { entries[index].failures = Self.maxFailures - 1 }
                 continue
             }
             // Unverified addresses leave a quarter of the list to the operator and to lookups.
@@ -58,9 +64,12 @@ struct DialList: Sendable {
     }
 
     /// Dials the addresses that are due, as far as the limits allow.
-    mutating func dial(beside peers: [TorrentPeer], _ resources: inout TorrentResources) {
+    mutating func dial(beside peers: [TorrentPeer], isStalled: Bool = false, _ resources: inout TorrentResources) {
         let target: Int = min(Self.targetPeers, resources.options.maxPeersPerTorrent)
         for index in entries.indices where entries[index].nextDial.map({ $0 <= resources.now }) == true {
+            // Dormant addresses leave half of the pending dials to the others.
+            let isBusy = 2 * resources.connections.pendingDials >= resources.options.maxPendingDials
+            if entries[index].isDormant, !isStalled || isBusy { continue }
             guard peers.count + pendingCount < target, resources.admits(.dial) else { return }
             let endpoint: Endpoint = entries[index].endpoint
             if peers.contains(where: { $0.listener == endpoint }) || resources.connections.isBanned(endpoint) {
@@ -82,8 +91,9 @@ struct DialList: Sendable {
         // It moves to the end, so that addresses that weren't dialed yet come first.
         var entry: Entry = entries.remove(at: index)
         entry.failures = wasUseful ? 0 : entry.failures + 1
-        entry.nextDial = now + .seconds(min(60, 1 << min(6, entry.failures)))
-        if entry.failures < Self.maxFailures || entry.source == .configured && !isSeeding { entries.append(entry) }
+        entry.nextDial =
+            now + .seconds(min(entry.isDormant && entry.failures > 10 ? 300 : 60, 1 << min(9, entry.failures)))
+        if entry.failures < Self.maxFailures || !isSeeding { entries.append(entry) }
     }
 
     mutating func remove(_ endpoint: Endpoint) { entries.removeAll { $0.endpoint == endpoint } }

@@ -67,7 +67,7 @@ struct PeerGroup: Sendable {
         while let index = peers.firstIndex(where: \.isClosed) {
             var peer: TorrentPeer = peers.remove(at: index)
             hadRequests = download?.abandon(&peer).isEmpty == false || hadRequests
-            download?.count(peer.pieces.subtracting(Bitfield()), -1)
+            download?.count(peer.pieces.members, -1)
             metadata.abandon(peer.stream, &resources)
             guard !peer.stream.isAccepted else { continue }
             addresses.closed(peer.remote, wasUseful: peer.rate.total > 0, isSeeding: isComplete, now: resources.now)
@@ -114,11 +114,11 @@ struct PeerGroup: Sendable {
     }
 
     /// Begins to use the metadata, with the pieces that the peers have announced so far.
-    mutating func start(_ metainfo: Metainfo, directory: String, _ resources: inout TorrentResources) {
-        download = PieceDownload(metainfo, directory: directory, files: resources.context.files)
+    mutating func start(_ storage: TorrentStorage, _ resources: inout TorrentResources) {
+        download = PieceDownload(storage)
         for index in peers.indices {
             metadata.abandon(peers[index].stream, &resources)
-            let announced: [Int] = peers[index].pieces.subtracting(Bitfield())
+            let announced: [Int] = peers[index].pieces.members
             peers[index].pieces = Bitfield()
             add(announced, to: index, &resources)
             if peers[index].metadataID != nil { sendExtensionHandshake(to: peers[index].stream, &resources) }
@@ -127,10 +127,9 @@ struct PeerGroup: Sendable {
 
     /// Records verified pieces, and announces them.
     mutating func markVerified(_ pieces: [Int], _ resources: inout TorrentResources) {
-        for piece in pieces { download?.markVerified(piece, &resources) }
+        for piece in pieces { download?.markVerified(piece) }
         let messages: [UInt8] = peers.isEmpty ? [] : pieces.flatMap { PeerWireMessage.have($0).encoded }
         for index in peers.indices {
-            cancel(at: index, &resources) { pieces.contains($0.piece) }
             peers[index].wantedCount -= pieces.count { peers[index].pieces[$0] }
             resources.send(messages, to: peers[index].stream)
         }
@@ -176,7 +175,6 @@ struct PeerGroup: Sendable {
             }
         }
         removeClosed(&resources)
-        download?.discardIdle(&resources)
         choker.tick(&peers, &resources)
         choker.fill(&peers, &resources)
         exchangePeers(with: peers.indices, &resources)
@@ -204,7 +202,7 @@ struct PeerGroup: Sendable {
         guard !new.isEmpty else { return }
         if new.count == download?.metainfo.pieceCount { peers[index].isOrigin = true }
         for piece in new { peers[index].pieces[piece] = true }
-        peers[index].wantedCount += new.count { download?.verified[$0] == false }
+        peers[index].wantedCount += new.count { download?.needed[$0] == true }
         download?.count(new, 1)
         update(index, &resources)
     }
@@ -217,17 +215,19 @@ struct PeerGroup: Sendable {
         // A block may have crossed a cancel on the wire.
         guard peers[index].pipeline.complete(range, now: resources.now) else { return }
         peers[index].rate.add(data.count)
-        if download?.store(data, range, from: peers[index].identity, &resources) == true {
-            for other in peers.indices { cancel(at: other, &resources) { $0 == range } }
+        if download?.store(data, range, from: .peer(peers[index].identity), now: resources.now) ?? 0 > 1 {
+            cancel([range], &resources)
         }
+        download?.advance(&resources)
         update(index, &resources)
     }
 
-    private mutating func cancel(
-        at index: Int, _ resources: inout TorrentResources, where matches: (BlockRange) -> Bool
-    ) {
-        let ranges: [BlockRange] = peers[index].pipeline.remove(where: matches)
-        resources.send(ranges.flatMap { PeerWireMessage.cancel($0).encoded }, to: peers[index].stream)
+    /// Cancels the requests for blocks that have arrived.
+    mutating func cancel(_ blocks: Set<BlockRange>, _ resources: inout TorrentResources) {
+        for index in peers.indices where !blocks.isEmpty {
+            let ranges = peers[index].pipeline.remove(where: blocks.contains)
+            resources.send(ranges.flatMap { PeerWireMessage.cancel($0).encoded }, to: peers[index].stream)
+        }
     }
 
     private mutating func receive(

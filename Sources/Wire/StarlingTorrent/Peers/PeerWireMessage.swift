@@ -8,6 +8,12 @@ struct BlockRange: Hashable, Sendable {
     let piece: Int
     let offset: Int
     let length: Int
+
+    /// The number of blocks in a piece of this length.
+    static func count(in length: Int) -> Int { (length - 1) / maxLength + 1 }
+
+    /// Its position among the blocks of its piece.
+    var number: Int { offset / Self.maxLength }
 }
 
 /// A message of the peer wire protocol (BEP 3), or the handshake that precedes them.

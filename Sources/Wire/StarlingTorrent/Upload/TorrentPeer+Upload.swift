@@ -66,17 +66,12 @@ extension TorrentPeer {
     }
 
     private func read(_ batch: [BlockRange], from download: PieceDownload, _ resources: inout TorrentResources) {
-        resources.run("torrent read", within: .read) {
-            [stream, metainfo = download.metainfo, storage = download.storage] in
+        resources.runOnDisk("torrent read", within: .read) {
+            [stream, storage = download.storage] () throws(DiskFailure) in
             var messages: [UInt8] = []
             for range in batch {
-                let start: UInt64 = metainfo.offset(ofPiece: range.piece) + UInt64(range.offset)
-                do throws(TorrentStorage.Failure) {
-                    let bytes: [UInt8] = try storage.read(start..<start + UInt64(range.length))
-                    messages += PeerWireMessage.block(piece: range.piece, offset: range.offset, bytes[...]).encoded
-                } catch {
-                    return .failed(error.description)
-                }
+                let bytes = try storage.read(storage.metainfo.range(of: range))
+                messages += PeerWireMessage.block(piece: range.piece, offset: range.offset, bytes[...]).encoded
             }
             return .read(stream, messages: messages, contentBytes: batch.reduce(0) { $0 + $1.length })
         }

@@ -1,0 +1,161 @@
+import Primitives
+import SansIO
+import StarlingBencode
+
+/// The result of verifying a downloaded piece.
+struct PieceOutcome: Sendable {
+    let piece: Int
+    let isValid: Bool
+    let source: PieceSource
+}
+
+/// The writes of one torrent. One job at a time performs them in order.
+struct DiskQueue: Sendable {
+    enum Operation: Sendable {
+        case save(ResumeData.Progress)
+        /// Write unverified blocks to the piece's partial file.
+        case store(piece: Int, blocks: [Int: [UInt8]])
+        /// Hash a piece from these blocks and its partial file, and write it to the torrent's files if it is valid.
+        case verify(piece: Int, blocks: [Int: [UInt8]], PieceSource)
+        case discard(piece: Int)
+        case sync(pieces: [Int])
+
+        fileprivate var bytes: Int {
+            switch self {
+            case .store(_, let blocks), .verify(_, let blocks, _): blocks.count * BlockRange.maxLength
+            case .save, .discard, .sync: 0
+            }
+        }
+    }
+
+    /// Written pieces are synced at this size or age, which bounds the hashing after a kill.
+    private static let syncBytes: Int = 64 << 20
+    private static let syncDelay: Duration = .seconds(5)
+
+    let storage: TorrentStorage
+    /// The size of the blocks that wait or are being written.
+    private(set) var bytes: Int = 0
+    /// It is saved before the first write, so a download that has received nothing leaves no files.
+    private var unsaved: ResumeData.Progress?
+    private var waiting: [Operation] = []
+    private var unsynced: [Int] = []
+    private var nextSync: Instant?
+    private var isFinished: Bool = false
+
+    init(_ storage: TorrentStorage) { self.storage = storage }
+
+    var isBusy: Bool { bytes > 0 || nextSync != nil }
+
+    /// Records the result of the initial check of an incomplete download.
+    mutating func begin(_ progress: ResumeData.Progress, verified: Bitfield) {
+        unsaved = progress
+        if verified.count > 0 { append(.sync(pieces: verified.members.filter { progress.pieces[$0] == .written })) }
+    }
+
+    mutating func append(_ operation: Operation) {
+        if let progress = unsaved.take() { waiting.append(.save(progress)) }
+        waiting.append(operation)
+        bytes += operation.bytes
+    }
+
+    /// Starts the next job, unless one is running. The last job of a complete download ends with `finished`.
+    mutating func advance(isComplete: Bool, _ resources: inout TorrentResources) {
+        if !isComplete, let due = nextSync,
+            resources.now >= due || unsynced.count * storage.metainfo.pieceLength >= Self.syncBytes
+        {
+            append(.sync(pieces: takeUnsynced()))
+        }
+        let limit = TorrentResources.Limit.disk(storage.metainfo.infoHash)
+        guard !isFinished, isComplete || !waiting.isEmpty, resources.admits(limit) else { return }
+        guard !waiting.isEmpty else {
+            isFinished = true
+            return resources.runOnDisk("torrent finish", within: limit) {
+                [storage, pieces = takeUnsynced()] () throws(DiskFailure) in
+                try storage.finish(unsynced: pieces)
+                return .finished
+            }
+        }
+        resources.runOnDisk("torrent write", within: limit) {
+            [storage, batch = exchange(&waiting, with: [])] () throws(DiskFailure) in
+            var outcomes: [PieceOutcome] = []
+            for operation in batch { if let outcome = try storage.perform(operation) { outcomes.append(outcome) } }
+            return .written(outcomes, bytes: batch.reduce(0) { $0 + $1.bytes })
+        }
+    }
+
+    mutating func jobEnded(_ outcomes: [PieceOutcome], bytes written: Int, now: Instant) {
+        bytes -= written
+        unsynced += outcomes.filter(\.isValid).map(\.piece)
+        if !unsynced.isEmpty, nextSync == nil { nextSync = now + Self.syncDelay }
+    }
+
+    private mutating func takeUnsynced() -> [Int] {
+        nextSync = nil
+        return exchange(&unsynced, with: [])
+    }
+}
+
+extension TorrentStorage {
+    fileprivate func perform(_ operation: DiskQueue.Operation) throws(DiskFailure) -> PieceOutcome? {
+        switch operation {
+        case .save(let progress): try resume.save(progress)
+        case .store(let piece, let blocks): try resume.store(blocks, ofPiece: piece)
+        case .discard(let piece): try directory.remove(resume.path(.partial, piece))
+        case .sync(let pieces): try sync(pieces)
+        case .verify(let piece, let blocks, let source):
+            let count = BlockRange.count(in: metainfo.length(ofPiece: piece))
+            if blocks.count == count {
+                var bytes: [UInt8] = []
+                for block in 0..<count { bytes += blocks[block] ?? [] }
+                return PieceOutcome(piece: piece, isValid: try commit(bytes, piece), source: source)
+            }
+            try resume.store(blocks, ofPiece: piece)
+            // The sender isn't to blame if the partial file was deleted.
+            let isWhole = try resume.storedBlocks(ofPiece: piece).count == count
+            let isValid = isWhole ? try commitPartialFile(piece) : false
+            try directory.remove(resume.path(.partial, piece))
+            return PieceOutcome(piece: piece, isValid: isValid, source: isWhole ? source : .unknown)
+        }
+        return nil
+    }
+
+    private func write(_ bytes: [UInt8], at offset: UInt64, ofPiece piece: Int) throws(DiskFailure) {
+        do {
+            try write(bytes, at: metainfo.offset(ofPiece: piece) + offset)
+        } catch {
+            // The next run must not take the unrelated data for an interrupted write.
+            if error.isConflict { try resume.set(.unknown, ofPiece: piece) }
+            throw error
+        }
+    }
+
+    private func commit(_ bytes: [UInt8], _ piece: Int) throws(DiskFailure) -> Bool {
+        guard Hash20(sha1Of: bytes[...]) == metainfo.hash(ofPiece: piece) else { return false }
+        try resume.set(.writing, ofPiece: piece)
+        try write(bytes, at: 0, ofPiece: piece)
+        try resume.set(.written, ofPiece: piece)
+        return true
+    }
+
+    private func commitPartialFile(_ piece: Int) throws(DiskFailure) -> Bool {
+        let path = resume.path(.partial, piece)
+        func matches(copying: Bool) throws(DiskFailure) -> Bool {
+            let hash = try Hash20.sha1 { update throws(DiskFailure) in
+                for chunk in (0..<UInt64(metainfo.length(ofPiece: piece))).chunks {
+                    let bytes = try directory.read(path, exactly: chunk)
+                    update(bytes)
+                    if copying { try write(bytes, at: chunk.lowerBound, ofPiece: piece) }
+                }
+            }
+            return hash == metainfo.hash(ofPiece: piece)
+        }
+        guard try matches(copying: false) else { return false }
+        try resume.set(.writing, ofPiece: piece)
+        guard try matches(copying: true) else {
+            let problem = "was changed by another process; run only one download of a torrent in a directory"
+            throw DiskFailure(description: "\(directory.describe(path)) \(problem)")
+        }
+        try resume.set(.written, ofPiece: piece)
+        return true
+    }
+}
