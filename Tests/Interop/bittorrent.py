@@ -277,7 +277,7 @@ def foreign(network: Network) -> None:
         seed.says("Seeding")
         arguments, done = command(client, directory, f"{ours.v4}:{PORT}", source)
         began, program = time.monotonic(), Program(theirs, *arguments)
-        program.says(done)
+        program.says(done, 150)
         seconds = time.monotonic() - began
         seed.interrupt()
         starling(last, "torrent", "fetch", source, "--dir", back, "--peer", f"{theirs.v4}:{PORT}").finish()
