@@ -2,7 +2,7 @@ import Applications
 import Primitives
 
 /// One call to an application plugin, on a connection of its own: the request, the plugin's state accesses and the result
-/// (docs/guides/applications.md).
+/// (docs/specs/plugin-frames.md).
 struct ApplicationExchange {
     /// The type of a connection's first frame.
     enum Request: UInt8 {

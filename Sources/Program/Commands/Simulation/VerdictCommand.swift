@@ -112,7 +112,7 @@ struct VerdictCommand: ParsableCommand {
         do throws(ScheduleError) {
             result = try ConsensusVerdict.repeat(schedule, with: contender, isUnguarded: backtrace)
         } catch {
-            throw ValidationError("--repeat: \(error); see docs/guides/fuzzer.md for the syntax")
+            throw ValidationError("--repeat: \(error); see docs/specs/fuzzer.md for the syntax")
         }
         guard let failure = result.failure else {
             return print("\(result.chart)\n\n\(contender.plugin.title) passes this schedule.")
