@@ -339,7 +339,7 @@ let program = layer(
             "StarlingBitTorrent",
             """
             Primitives KeyValue EthCrypto DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT \
-            StarlingContent NodeCore StarlingRuntime
+            StarlingContent NodeCore Files StarlingRuntime
             """),
         module(
             "StarlingHistory",

@@ -127,4 +127,15 @@ struct FileHabitTests {
         let none = try shell("\"$0\" new consensus other --source nowhere")
         #expect(none.status == 1 && none.output.contains("nowhere") && !folder.names.contains("other"))
     }
+
+    @Test func aParentPathNamesTheSameTorrentAsTheAbsolutePath() throws {
+        let result = try shell(
+            """
+            mkdir -p data/inner here/data && echo public > data/a && echo private > here/data/a && ln -s ../data/inner here/link
+            "$0" torrent create "$PWD/data" --out here/want && cd here || exit
+            for path in ../data link/.. ../data/inner/..; do "$0" torrent create $path --out got && cmp want got && rm got || exit; done
+            """)
+        #expect(result.status == 0, "\(result)")
+        #expect(try shell("\"$0\" torrent create '' --out all").output.contains("the path is empty"))
+    }
 }

@@ -48,10 +48,12 @@ def sans_io(project: Project) -> Iterator[Finding]:
 
 
 def banned_constructs(project: Project) -> Iterator[Finding]:
-    """Production code has no explicit traps, unfinished work or unsafe flags."""
+    """Production code has no explicit traps, unfinished work, unsafe flags or lexical path resolution."""
     yield from ban(project.sources, ["try!", "as!", "fatalError("], "can crash the node; handle or throw the error")
     yield from ban(project.sources, ["TODO", "FIXME"], "marks unfinished work; finish it or file an issue")
     yield from ban(project.sources, ["unsafeFlags"], "prevents use as a package dependency; remove it")
+    lexical = [".standardized", ".standardizingPath", ".expandingTildeInPath"]
+    yield from ban(project.sources, lexical, "may name another file than the user meant; use UserPath")
 
 
 def sanitized_output(project: Project) -> Iterator[Finding]:

@@ -131,7 +131,7 @@ struct NetworkFolder {
         }
         var folders: [String] = []
         for start in starts {
-            var folder = start.standardizedFileURL
+            var folder = start
             while true {
                 let candidate = folder.appendingPathComponent("Genesis").path
                 if kind(of: candidate) == .folder, !folders.contains(candidate) { folders.append(candidate) }

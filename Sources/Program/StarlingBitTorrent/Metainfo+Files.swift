@@ -1,3 +1,4 @@
+import Files
 import Foundation
 import StarlingRuntime
 import StarlingSockets
@@ -22,17 +23,19 @@ extension Metainfo {
     public init(
         contentsOf path: String, pieceLength: Int? = nil, onProgress: (Int) -> Void, onSkip: (String) -> Void
     ) throws(TorrentError) {
-        let url: URL = URL(fileURLWithPath: path).standardized
+        // An unset shell variable must not share the working directory.
+        guard !path.isEmpty else { throw TorrentError("the path is empty; name a file or a directory") }
+        let file = UserPath(path)
         do {
             self = try .create(
-                name: url.lastPathComponent,
-                content: Self.content(at: url.resolvingSymlinksInPath().path, onSkip: onSkip),
-                in: url.deletingLastPathComponent().path, pieceLength: pieceLength,
+                name: file.name,
+                content: Self.content(at: file.resolvingLinks, onSkip: onSkip),
+                in: file.directory, pieceLength: pieceLength,
                 files: DiskFiles(), onRead: onProgress)
         } catch let error as MetainfoError {
             throw TorrentError("\(path): \(error)")
         } catch {
-            let exists: Bool = FileManager.default.fileExists(atPath: url.path)
+            let exists: Bool = FileManager.default.fileExists(atPath: file.absolute)
             throw TorrentError(
                 exists ? "\(path) can't be read: \(error.localizedDescription)" : "\(path) doesn't exist")
         }

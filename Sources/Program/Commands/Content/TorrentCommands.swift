@@ -65,12 +65,12 @@ struct TorrentCommands: ParsableCommand {
         @OptionGroup(title: "Network") var network: StandaloneTorrentFlags
 
         func run() async throws {
-            let url: URL = URL(fileURLWithPath: path).standardized
+            let content = UserPath(path)
             let metainfo: Metainfo
             do { metainfo = try torrent.map(Metainfo.init(file:)) ?? Metainfo(hashing: path) } catch {
                 throw CleanExit.failure("starling: \(error)")
             }
-            guard metainfo.name == url.lastPathComponent else {
+            guard metainfo.name == content.name else {
                 throw CleanExit.failure(
                     "starling: the torrent's content is named \(metainfo.name); rename \(path) to that")
             }
@@ -80,7 +80,7 @@ struct TorrentCommands: ParsableCommand {
                 defer { progress.end() }
                 node.warnIfRestricted(chosen.peers, "peer")
                 try await node.seed(
-                    metainfo, from: url.deletingLastPathComponent().path, sources: chosen, onStatus: progress.show)
+                    metainfo, from: content.directory, sources: chosen, onStatus: progress.show)
                 progress.end()
                 OutputDescriptor.standardOutput.writeLine(
                     "\(MagnetLink(infoHash: metainfo.infoHash, name: metainfo.name))")
