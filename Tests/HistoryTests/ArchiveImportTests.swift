@@ -45,6 +45,12 @@ struct ArchiveImportTests {
         #expect(try node.completeBlocks() == Array(20...26) && node.chain.historyStart() == 20)
     }
 
+    @Test func aMissingFileIsReported() async throws {
+        try seed.context.directory.remove(await seed.seed().manifest.files[0].name, in: .files)
+        try await load([seed.context.directory.filesPath])
+        #expect(try node.completeBlocks() == Array(8...30) && node.hasReported("lacks 1 of the files"))
+    }
+
     @Test func rlpBodiesAreCheckedAndExecutedForTheirReceipts() async throws {
         let blocks = try HistoryNode.blocks.get()
         let directory = seed.context.directory

@@ -36,6 +36,7 @@ http {
         listen 127.0.0.1:%d;
         root .;
         autoindex on;
+        log_not_found off;
         if (-f $request_filename.slow) { set $limit_rate 1000; }
     }
 }

@@ -68,7 +68,8 @@ package struct HistoryManifest: Hashable, Sendable {
         guard genesis != local else { return }
         throw .invalid(
             "the name belongs to the chain with genesis block \(genesis), and this one has \(local): choose "
-                + "the chain with --network or --genesis, and its data directory with --datadir")
+                + "the chain with --network or --genesis, and its data directory with --datadir. A new chain needs a new name"
+        )
     }
 
     package var encoded: [UInt8] {

@@ -38,6 +38,11 @@ package struct ArchiveImport {
             if !source.isSingleFile {
                 report(.info("\(source.base): importing \(needed.count) of \(source.files.count) files"))
             }
+            if source.absentCount > 0 {
+                report(
+                    .warning(
+                        "\(source.base) lacks \(source.absentCount) of the files in its \(MirrorIndex.checksumsName)"))
+            }
             for (position, file) in needed.enumerated() {
                 let stored = try await store(file, of: source, reporter(position, of: needed.count))
                 span = stored?.spanning(span) ?? span

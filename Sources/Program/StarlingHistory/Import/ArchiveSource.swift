@@ -16,6 +16,8 @@ package struct ArchiveSource: Sendable {
     private(set) var files: [File] = []
     private(set) var index: MirrorIndex?
     private(set) var mirror: Mirror?
+    /// The number of files that have a checksum, but aren't in the directory.
+    private(set) var absentCount: Int = 0
     /// A pipe can be opened only once.
     var opened: BlockFile?
 
@@ -51,6 +53,10 @@ package struct ArchiveSource: Sendable {
         }
         guard !files.isEmpty else {
             throw HistoryError.local("\(argument) is a directory without .era1, .ere or .erae files: check its name")
+        }
+        if let index, !argument.hasSuffix(files[0].name) {
+            absentCount = max(
+                0, index.unnamed.count + index.named.keys.count(where: MirrorIndex.isArchive) - files.count)
         }
         files.sort { ($0.blocks?.lowerBound ?? .max, $0.name) < ($1.blocks?.lowerBound ?? .max, $1.name) }
     }
