@@ -80,11 +80,15 @@ struct RepairTests {
                 name: HistoryName(.zero), node: key.map { Fixture.key($0).publicKey.nodeID }, context: node.context)
         }
         for key in 0..<5 {
-            for period in 0...key { await census(key).announce([key * 2], period: period) }
+            for period in 0...key { await census(key).announce([key * 2], HistoryNode.layout, period: period) }
         }
         for (period, spare) in [2, 1, 0, -1].enumerated() {
             #expect(await census(nil).count(HistoryNode.layout, period: period).spareHolders == spare)
         }
+        for key in 0..<2 { await census(key).announce([key, 5, 11], HistoryNode.layout, period: 9) }
+        #expect(
+            await census(nil).count(HistoryNode.layout, period: 9)
+                == Redundancy([[0, 5, 11], [1, 5, 11]], requiredShards: 3))
     }
 
     @Test func spareHoldersNeverExceedTheWorstCase() {

@@ -156,7 +156,7 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     network.ok(f"{len(holders)} pruned nodes each keep {kept} of {whole} bytes")
     shared = sum(metric(holder, "torrent_uploaded_bytes_total") for holder in holders) / whole
     assert shared > 1, shared
-    network.ok(f"the holders have uploaded {shared:.1f} of their {len(holders)} copies to each other")
+    network.ok(f"the holders have uploaded {shared:.1f} copies of the history to each other")
 
     # The worst loss takes all holders of the rarest shards, until seven different ones remain.
     copies = sorted(Counter(logged(holder, r"seeding shard (\d+)")[1] for holder in holders).values())

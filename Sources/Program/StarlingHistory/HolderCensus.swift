@@ -6,12 +6,11 @@ import Synchronization
 /// Counts the running holders of a name from their heartbeats in the DHT, and sends this node's own.
 ///
 /// A torrent's provider records outlive a holder by 46 minutes, and include its downloaders. A heartbeat is a provider record
-/// whose key changes with time, and whose port identifies the holder. It is unverified, so no deletion depends on it.
+/// whose key changes with time, and whose port encodes the holder and a shard index. All holders' first shards share one key,
+/// their second shards the next, so a count usually takes two lookups. Heartbeats are unverified, so no deletion depends on them.
 struct HolderCensus: Sendable {
-    /// A quarter of the DHT's concurrent lookups, so that downloads don't wait.
-    private static let maxLookups: Int = 8
     /// DHT nodes may ignore records with a privileged port.
-    private static let identifiers: Range<UInt64> = 2_048..<65_536
+    private static let ports: Range<Int> = 2_048..<65_536
 
     let name: HistoryName
     /// Nil for a publisher.
@@ -27,51 +26,59 @@ struct HolderCensus: Sendable {
         }
     }
 
-    func announce(_ indices: [Int], period: Int) async {
-        guard let identifier else { return }
+    func announce(_ indices: [Int], _ layout: HistoryManifest.Layout, period: Int) async {
         await withDiscardingTaskGroup { group in
-            for index in indices {
-                group.addTask { await context.network.announce(key(index, period), port: identifier) }
+            for (slot, code) in codes(indices, layout).enumerated() {
+                let port = UInt16(Self.ports.lowerBound + code)
+                group.addTask { await context.network.announce(key(slot, period), port: port) }
             }
         }
     }
 
     func count(_ layout: HistoryManifest.Layout, period: Int) async -> Redundancy {
-        var shares: [UInt16: Set<Int>] = [:]
-        for first in stride(from: 0, to: layout.totalShards, by: Self.maxLookups) {
-            await withTaskGroup(of: (Int, [Endpoint]).self) { group in
-                for index in first..<min(layout.totalShards, first + Self.maxLookups) {
-                    group.addTask { (index, await context.network.providers(of: key(index, period))) }
-                }
-                for await (index, holders) in group {
-                    for holder in holders { shares[holder.port, default: []].insert(index) }
-                }
+        let own = codes(context.health.state.withLock { $0.completeShards }, layout)
+        var indices: [Int: Set<Int>] = [:]
+        var withSeveralShards: Set<Int> = []
+        for slot in 0..<layout.dataShards {
+            let ports = await context.network.providers(of: key(slot, period)).map { Int($0.port) }
+            var found = ports.filter { Self.ports.contains($0) }.map { $0 - Self.ports.lowerBound }
+            if slot < own.count { found.append(own[slot]) }
+            guard !found.isEmpty else { break }
+            for code in found {
+                let (holder, index) = code.quotientAndRemainder(dividingBy: layout.totalShards)
+                indices[holder, default: []].insert(index)
+                if slot > 0 { withSeveralShards.insert(holder) }
             }
         }
-        if let identifier { shares[identifier] = Set(context.health.state.withLock { $0.completeShards }) }
-        return Redundancy(shares.values.filter { !$0.isEmpty }, requiredShards: layout.dataShards)
+        // Holders with the same number count as one, unless each has a single, different shard.
+        let shares = indices.flatMap { holder, share -> [Set<Int>] in
+            withSeveralShards.contains(holder) ? [share] : share.map { [$0] }
+        }
+        return Redundancy(shares, requiredShards: layout.dataShards)
     }
 
-    private var identifier: UInt16? {
-        node.map { node in
-            let number = node.bytes.prefix(4).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-            return UInt16(Self.identifiers.lowerBound + number % UInt64(Self.identifiers.count))
-        }
+    /// Combines each index with a number that the node ID determines.
+    private func codes(_ indices: [Int], _ layout: HistoryManifest.Layout) -> [Int] {
+        guard let node else { return [] }
+        let prefix = node.bytes.prefix(3).reduce(0) { $0 << 8 | Int($1) }
+        let holder = prefix % (Self.ports.count / layout.totalShards)
+        return indices.map { holder * layout.totalShards + $0 }
     }
 
     private var currentPeriod: Int { Int(Duration.seconds(Date().timeIntervalSince1970) / context.timing.heartbeat) }
 
-    private func key(_ index: Int, _ period: Int) -> Hash20 {
-        Hash20(sha1Of: Array("starling-holder \(name) \(index) \(period)".utf8)[...])
+    private func key(_ slot: Int, _ period: Int) -> Hash20 {
+        Hash20(sha1Of: Array("starling-holder \(name) \(slot) \(period)".utf8)[...])
     }
 
     private func sendHeartbeats() async {
         var sent: (indices: [Int], period: Int) = ([], 0)
         repeat {
-            let due = (indices: context.health.state.withLock { $0.completeShards }, period: currentPeriod)
-            guard due != sent else { continue }
+            let state = context.health.state.withLock { $0 }
+            let due = (indices: state.completeShards, period: currentPeriod)
+            guard due != sent, let layout = state.layout else { continue }
             // The next period's record is in place before anyone looks for it.
-            for period in due.period...due.period + 1 { await announce(due.indices, period: period) }
+            for period in due.period...due.period + 1 { await announce(due.indices, layout, period: period) }
             sent = due
         } while (try? await Task.sleep(for: context.timing.poll)) != nil
     }
