@@ -125,7 +125,7 @@ struct NetworkFolder {
     /// The existing folders named `Genesis`, the nearest first.
     static func genesisFolders() -> [String] {
         if let folder = ProcessInfo.processInfo.environment["STARLING_GENESIS"], !folder.isEmpty { return [folder] }
-        var starts = [URL(fileURLWithPath: FileManager.default.currentDirectoryPath)]
+        var starts = [URL(fileURLWithPath: UserPath(".").absolute)]
         if let executable = Bundle.main.executableURL {
             starts.append(executable.resolvingSymlinksInPath().deletingLastPathComponent())
         }
