@@ -75,7 +75,8 @@ class Mirror(Network):
 
     def serve(self) -> str:
         port = free_port()
-        self.programs.append(subprocess.Popen(["/usr/sbin/nginx", "-p", self.folder, "-c", self.write("nginx.conf", NGINX % port)]))
+        nginx = subprocess.check_output([Path(__file__).with_name("nginx")], text=True).strip()
+        self.programs.append(subprocess.Popen([nginx, "-p", self.folder, "-c", self.write("nginx.conf", NGINX % port)]))
 
         def listens() -> bool:
             with socket.socket() as probe:

@@ -16,9 +16,8 @@ from scheduler import succeeds_in_isolation
 DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
 NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
 INTEGRATION_PACKAGES: str = f"""
-    {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl openssl=openssl procps=ps chromium=chromium valgrind=valgrind
-    binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9
-    nginx-light=/usr/sbin/nginx
+    {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
+    binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9 openssl=openssl
 """
 # quic.py uses private names of this version of aioquic.
 PYTHON_PACKAGES: list[str] = ["ckzg>=2.1", "py_ecc>=8", "pyd3tn", "coincurve", "cramjam", "safe-pysha3", "vyper", "aioquic==1.10.0"]
@@ -119,7 +118,8 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
         interop("reach", run + "reach.py reach --only checks,library --starling {starling}", WAITS, no_routers),
         interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
-        interop("history mirror", run + "history_mirror.py {starling}"),
+        Part("nginx", ["Tests/Interop/nginx"], needs=(), cores=WAITS),
+        replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
         interop("torrents", run + "bittorrent.py bittorrent --only own,sources,restrict,replay --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
