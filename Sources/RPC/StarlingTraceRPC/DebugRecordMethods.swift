@@ -60,13 +60,18 @@ extension RPCMethod {
     ]
 }
 
-/// Explains a rewind that the importer would refuse for its size.
+/// Refuses a rewind to a pruned block, or one that is too large, and names the lowest possible target.
 private func checkRewind(to number: UInt64, _ chain: ChainReader) throws(RPCError) {
-    let (oldest, lowest) = try chain.load { () throws(StorageError) in
-        (try chain.store.stateHead()?.rowsFrom ?? 0, try chain.store.lowestRewindTarget(toward: number))
+    let oldest = try chain.load { () throws(StorageError) in
+        max(try chain.store.stateHead()?.rowsFrom ?? 0, try chain.store.historyStart())
     }
-    guard number >= oldest, number < lowest else { return }
-    throw .failed("the rewind is too large for one step; rewind to block \(lowest) first")
+    guard number >= oldest else {
+        throw .failed("the state or body of block \(number) isn't stored; rewind to block \(oldest) or later")
+    }
+    let lowest = try chain.load { () throws(StorageError) in try chain.store.lowestRewindTarget(toward: number) }
+    guard number >= lowest else {
+        throw .failed("the rewind is too large for one step; rewind to block \(lowest) first")
+    }
 }
 
 extension JSON {
