@@ -8,6 +8,7 @@ use a block range, an exported directory with nginx's own listing, and `history 
 """
 
 import argparse
+import contextlib
 import hashlib
 import os
 import re
@@ -93,9 +94,12 @@ class Mirror(Network):
         return [Path(seed.folder, "history/files", name) for name in re.findall(r"^  (\S+\.ere) ", seed.text(), re.MULTILINE)]
 
     def snap_sync(self) -> None:
-        source = self.start("source", "--history", str(KEPT))
+        source = self.start("source", "--history", str(KEPT), "--http.api", "admin,debug,eth,net")
         last_old = self.transactions[-RECENT - 1]
         wait_for(lambda: not source.receipt(last_old), "the only peer has pruned the old blocks", 600)
+        with contextlib.suppress(RuntimeError):
+            source.call("debug_setHead", hex(len(self.transactions) - RECENT))
+        assert source.height == len(self.transactions), "a rewind to a pruned block changes nothing"
         node = self.start("node", "--sync", "snap", "--staticnodes", source.enode)
         wait_for(lambda: node.receipt(self.transactions[-1]) and node.call("eth_syncing") is False, "the node is in sync", 600)
         assert is_pruned(node) and not node.receipt(self.transactions[0]) and not node.receipt(last_old)
@@ -143,6 +147,7 @@ def other_sources(network: Mirror, url: str) -> None:
     exported = Path(network.folder, "exported")
     (exported / "index.html").unlink()
     assert "11 restored" in network.run("copy", "db", "import", f"{url}/exported", "--from", "20", "--to", "30")
+    assert "blocks 20 to 30, which are linked and complete" in network.run("copy", "db", "verify")
     assert "no blocks in the range" in network.run("copy", "db", "import", f"{url}/exported", "--from", "10000000", status=2)
     assert "checksums.txt" in network.run("copy", "db", "import", f"{url}/nowhere", status=1)
     archives = sorted(exported.glob("*.ere"))

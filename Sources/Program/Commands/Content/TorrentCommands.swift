@@ -109,7 +109,10 @@ struct TorrentCommands: ParsableCommand {
         @Flag(help: "Print the sizes and paths of the selected files, instead of downloading them.")
         var list: Bool = false
 
-        @Flag(help: "Overwrite existing files even if they aren't partial or damaged copies of the torrent's files.")
+        @Flag(
+            help:
+                "Overwrite existing files even if they aren't partial or damaged copies of the torrent's files. A longer file is never truncated."
+        )
         var overwrite: Bool = false
 
         @Flag(help: "Keep seeding after the download, until Ctrl-C.")

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import NodeCore
 import Primitives
 import StarlingAdmission
@@ -70,6 +71,8 @@ struct StandaloneTorrentFlags: ParsableArguments {
         settings.uploadLimits = maxUpload.map { [$0] } ?? []
         if let ranges = try AdmissionFlags.ranges(netrestrict) {
             settings.allowsAddress = { address in ranges.contains { $0.contains(address) } }
+        } else if ProcessInfo.processInfo.environment["STARLING_NETRESTRICT"] != nil {
+            warn("STARLING_NETRESTRICT has no effect on this command; pass --netrestrict")
         }
         settings.onWarning = { warn($0) }
         try await TorrentNode.run(settings, interrupted: interrupted, body)

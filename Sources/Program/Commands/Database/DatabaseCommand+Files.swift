@@ -25,24 +25,36 @@ extension DatabaseCommand {
         func run() throws {
             try target.withChain(.reading) { chain, _ in
                 let start = try DatabaseCommand.firstBlock(of: chain)
-                var parent = try chain.canonicalHash(start > 0 ? start - 1 : 0)
-                let count = try DatabaseCommand.forEachBlock(of: chain) { block in
-                    guard block.header.parentHash == parent else {
-                        throw SetupError(
-                            "block \(block.number) doesn't link to its parent: start the node once, which "
-                                + "repairs chains of earlier releases; if the error persists, delete the data "
-                                + "directory and sync again")
-                    }
-                    if let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
-                        throw SetupError(
-                            "block \(block.number) is damaged (\(broken.rawValue)): delete the data directory and sync again"
-                        )
-                    }
-                    parent = block.hash
-                }
+                let count = try verifyBlocks(of: chain)
                 let since = start > 1 ? " from block \(start) on; older ones were pruned or never downloaded" : ""
                 print("\(count) blocks are linked and complete\(since)")
+                var next = max(1, try chain.historyStart())
+                for gap in try ChainHistory(chain).gaps()?.ranges ?? [] where gap.lowerBound < start {
+                    if next < gap.lowerBound {
+                        _ = try verifyBlocks(of: chain, in: next..<gap.lowerBound)
+                        print("except blocks \(next) to \(gap.lowerBound - 1), which are linked and complete too")
+                    }
+                    next = max(next, gap.upperBound)
+                }
                 try verifyState(of: chain)
+            }
+        }
+
+        private func verifyBlocks(of chain: ChainStore, in numbers: Range<UInt64>? = nil) throws -> UInt64 {
+            var parent = try chain.canonicalHash(max(1, numbers?.first ?? DatabaseCommand.firstBlock(of: chain)) - 1)
+            return try DatabaseCommand.forEachBlock(of: chain, in: numbers) { block in
+                guard block.header.parentHash == parent else {
+                    throw SetupError(
+                        "block \(block.number) doesn't link to its parent: start the node once, which "
+                            + "repairs chains of earlier releases; if the error persists, delete the data "
+                            + "directory and sync again")
+                }
+                if let broken = BodyRules.brokenRule(of: block.body, header: block.header) {
+                    throw SetupError(
+                        "block \(block.number) is damaged (\(broken.rawValue)): delete the data directory and sync again"
+                    )
+                }
+                parent = block.hash
             }
         }
 
@@ -160,7 +172,7 @@ extension DatabaseCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Number of blocks before the head whose states are kept. Default: the node's saved --state-history, "
+                "Minimum number of blocks before the head whose states are kept. Default: the node's saved --state-history, "
                     + "or \(StateHead.rowsKept).", valueName: "count"))
         var states: UInt64?
 
@@ -182,6 +194,7 @@ extension DatabaseCommand {
                 bar.clear()
                 let after = DiskUsage(folder: target.folder)?.bytes ?? 0
                 print("database size: \(megabytes(before)) MB before, \(megabytes(after)) MB after")
+                if let state = try chain.stateHead() { print("states are kept from block \(state.rowsFrom) on") }
             }
         }
     }

@@ -111,12 +111,16 @@ struct DatabaseCommand: AsyncParsableCommand {
 
     /// Calls `body` with each block of the chain from number 1 or the start of the history on, and shows the progress.
     ///
+    /// - Parameter numbers: other blocks to visit instead.
     /// - Returns: the number of blocks.
-    static func forEachBlock(of chain: ChainStore, _ body: (Block) throws -> Void) throws -> UInt64 {
+    static func forEachBlock(of chain: ChainStore, in numbers: Range<UInt64>? = nil, _ body: (Block) throws -> Void)
+        throws -> UInt64
+    {
         let signals = SignalTrap()
         let bar = ProgressBar(isShown: true)
         defer { bar.clear() }
-        let (first, last): (UInt64, UInt64) = (max(1, try firstBlock(of: chain)), try chain.head()?.number ?? 0)
+        let first = try numbers?.first ?? max(1, firstBlock(of: chain))
+        let last = try numbers?.last ?? chain.head()?.number ?? 0
         guard first <= last else { return 0 }
         for number in first...last {
             guard !signals.wasCaught else { throw SetupError("stopped at block \(number) of \(last)") }

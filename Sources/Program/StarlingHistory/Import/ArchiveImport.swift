@@ -44,7 +44,8 @@ package struct ArchiveImport {
                         "\(source.base) lacks \(source.absentCount) of the files in its \(MirrorIndex.checksumsName)"))
             }
             for (position, file) in needed.enumerated() {
-                let stored = try await store(file, of: source, reporter(position, of: needed.count))
+                let label = source.isSingleFile && sources.count == 1 ? "" : file.name + ": "
+                let stored = try await store(file, of: source, label: label, reporter(position, of: needed.count))
                 span = stored?.spanning(span) ?? span
             }
             if source.mirror != nil { try directory.keep(only: [], in: .imports) }
@@ -64,14 +65,14 @@ package struct ArchiveImport {
     }
 
     private func store(
-        _ file: ArchiveSource.File, of source: ArchiveSource, _ report: @escaping HistoryEvent.Handler
+        _ file: ArchiveSource.File, of source: ArchiveSource, label: String, _ report: @escaping HistoryEvent.Handler
     ) async throws -> Range<UInt64>? {
         let path = try await verifiedPath(of: file, in: source, report)
         let blocks = try source.opened ?? BlockFile(path)
         var run = FileImport(importer)
         defer {
             let restored = run.restoredCount > 0 ? ", \(run.restoredCount) restored" : ""
-            report(.info("\(source.isSingleFile ? "" : file.name + ": ")\(run.newCount) new blocks\(restored)"))
+            report(.info("\(label)\(run.newCount) new blocks\(restored)"))
         }
         do {
             try run.store(blocks) { report(.progress(done: UInt64($1 * 1e6), total: 1_000_000, "block \($0)")) }
@@ -101,9 +102,10 @@ package struct ArchiveImport {
         } else if index.accepts(try FileChecksum.sha256(of: location), for: file.name) {
             return location
         }
+        let next = source.files.count > 1 ? file.blocks?.upperBound : nil
         throw HistoryError.invalid(
             "\(location) is damaged: its SHA-256 doesn't match \(MirrorIndex.checksumsName), so none of its blocks were "
-                + "imported. Use another copy" + (file.blocks.map { ", or skip it with --from \($0.upperBound)" } ?? "")
+                + "imported. Use another copy" + (next.map { ", or skip it with --from \($0)" } ?? "")
         )
     }
 }

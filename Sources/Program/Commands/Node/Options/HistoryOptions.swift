@@ -8,7 +8,7 @@ struct HistoryOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Number of recent blocks whose bodies and receipts are kept; older ones are pruned permanently. "
+            "Number of recent blocks whose bodies and receipts are kept, at least \(minBlocks); older ones are pruned permanently. "
                 + "Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
                 + "Sepolia isn't downloaded; 'all' downloads it too.", valueName: "blocks"))
     var history: String?
