@@ -545,6 +545,24 @@ let package = Package(
     targets: modules + examples + allTests
 )
 
+/// The modules of this package that a target names.
+func directDependencies(of target: Target) -> [String] {
+    target.dependencies.compactMap { if case .targetItem(let name, _) = $0 { name } else { nil } }
+}
+
+// SwiftPM recompiles a target only if a direct dependency has changed. Tests and examples also use indirect ones, so after a change
+// of a type's layout, an incremental build would link stale code.
+let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
+for target in examples + allTests {
+    var pending = directDependencies(of: target)
+    var known = Set(pending)
+    while let next = pending.popLast().flatMap({ targetsByName[$0] }) {
+        let indirect = directDependencies(of: next).filter { known.insert($0).inserted }
+        target.dependencies += indirect.map { .target(name: $0) }
+        pending += indirect
+    }
+}
+
 // SwiftPM links all test targets into one executable. Tools/test sets STARLING_TESTS=GossipTests,SyncTests to compile only the
 // modules of a tier or a filter.
 if let only = Context.environment["STARLING_TESTS"]?.split(separator: ",").map(String.init) {
