@@ -166,7 +166,12 @@ struct OwnConsensusTests {
         defer { try? files.removeItem(at: folder) }
         try files.createDirectory(at: folder, withIntermediateDirectories: true)
         let starling = URL(fileURLWithPath: LocalClusterTests.executable).path
-        let (status, text) = try start(starling, ["new", kind, "relay"], in: folder)
+        // A checkout with a debug build. The real one has none if only this tier has run.
+        let modules = folder.appendingPathComponent("starling/.build/debug/Modules")
+        try FileManager.default.createDirectory(at: modules, withIntermediateDirectories: true)
+        try Data().write(to: modules.appendingPathComponent("Commands.swiftmodule"))
+        try Data().write(to: folder.appendingPathComponent("starling/Package.swift"))
+        let (status, text) = try start(starling, ["new", kind, "relay", "--source", "starling"], in: folder)
         #expect(status == 0 && text.contains("swift test"), "\(text)")
         let package = folder.appendingPathComponent("relay")
         let main = try String(
