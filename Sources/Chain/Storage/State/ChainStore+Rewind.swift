@@ -4,7 +4,7 @@ package import KeyValue
 extension ChainStore {
     /// The most gas that one rewind undoes beyond the default state history: about a million transfers.
     package static let maxRewindGas: UInt64 = 20_000_000_000
-    /// What a block counts besides its transactions.
+    /// The gas that each block adds to a rewind, besides that of its transactions.
     private static let rewindGasPerBlock: UInt64 = 5_000
 
     /// Returns the lowest block, not below `target`, to which the state can return in one step.

@@ -77,7 +77,7 @@ public struct TransportContext: Sendable {
     public let advertise: @Sendable (_ entries: [String: [UInt8]?]) -> Void
     /// Whether the node has slots for browser tabs.
     package var admitsBrowsers: Bool = true
-    /// Whether the admission policy allows an address. The node checks streams itself; this is for what else a transport serves.
+    /// Whether the admission policy allows an address. The node checks streams itself; a transport checks its other traffic.
     package var allows: @Sendable (IPAddress) -> Bool = { _ in true }
 
     package init(

@@ -12,7 +12,7 @@ struct TrackerList: Sendable {
         var earlyInterval: Int64 = firstEarlyInterval
         var isPrompted: Bool = false
         var pending: (ticket: UInt64, isComplete: Bool)?
-        /// What the last successful announce has said; nil before it.
+        /// Whether the last successful announce reported a complete download; nil before the first one.
         var knowsComplete: Bool?
         var failures: Int = 0
         var problem: String?
