@@ -56,8 +56,10 @@ func layer(_ name: String, _ modules: [Target]) -> [Target] {
 /// A Swift module, with every module that it imports. Tools/lint compares the list with the source.
 ///
 /// - Parameter publicOnly: whether it may use only public API, like a module of another package.
-func module(_ name: String, _ imports: String = "", publicOnly: Bool = false) -> Target {
-    .target(name: name, dependencies: dependencies(imports), packageAccess: !publicOnly, swiftSettings: strict)
+func module(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
+    .target(
+        name: name, dependencies: dependencies(imports), exclude: exclude, packageAccess: !publicOnly,
+        swiftSettings: strict)
 }
 
 /// In a release build, only the code under test needs optimization.
@@ -71,7 +73,7 @@ func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exc
 }
 
 func fixtures(_ name: String, _ imports: String = "") -> Target {
-    .target(name: name, dependencies: dependencies(imports), path: "Tests/\(name)", swiftSettings: strict)
+    .target(name: name, dependencies: dependencies(imports), swiftSettings: strict)
 }
 
 /// A program that uses only the public API.
@@ -90,59 +92,72 @@ func system(_ name: String, pkgConfig: String, apt: String) -> Target {
 
 // A module imports only from its own layer and from the layers above it in this file.
 
-/// Primitive types, encodings and cryptography.
-let ground = layer(
-    "Ground",
+/// Primitive types, encodings, cryptography and files.
+let core = layer(
+    "Core",
     [
         system("CSecp256k1", pkgConfig: "libsecp256k1", apt: "libsecp256k1-dev"),
         system("CLibCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
+        system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev"),
         .target(name: "CKeccak"),
-        .target(name: "CFields"),
+        .target(name: "CSpawn"),
         module("Primitives"),
         module("SansIO", "HeapModule DequeModule"),
         module("JSONText"),
         module("KeyValue", "Primitives"),
         module("RLP", "Primitives"),
         module("EthCrypto", "CSecp256k1 CLibCrypto CKeccak Primitives"),
-        // The file is compiled into the binary.
-        .target(name: "CTrustedSetup", exclude: ["README.md", "trusted-setup"]),
-        module("Curves", "CFields CTrustedSetup Primitives EthCrypto"),
+        module("Files", "Primitives CSpawn"),
     ])
 
-/// Blocks and states, and how they are stored and executed.
-let chain = layer(
-    "Chain",
+/// The networking stack, which needs no chain.
+let p2p = layer(
+    "P2P",
     [
-        module("Chain", "Primitives RLP EthCrypto Curves"),
-        module("Trie", "Primitives RLP EthCrypto Chain"),
-        module("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
-        module("EVM", "Primitives RLP EthCrypto Curves Chain"),
-        module("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
-        module("Applications", "Primitives EthCrypto Chain Execution"),
-    ])
-
-/// Wire protocols.
-let wire = layer(
-    "Wire",
-    [
-        system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev"),
         module("NodeRecord", "Primitives SansIO RLP EthCrypto"),
         module("RLPx", "Primitives SansIO RLP EthCrypto"),
         module("DevP2P", "CSnappy Primitives SansIO KeyValue RLP EthCrypto NodeRecord RLPx DequeModule"),
-        module("EthWire", "Primitives RLP EthCrypto Chain DevP2P"),
         module("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
         module("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
         module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
         module("StarlingMessaging", "Primitives SansIO RLP DevP2P DequeModule"),
         module("Sidecar", "Primitives DevP2P"),
         module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
-        module("StarlingBencode", "CLibCrypto Primitives"),
+        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
+        module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
+        module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
+        module("Faults", "SansIO DequeModule"),
         module(
-            "StarlingTorrent",
-            "Primitives SansIO KeyValue NodeRecord DevP2P StarlingSockets StarlingBencode DequeModule"),
+            "NodeCore",
+            """
+            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
+            StarlingAdmission StarlingSockets DequeModule
+            """),
+        .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
+        .target(name: "CRouters"),
+        .target(name: "CCurl"),
         module(
-            "StarlingDHT",
-            "CLibCrypto Primitives SansIO NodeRecord DevP2P Discovery StarlingSockets StarlingBencode DequeModule"),
+            "StarlingRuntime",
+            """
+            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
+            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix
+            """),
+    ])
+
+/// Blocks and states, and how they are stored and executed.
+let chain = layer(
+    "Chain",
+    [
+        .target(name: "CFields"),
+        // The file is compiled into the binary.
+        .target(name: "CTrustedSetup", exclude: ["README.md", "trusted-setup"]),
+        module("Curves", "CFields CTrustedSetup Primitives EthCrypto"),
+        module("Chain", "Primitives RLP EthCrypto Curves"),
+        module("Trie", "Primitives RLP EthCrypto Chain"),
+        module("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
+        module("EVM", "Primitives RLP EthCrypto Curves Chain"),
+        module("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
+        module("Applications", "Primitives EthCrypto Chain Execution"),
     ])
 
 /// Block production, validation and fork choice.
@@ -162,40 +177,17 @@ let consensus = layer(
             """),
     ])
 
-/// Peer management, gossip and sync.
-let peers = layer(
-    "Peers",
+/// The execution client: gossip, sync and the database.
+let client = layer(
+    "Client",
     [
-        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
-        module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
-        module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
+        module("EthWire", "Primitives RLP EthCrypto Chain DevP2P"),
         module("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
-        module(
-            "StarlingContent", "Primitives SansIO DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT"),
         module(
             "Sync",
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution DevP2P EthWire Consensus \
             DequeModule
-            """),
-    ])
-
-/// The node, and its sockets and storage.
-let node = layer(
-    "Node",
-    [
-        system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
-        .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
-        .target(name: "CEmbedded", cSettings: commit),
-        .target(name: "CSpawn"),
-        .target(name: "CRouters"),
-        .target(name: "CCurl"),
-        module("Faults", "SansIO DequeModule"),
-        module(
-            "NodeCore",
-            """
-            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
-            StarlingAdmission StarlingSockets DequeModule
             """),
         module(
             "EthNode",
@@ -203,28 +195,17 @@ let node = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Topics \
             Consensus Gossip Sync NodeCore DequeModule
             """),
-        module("Files", "Primitives CSpawn"),
-        module("StarlingAssets", "CEmbedded"),
+        system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
         module("RocksStore", "CRocksDB KeyValue"),
         module("BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files"),
-        .target(name: "CErasure"),
-        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files"),
         module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
+        .target(name: "CEmbedded", cSettings: commit),
+        module("StarlingAssets", "CEmbedded"),
         module(
             "Networks",
             """
             Primitives JSONText RLP EthCrypto Chain Execution NodeRecord NodeLists Files StarlingAssets
             """),
-        module(
-            "StarlingRuntime",
-            """
-            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
-            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix
-            """),
-        .target(name: "CQUIC"),
-        module(
-            "StarlingQUIC",
-            "CQUIC CLibCrypto Primitives RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
         module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
         module(
             "StarlingPlugins",
@@ -238,16 +219,9 @@ let node = layer(
             Primitives SansIO Chain Storage Execution NodeRecord DevP2P Discovery Gossip NodeCore EthNode NodeNIO \
             StarlingPlugins
             """),
-        module(
-            "Recording",
-            """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
-            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO \
-            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent
-            """),
     ])
 
-/// The JSON-RPC server and its methods.
+/// The JSON-RPC server and its methods, metrics and the dashboard.
 let rpc = layer(
     "RPC",
     [
@@ -256,7 +230,9 @@ let rpc = layer(
             """
             Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
             """),
-        module("StarlingBrowserPeers", "Primitives StarlingAssets StarlingRuntime StarlingHTTP NIOCore NIOHTTP1"),
+        module(
+            "StarlingBrowserPeers", "Primitives StarlingAssets StarlingRuntime StarlingHTTP NIOCore NIOHTTP1",
+            exclude: ["Browser"]),
         module(
             "StarlingJSONRPC",
             """
@@ -293,7 +269,7 @@ let rpc = layer(
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
             StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
             Logging NIOCore NIOHTTP1
-            """),
+            """, exclude: ["Dashboard/Page"]),
         module(
             "NodeRPC",
             """
@@ -302,7 +278,44 @@ let rpc = layer(
             """),
     ])
 
-/// Many nodes on virtual links.
+/// Optional features.
+let extensions = layer(
+    "Extensions",
+    [
+        .target(name: "CQUIC"),
+        module(
+            "StarlingQUIC",
+            "CQUIC CLibCrypto Primitives RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
+        module("StarlingBencode", "CLibCrypto Primitives"),
+        module(
+            "StarlingTorrent",
+            "Primitives SansIO KeyValue NodeRecord DevP2P StarlingSockets StarlingBencode DequeModule"),
+        module(
+            "StarlingDHT",
+            "CLibCrypto Primitives SansIO NodeRecord DevP2P Discovery StarlingSockets StarlingBencode DequeModule"),
+        module(
+            "StarlingContent", "Primitives SansIO DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT"),
+        module(
+            "StarlingBitTorrent",
+            """
+            Primitives KeyValue EthCrypto DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT \
+            StarlingContent NodeCore Files StarlingRuntime
+            """),
+        .target(name: "CErasure"),
+        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files"),
+        module(
+            "StarlingHistory",
+            """
+            Primitives SansIO KeyValue EthCrypto Chain Storage DevP2P StarlingSockets StarlingBencode StarlingTorrent \
+            StarlingDHT Consensus Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
+            """),
+        module("StarlingCrypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
+        module(
+            "StarlingServices",
+            "Primitives SansIO Storage EthNode NodeNIO NodeRPC CoreMetrics ServiceLifecycle Tracing"),
+    ])
+
+/// Nodes on virtual links, and replay of recorded nodes.
 let simulation = layer(
     "Simulation",
     [
@@ -328,25 +341,20 @@ let simulation = layer(
             Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
             StarlingAdmission Simulator Trials DequeModule
             """),
+        module(
+            "Recording",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
+            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO \
+            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent
+            """),
     ])
 
-/// The CLI and the library products.
-let program = layer(
-    "Program",
+/// The `starling` command.
+let cli = layer(
+    "CLI",
     [
         .target(name: "CAllocator"),
-        module(
-            "StarlingBitTorrent",
-            """
-            Primitives KeyValue EthCrypto DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT \
-            StarlingContent NodeCore Files StarlingRuntime
-            """),
-        module(
-            "StarlingHistory",
-            """
-            Primitives SansIO KeyValue EthCrypto Chain Storage DevP2P StarlingSockets StarlingBencode StarlingTorrent \
-            StarlingDHT Consensus Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
-            """),
         module(
             "Cluster",
             """
@@ -363,6 +371,12 @@ let program = layer(
             StarlingBrowserPeers StarlingQUIC StarlingBitTorrent StarlingArchives StarlingSnapshots StarlingHistory
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
+    ])
+
+/// The modules that users import.
+let products = layer(
+    "Products",
+    [
         module(
             "StarlingP2P",
             """
@@ -378,10 +392,6 @@ let program = layer(
         module("StarlingRPC", "NodeRPC StarlingBrowserPeers StarlingChain"),
         module("StarlingTesting", "Links Simulator Trials Scenarios StarlingP2P"),
         module("Starling", "Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
-        module(
-            "StarlingServices",
-            "Primitives SansIO Storage EthNode NodeNIO NodeRPC CoreMetrics ServiceLifecycle Tracing"),
-        module("StarlingCrypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
     ])
 
 let examples = [
@@ -403,87 +413,115 @@ let examples = [
     example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
 ]
 
-let allTests = [
-    fixtures("TestVectors", "JSONText"),
-    fixtures("TestChains", "Consensus"),
-    fixtures("EthereumTests", "Consensus TestVectors"),
-    fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
-    tests("AdmissionTests", "StarlingAdmission"),
-    tests("ApplicationsTests", "Applications"),
-    tests("ArchivesTests", "SansIO StarlingArchives"),
-    tests("BencodeTests", "SansIO StarlingBencode"),
-    tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
-    tests("ChainImportTests", "Consensus Networks TestVectors"),
-    tests("ChainTests", "SansIO Trie TestVectors"),
-    tests("ClusterTests", "StarlingMain TestVectors"),
-    tests("ConsensusTests", "TestChains"),
-    tests("ContentTests", "Simulator StarlingBitTorrent"),
-    tests("CurvesTests", "Curves CFields"),
-    tests("DHTTests", "Simulator StarlingDHT"),
-    tests("DevP2PTests", "DevP2P TestVectors"),
-    tests("DiscoveryTests", "Discovery TestVectors"),
-    tests("EVMTests", "EVM"),
-    tests("EthCryptoTests", "EthCrypto TestVectors"),
-    tests("EthNodeTests", "EthNode Networks"),
-    tests("EthWireTests", "EthWire TestVectors"),
-    tests(
-        "ExamplesTests",
-        """
-        starling-calculator crawler key-value lottery StarlingServices \
-        starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
-        """,
-        publicOnly: true
-    ),
-    tests("ExecutionTests", "EthereumTests"),
-    tests("FaultsTests", "Faults"),
-    tests("FilesTests", "Files StarlingAssets"),
-    tests("FormatTests", "Commands"),
-    tests("FuzzReplayTests", "FuzzTargets"),
-    tests("GossipTests", "Gossip"),
-    tests("HistoryTests", "StarlingHistory TestChains"),
-    tests("KeyValueTests", "SansIO RocksStore"),
-    tests("LinksTests", "Links"),
-    tests("NamesTests", "names", publicOnly: true),
-    tests("NetworksTests", "Consensus Networks TestVectors"),
-    tests("NodeCoreTests", "NodeCore"),
-    tests("NodeListsTests", "NodeLists TestVectors"),
-    tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
-    tests("NodeRPCTests", "Networks NodeRPC TestVectors"),
-    tests("NodeRecordTests", "NodeRecord TestVectors"),
-    tests("OwnChainTests", "own-chain", publicOnly: true),
-    tests("P2PTests", "StarlingTesting"),
-    tests("PeerBookTests", "PeerBook"),
-    tests("PrimitivesTests", "Primitives SansIO"),
-    tests("ProgramTests", "EthService Simulator"),
-    tests("QUICTests", "StarlingQUIC"),
-    tests("RLPTests", "SansIO RLP TestVectors"),
-    tests("RLPxTests", "RLPx TestVectors"),
-    tests("ReachTests", "Reach"),
-    tests("RecordingTests", "StarlingMain TestChains"),
-    tests("ReleaseTests", "Starling", publicOnly: true, exclude: ["Names"]),
-    tests("ScenarioTests", "Scenarios TestChains"),
-    tests("SidecarTests", "Sidecar"),
-    tests("SnapshotTests", "StarlingSnapshots RocksStore"),
-    tests("StarlingCryptoTests", "StarlingCrypto"),
-    tests("StorageTests", "SansIO Storage"),
-    tests("SwarmTests", "Swarm"),
-    tests("SyncTests", "Sync TestChains"),
-    tests(
-        "TechniquesTests",
-        """
-        starling-cheques starling-membership starling-onion starling-courier \
-        StarlingTesting TestVectors
-        """,
-        publicOnly: true
-    ),
-    tests("TopicsTests", "Topics"),
-    tests("TorrentTests", "Simulator StarlingTorrent"),
-    tests("TrialsTests", "Trials"),
-    tests("TrieTests", "SansIO Trie TestVectors"),
-    tests("VotingTests", "hotstuff rotation stake", publicOnly: true),
+/// The directories of Tests match those of Sources.
+let testDirectories: KeyValuePairs<String, [Target]> = [
+    "Support": [
+        fixtures("TestVectors", "JSONText"),
+        fixtures("TestChains", "Consensus"),
+        fixtures("EthereumTests", "Consensus TestVectors"),
+        fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
+    ],
+    "Core": [
+        tests("EthCryptoTests", "EthCrypto TestVectors"),
+        tests("FilesTests", "Files StarlingAssets TestVectors"),
+        tests("KeyValueTests", "SansIO RocksStore"),
+        tests("PrimitivesTests", "Primitives SansIO"),
+        tests("RLPTests", "SansIO RLP TestVectors"),
+    ],
+    "P2P": [
+        tests("AdmissionTests", "StarlingAdmission"),
+        tests("DevP2PTests", "DevP2P TestVectors"),
+        tests("DiscoveryTests", "Discovery TestVectors"),
+        tests("FaultsTests", "Faults"),
+        tests("NodeCoreTests", "NodeCore"),
+        tests("NodeListsTests", "NodeLists TestVectors"),
+        tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
+        tests("NodeRecordTests", "NodeRecord TestVectors"),
+        tests("PeerBookTests", "PeerBook TestVectors"),
+        tests("RLPxTests", "RLPx TestVectors"),
+        tests("ReachTests", "Reach"),
+        tests("SidecarTests", "Sidecar"),
+        tests("TopicsTests", "Topics"),
+    ],
+    "Chain": [
+        tests("ApplicationsTests", "Applications"),
+        tests("ChainTests", "SansIO Trie TestVectors"),
+        tests("CurvesTests", "Curves CFields"),
+        tests("EVMTests", "EVM"),
+        tests("ExecutionTests", "EthereumTests"),
+        tests("StorageTests", "SansIO Storage"),
+        tests("TrieTests", "SansIO Trie TestVectors"),
+    ],
+    "Consensus": [
+        tests("ChainImportTests", "Consensus Networks TestVectors"),
+        tests("ConsensusTests", "TestChains"),
+        tests("ProgramTests", "EthService Simulator TestVectors"),
+        tests("VotingTests", "hotstuff rotation stake", publicOnly: true),
+    ],
+    "Client": [
+        tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
+        tests("EthNodeTests", "EthNode Networks TestVectors"),
+        tests("EthWireTests", "EthWire TestVectors"),
+        tests("FormatTests", "Commands TestVectors"),
+        tests("FuzzReplayTests", "FuzzTargets TestVectors"),
+        tests("GossipTests", "Gossip"),
+        tests("NetworksTests", "Consensus Networks TestVectors"),
+        tests("SnapshotTests", "StarlingSnapshots RocksStore"),
+        tests("SyncTests", "Sync TestChains"),
+    ],
+    "RPC": [
+        tests("NodeRPCTests", "Networks NodeRPC TestVectors")
+    ],
+    "Extensions": [
+        tests("ArchivesTests", "SansIO StarlingArchives"),
+        tests("BencodeTests", "SansIO StarlingBencode"),
+        tests("ContentTests", "Simulator StarlingBitTorrent"),
+        tests("DHTTests", "Simulator StarlingDHT"),
+        tests("HistoryTests", "StarlingHistory TestChains"),
+        tests("QUICTests", "StarlingQUIC"),
+        tests("StarlingCryptoTests", "StarlingCrypto"),
+        tests("TorrentTests", "Simulator StarlingTorrent"),
+    ],
+    "Simulation": [
+        tests("LinksTests", "Links"),
+        tests("RecordingTests", "StarlingMain TestChains"),
+        tests("ScenarioTests", "Scenarios TestChains TestVectors"),
+        tests("SwarmTests", "Swarm"),
+        tests("TrialsTests", "Trials"),
+    ],
+    "CLI": [
+        tests("ClusterTests", "StarlingMain TestVectors")
+    ],
+    "Products": [
+        tests(
+            "ExamplesTests",
+            """
+            starling-calculator crawler key-value lottery StarlingServices \
+            starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
+            """,
+            publicOnly: true
+        ),
+        tests("NamesTests", "names TestVectors", publicOnly: true),
+        tests("OwnChainTests", "own-chain", publicOnly: true),
+        tests("P2PTests", "StarlingTesting"),
+        tests("ReleaseTests", "Starling TestVectors", publicOnly: true, exclude: ["Names"]),
+        tests(
+            "TechniquesTests",
+            """
+            starling-cheques starling-membership starling-onion starling-courier \
+            StarlingTesting TestVectors
+            """,
+            publicOnly: true
+        ),
+    ],
 ]
 
-let modules = ground + chain + wire + consensus + peers + node + rpc + simulation + program
+let allTests = testDirectories.flatMap { directory, targets in
+    for target in targets { target.path = "Tests/\(directory)/\(target.name)" }
+    return targets
+}
+
+let modules = [core, p2p, chain, consensus, client, rpc, extensions, simulation, cli, products].flatMap { $0 }
 
 /// A library product that lists every Swift module that it needs. SwiftPM 6.3 applies a user's module alias to only some
 /// of a product's indirect dependencies.
@@ -525,8 +563,11 @@ let package = Package(
         // For the packages under Tools: the protocol modules and the database.
         .library(
             name: "StarlingRooms",
-            targets: (ground + chain + wire + consensus + peers).filter { $0.type != .system }.map(\.name)
-                + ["NodeCore", "EthNode", "RocksStore"]),
+            targets: """
+                CKeccak Primitives SansIO JSONText KeyValue RLP EthCrypto NodeRecord RLPx DevP2P Discovery NodeLists Topics \
+                StarlingMessaging Sidecar StarlingSockets PeerBook Reach StarlingAdmission NodeCore EthWire Gossip Sync \
+                EthNode RocksStore StarlingBencode StarlingTorrent StarlingDHT StarlingContent
+                """.split(separator: " ").map(String.init) + (chain + consensus).map(\.name)),
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
         .library(name: "EthereumTests", targets: ["EthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),

@@ -83,7 +83,7 @@ def home(symbol: dict) -> str:
 def write_pages(product: str, found: list[dict], exported: list[str]) -> None:
     """Copies the page, with a list of topics below it, and adds a page for each module."""
     catalog = WORK / f"{product}.docc"
-    shutil.copytree(ROOT / f"Sources/Program/{product}/{product}.docc", catalog)
+    shutil.copytree(ROOT / f"Sources/Products/{product}/{product}.docc", catalog)
     page = (catalog / f"{product}.md").read_text()
     names = {symbol["pathComponents"][0]: home(symbol) for symbol in found if len(symbol["pathComponents"]) == 1}
     first: set[str] = set()

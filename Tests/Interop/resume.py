@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Resumes a snap sync that an earlier release began, from a complete data directory of that release (Tests/Formats/2-snap).
+"""Resumes a snap sync that an earlier release began, from a complete data directory of that release (Tests/Support/Formats/2-snap).
 
 resume.py PROGRAM
 """
@@ -14,7 +14,7 @@ from pathlib import Path
 
 from nodes import Network, Node, wait_for
 
-SAMPLE = Path(__file__).resolve().parents[1] / "Formats" / "2-snap"
+SAMPLE = Path(__file__).resolve().parents[1] / "Support/Formats/2-snap"
 GENESIS = str(SAMPLE / "genesis.json")
 
 

@@ -196,7 +196,7 @@ class RuleTests(unittest.TestCase):
         self.expect_banned(".socketOption(.tcp_nodelay)")
 
     def test_terminal_detection(self):
-        self.expect_banned("isatty(1)", except_in="Sources/Node/Files/OutputDescriptor.swift")
+        self.expect_banned("isatty(1)", except_in="Sources/Core/Files/OutputDescriptor.swift")
 
     def test_eth_versions(self):
         self.expect_banned("version == .eth68", except_in="Sources/L/EthWire/A.swift")
@@ -264,7 +264,7 @@ class RuleTests(unittest.TestCase):
         self.expect(library(P2P_MODULES) | {"Sources/L/RLP/A.swift": "import Foundation"}, "Sources/L/RLP/A.swift:1")
 
     def test_kernel_independence(self):
-        paths = ["Sources/L/NodeCore/A.swift", "Tests/TopicsTests/A.swift"]
+        paths = ["Sources/L/NodeCore/A.swift", "Tests/P2P/TopicsTests/A.swift"]
         self.expect(dict.fromkeys([FILE, *paths], "import Chain"), *(f"{path}:1" for path in paths))
         self.expect({}, "Tests:1")
 

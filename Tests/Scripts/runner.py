@@ -101,14 +101,15 @@ class Tiers(unittest.TestCase):
     def setUp(self):
         self.tests = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for module, suite, function in ("OneTests", "Sums", "adds"), ("TwoTests", "Sockets", "dials"):
-            (self.tests / module).mkdir()
-            (self.tests / module / "File.swift").write_text(f'struct {suite} {{\n    @Test("a")\n    func {function}() {{}}\n}}')
+            directory = self.tests / "Layer" / module
+            directory.mkdir(parents=True)
+            (directory / "File.swift").write_text(f'struct {suite} {{\n    @Test("a")\n    func {function}() {{}}\n}}')
 
     def test_each_module_is_in_exactly_one_tier(self):
         self.assertEqual(modules.tier_errors(self.tests, ["OneTests", "TwoTests"]), [])
         self.assertEqual(
             modules.tier_errors(self.tests, ["OneTests", "OneTests", "Gone"]),
-            ["Tests/TwoTests belongs to no tier", "Tests/Gone is in a tier, but has no tests", "Tests/OneTests is listed 2 times"],
+            ["TwoTests belongs to no tier", "Gone is in a tier, but has no tests", "OneTests is listed 2 times"],
         )
 
     def test_the_two_tiers_run_every_module_and_compile_only_their_own(self):

@@ -75,7 +75,7 @@ def tcp_options(project: Project) -> Iterator[Finding]:
 
 def terminal_detection(project: Project) -> Iterator[Finding]:
     """Only OutputDescriptor detects terminals."""
-    files = [file for file in project.sources if file.path != "Sources/Node/Files/OutputDescriptor.swift"]
+    files = [file for file in project.sources if file.path != "Sources/Core/Files/OutputDescriptor.swift"]
     yield from ban(files, ["isatty("], "ignores TERM=dumb; use OutputDescriptor.isScreen")
 
 

@@ -9,9 +9,9 @@ from source import count_identifiers
 
 ROOT_PAGES = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
 USER_DIRECTORIES = ["docs", "Examples", "Genesis", "Testnet"] + [
-    f"Sources/Program/Starling{suffix}" for suffix in ("", "P2P", "Chain", "RPC", "Testing")
+    f"Sources/Products/Starling{suffix}" for suffix in ("", "P2P", "Chain", "RPC", "Testing")
 ]
-REFERENCE_PAGE = "Sources/Program/Starling/Starling.docc/Starling.md"
+REFERENCE_PAGE = "Sources/Products/Starling/Starling.docc/Starling.md"
 MIN_REFERENCE_SYMBOLS = 80
 MAX_REFERENCE_SYMBOLS = 120
 
@@ -105,7 +105,7 @@ def swift_snippets(project: Project) -> Iterator[Finding]:
                 continue
             snippet = re.sub(r"(?m)^ +", "", block[1])
             if not any(snippet in example for example in examples):
-                message = "no example contains this snippet; copy it verbatim from Examples or Tests/ExamplesTests"
+                message = "no example contains this snippet; copy it verbatim from Examples or Tests/Products/ExamplesTests"
                 yield Finding(page, line_of(block), message)
 
 

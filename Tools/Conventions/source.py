@@ -16,13 +16,13 @@ IMPORT = re.compile(
 
 
 class SourceFile:
-    """A Swift file in `Sources/LAYER/MODULE`, or in a subdirectory of `Tests`, `Examples` or `Tools`."""
+    """A Swift file in `Sources/LAYER/MODULE` or `Tests/LAYER/MODULE`, or in a subdirectory of `Examples` or `Tools`."""
 
     def __init__(self, path: str, text: str) -> None:
         parts = path.split("/")
         self.path = path
         self.name = parts[-1]
-        self.module = parts[2] if parts[0] == "Sources" and len(parts) > 3 else parts[1]
+        self.module = parts[2] if parts[0] in ("Sources", "Tests") and len(parts) > 3 else parts[1]
         self.text = text
 
     @cached_property

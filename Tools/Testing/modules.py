@@ -27,14 +27,14 @@ SERIAL: list[str] = NETWORK + named("DevP2P EthNode EthWire Files KeyValue PeerB
 def tier_errors(tests: Path, assigned: list[str]) -> list[str]:
     """Checks that each directory with Swift tests is in exactly one tier."""
     found = {
-        file.relative_to(tests).parts[0]
+        file.relative_to(tests).parts[1]
         for file in tests.rglob("*.swift")
         if re.search(r"(?m)^\s*(@\w+\s+)*@Test\b", file.read_text(encoding="utf-8"))
     }
     return [
-        *(f"Tests/{name} belongs to no tier" for name in sorted(found - set(assigned))),
-        *(f"Tests/{name} is in a tier, but has no tests" for name in sorted(set(assigned) - found)),
-        *(f"Tests/{name} is listed {count} times" for name, count in Counter(assigned).items() if count > 1),
+        *(f"{name} belongs to no tier" for name in sorted(found - set(assigned))),
+        *(f"{name} is in a tier, but has no tests" for name in sorted(set(assigned) - found)),
+        *(f"{name} is listed {count} times" for name, count in Counter(assigned).items() if count > 1),
     ]
 
 
@@ -49,4 +49,4 @@ def matching(pattern: re.Pattern[str], tests: Path, modules: list[str]) -> list[
 
     if pattern.pattern in modules:
         return [pattern.pattern]
-    return [module for module in modules if any(may_match(module, file) for file in (tests / module).rglob("*.swift"))]
+    return [module for module in modules if any(may_match(module, file) for file in tests.glob(f"*/{module}/**/*.swift"))]

@@ -1,0 +1,179 @@
+import ArgumentParser
+import Files
+import Foundation
+import StarlingAssets
+import Trials
+
+struct NewCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "new", abstract: "Create a Swift package with a custom consensus or subprotocol.",
+        discussion: """
+            The package contains a small example to edit, and tests that run it on two nodes over sockets and on \
+            four in the simulator. A consensus package's tests also run the fuzzer.
+            """)
+
+    enum Kind: String, ExpressibleByArgument, CaseIterable {
+        case consensus
+        case capability
+    }
+
+    @Argument(
+        help: ArgumentHelp("Kind of package: consensus, or capability (a devp2p subprotocol).", valueName: "kind"))
+    var kind: Kind
+
+    @Argument(
+        help:
+            "Protocol name, visible to peers: 2 to 8 lowercase letters and digits. A directory with this name is created."
+    )
+    var name: String
+
+    @Option(
+        help: ArgumentHelp(
+            "Starling source directory. Default: the one that this binary was built in, or ./starling.",
+            valueName: "directory"), completion: .directory)
+    var source: String?
+
+    func validate() throws {
+        let isWord = name.utf8.allSatisfy { (0x61...0x7a).contains($0) || (0x30...0x39).contains($0) }
+        guard isWord, (2...8).contains(name.utf8.count), name.first?.isLetter ?? false else {
+            throw ValidationError("\(name): use 2 to 8 lower-case letters and digits, beginning with a letter")
+        }
+        guard !StarlingProgram.pluginNames.contains(name),
+            !["eth", "snap", "blocks", "topics"].contains(name)
+        else {
+            throw ValidationError("\(name) is already built in; choose another name")
+        }
+        guard !FileManager.default.fileExists(atPath: name) else {
+            throw ValidationError("\(name) already exists; delete it or choose another name")
+        }
+    }
+
+    func run() throws {
+        let folder = source.map { UserPath.expandingTilde($0) } ?? Self.builtFrom ?? "starling"
+        let isThere = FileManager.default.fileExists(atPath: folder + "/Package.swift")
+        guard isThere || source == nil else {
+            throw CleanExit.failure(
+                "new: \(folder) isn't the source of Starling: it has no Package.swift; pass another --source")
+        }
+        // The package is in a folder of its own, from where a relative path begins.
+        let path = folder.hasPrefix("/") ? folder : "../\(folder)"
+        let package = PackageTemplate(kind, name: name, source: path)
+        do throws(FileError) {
+            // With other versions of its packages, nothing that is built of Starling would be of use.
+            let versions = try? String(contentsOfFile: folder + "/Package.resolved", encoding: .utf8)
+            for (path, content) in package.files + (versions.map { [("\(name)/Package.resolved", $0)] } ?? []) {
+                try Folder.make(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
+                try AtomicFile.write(content.utf8, to: path, replacing: false)
+            }
+        } catch {
+            // It didn't exist before.
+            try? FileManager.default.removeItem(atPath: name)
+            throw CleanExit.failure("new: \(error)")
+        }
+        if !isThere {
+            warn("the source of Starling isn't in \(folder): put it there before you build, or change Package.swift")
+        }
+        printCommands(for: package, source: folder, fromPackage: path)
+    }
+
+    /// SwiftPM uses what is built of Starling if it builds in the same folder.
+    private func printCommands(for package: PackageTemplate, source: String, fromPackage path: String) {
+        let built = ["debug", "release"].filter {
+            FileManager.default.fileExists(atPath: "\(source)/.build/\($0)/Modules/Commands.swiftmodule")
+        }
+        let beside = built.isEmpty ? "" : " --scratch-path " + ConsensusVerdict.Failure.quoted(path + "/.build")
+        let run = "swift run\(built.contains("release") ? " -c release" : "")\(beside) \(package.target)"
+        print("Created \(name)/. Try it:\n\n    cd \(name)")
+        if kind == .consensus { print("    \(run) verdict") }
+        print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
+        guard !built.isEmpty else {
+            return print(
+                """
+                The first build takes a few minutes. See docs/guides/extending.md for how to reuse an existing \
+                build of Starling.
+                """
+            )
+        }
+        let tests =
+            built.contains("debug") ? "" : "\nThe first 'swift test' takes a few minutes: there is no debug build yet."
+        print("With --scratch-path these commands reuse Starling's build, and take less than a minute." + tests)
+    }
+
+    /// The folder of the package whose build made this program; nil for an installed one.
+    private static var builtFrom: String? {
+        guard let path = Bundle.main.executablePath, let end = path.range(of: "/.build/")?.lowerBound else {
+            return nil
+        }
+        let folder = String(path[..<end])
+        return FileManager.default.fileExists(atPath: folder + "/Sources/Products/Starling") ? folder : nil
+    }
+}
+
+/// A package made of Examples/OwnChain and its tests, which are in the program.
+struct PackageTemplate {
+    /// The files by their paths.
+    let files: [(path: String, content: String)]
+    /// The name of the executable.
+    let target: String
+
+    init(_ kind: NewCommand.Kind, name: String, source: String) {
+        target = name + "-node"
+        let (example, type) = kind == .consensus ? ("Turns", "Consensus") : ("Greeting", "Capability")
+        let title = name.prefix(1).uppercased() + name.dropFirst() + type
+        // Longer names first: the others are a part of them.
+        let words = [
+            ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(name)\""),
+            ("own_chain", target.replacingOccurrences(of: "-", with: "_")),
+        ]
+        func renamed(_ text: String) -> String {
+            words.reduce(text) { $0.replacingOccurrences(of: $1.0, with: $1.1) }
+        }
+        // The example has a consensus and a capability. Each declaration ends with a brace at the margin.
+        let header = "import Starling\n\n"
+        let declarations = Self.read("Examples/OwnChain/main.swift").dropFirst(header.count)
+            .components(separatedBy: "\n}\n\n").dropLast()
+            .filter { $0.contains("struct Greeting") == (kind == .capability) }.map { $0 + "\n}\n\n" }
+        let value = kind == .consensus ? "consensus: [\(title).self]" : "capabilities: [\(title)()]"
+        files = [
+            ("\(name)/Package.swift", Self.manifest(target, source: source)),
+            ("\(name)/.gitignore", ".build/\n"),
+            (
+                "\(name)/Sources/\(target)/main.swift",
+                header + renamed(declarations.joined()) + "await StarlingProgram.main(\(value))\n"
+            ),
+            (
+                "\(name)/Tests/\(target)-tests/\(title)Tests.swift",
+                renamed(Self.read("Tests/Products/OwnChainTests/\(example)Tests.swift"))
+            ),
+        ]
+    }
+
+    private static func read(_ path: String) -> String {
+        String(decoding: EmbeddedFiles.content(of: path) ?? [], as: UTF8.self)
+    }
+
+    /// The text as a literal of Swift.
+    private static func literal(_ text: String) -> String {
+        "\"" + text.replacingOccurrences(of: "\\", with: "\\\\").replacingOccurrences(of: "\"", with: "\\\"") + "\""
+    }
+
+    private static func manifest(_ target: String, source: String) -> String {
+        """
+        // swift-tools-version: 6.2
+        import PackageDescription
+
+        let starling = Target.Dependency.product(name: "Starling", package: "starling")
+
+        let package = Package(
+            name: "\(target)",
+            platforms: [.macOS(.v15)],
+            dependencies: [.package(name: "starling", path: \(literal(source)))],
+            targets: [
+                .executableTarget(name: "\(target)", dependencies: [starling]),
+                .testTarget(name: "\(target)-tests", dependencies: [starling, "\(target)"]),
+            ]
+        )
+
+        """
+    }
+}

@@ -1,0 +1,84 @@
+import Chain
+import EthService
+import Foundation
+import Primitives
+import TestVectors
+import Testing
+
+/// Real blobs, judged by c-kzg-4844 in Examples/blob-verifier.
+///
+/// STARLING_PYTHON names a Python that has the packages `ckzg` and `eth-account`; the default is `python3`.
+@Suite(
+    "Blobs verified by another program", .timeLimit(.minutes(1)),
+    .enabled(if: TestVectors.isPresent, "no vectors"),
+    .enabled(if: Python.hasLibrary, "no Python with ckzg and eth-account (STARLING_PYTHON)"))
+struct SocketBlobVerifierTests {
+    @Test func realBlobs() throws {
+        let path = "/tmp/starling-kzg-\(UUID().uuidString.prefix(8))"
+        let verifier = SocketBlobVerifier(path: path)
+        #expect(throws: BlobVerifierError.self) { try verifier.probe() }
+        let script = TestVectors.repository
+            .appendingPathComponent("Examples/blob-verifier/verifier.py").path
+        let output = Pipe()
+        let program = try Python.start([script, path], output: output)
+        defer {
+            Python.end(program)
+            unlink(path)
+        }
+        // It says so once it listens.
+        try #require(!output.fileHandleForReading.availableData.isEmpty)
+        // A blob with one proof, and one with a proof for each cell.
+        for (file, version) in [("4844rlp-3", UInt8(0)), ("7594rlp-1", 1)] {
+            let bytes = try TestVectors.hex("05-mainnet-samples/alloy-blob/\(file).hex.gz")
+            let sidecar = try #require(try PooledTransaction(encoded: bytes[...]).sidecar)
+            // Results are compared outside of the expectations, which would describe the blobs at length.
+            var verdicts = [try verifier.verdict(on: sidecar)]
+            var other = sidecar
+            other.blobs[0] = Self.changed(sidecar.blobs[0])
+            verdicts.append(try verifier.verdict(on: other))
+            other = sidecar
+            other.proofs[0] = Self.changed(sidecar.proofs[0])
+            verdicts.append(try verifier.verdict(on: other))
+            #expect(verdicts == [.valid, .falseBlobs, .falseProofs] && sidecar.version == version)
+            let isBlobFirst = try verifier.cells(of: sidecar.blobs[0]).starts(with: sidecar.blobs[0])
+            #expect(isBlobFirst, "the first half of the cells is the blob itself")
+        }
+        Python.end(program)
+        #expect(throws: BlobVerifierError.self) {
+            try verifier.probe(); _ = try verifier.cells(of: [0][...])
+        }
+    }
+
+    private static func changed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        var bytes = Array(bytes)
+        bytes[bytes.count - 1] ^= 1
+        return bytes[...]
+    }
+}
+
+private enum Python {
+    private static let path = ProcessInfo.processInfo.environment["STARLING_PYTHON"] ?? "python3"
+
+    static let hasLibrary: Bool = {
+        guard let process = try? start(["-c", "import ckzg, eth_account"]) else { return false }
+        process.waitUntilExit()
+        return process.terminationStatus == 0
+    }()
+
+    static func start(_ arguments: [String], output: Pipe? = nil) throws -> Process {
+        let process = Process()
+        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
+        process.arguments = [path] + arguments
+        process.standardOutput = output ?? FileHandle.nullDevice
+        process.standardError = FileHandle.nullDevice
+        try process.run()
+        return process
+    }
+
+    /// Children of a test inherit the signal mask of its thread, which may block SIGTERM: `terminate` would do nothing.
+    static func end(_ process: Process) {
+        guard process.isRunning else { return }
+        kill(process.processIdentifier, SIGKILL)
+        process.waitUntilExit()
+    }
+}
