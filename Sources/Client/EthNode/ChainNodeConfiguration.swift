@@ -1,9 +1,7 @@
 public import Chain
 public import Consensus
-public import DevP2P
 public import EthCrypto
 public import Execution
-public import Gossip
 public import KeyValue
 public import NodeCore
 public import Primitives
@@ -42,26 +40,6 @@ extension NodeCore {
 
     /// The node's chain; nil if it has none.
     public var chain: EthNode? { host(EthNode.self) }
-}
-
-extension NodeInput {
-    /// Submits a transaction of the node's own user.
-    ///
-    /// - Parameter receiver: gets the hash of the transaction, or the reason why it was refused; nil if the node
-    ///   stops before.
-    public static func submit(
-        _ transaction: Transaction, _ receiver: ReplyTo<Result<Hash32, PoolError>?> = ReplyTo { _ in }
-    ) -> NodeInput {
-        .command(EthNode.builtIn[0], EthCommand.submit(PooledTransaction(transaction), receiver))
-    }
-}
-
-extension NodeEvent {
-    /// The event of the chain; nil if this is another event.
-    public var ofChain: EthNodeEvent? {
-        guard case .capability(_, let event) = self else { return nil }
-        return event as? EthNodeEvent
-    }
 }
 
 extension ChainNodeConfiguration {

@@ -81,7 +81,10 @@ extension NodeSnapshot {
 extension EthNode: EventSource {
     public typealias Event = EthNodeEvent
 
-    public static var eventName: CapabilityName { builtIn[0] }
+    /// The name under which the chain receives commands and emits events.
+    package static let name: CapabilityName = builtIn[0]
+
+    public static var eventName: CapabilityName { name }
 }
 
 // The state of a running chain, for other rooms. `snapshot` has all of it.

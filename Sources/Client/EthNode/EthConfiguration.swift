@@ -75,7 +75,7 @@ public struct EthConfiguration: HostConfiguration {
     public var producer: Address? { consensus.producer }
 
     public var capabilities: [CapabilityName] {
-        EthVersion.offered(withCells: blobVerifier != nil).map(\.name) + ChainHosts.all.flatMap(\.names)
+        EthVersion.offered(withCells: blobVerifier != nil).map(\.name) + ChainHosts.names
             + [type(of: consensus).name]
     }
 

@@ -150,7 +150,7 @@ extension EthNode {
     }
 
     private mutating func enqueue(_ checked: CheckedBlock) {
-        for dropped in chain.enqueue(checked) { intake.dropped(dropped, &node) }
+        for dropped in chain.enqueue(checked) { dropped.report(.dropped, &node) }
         beginChainWork()
     }
 

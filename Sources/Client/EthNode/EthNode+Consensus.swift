@@ -20,20 +20,7 @@ extension EthNode {
         return hasChanged || !requests.isEmpty
     }
 
-    /// Handles a command from the application that runs the node.
-    mutating func handle(_ command: EthCommand) {
-        switch command {
-        case .submit(let transaction, let receiver): transactions.submit(transaction, receiver, &node)
-        case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
-        case .request(let request, let receiver): handle(request, from: .user(receiver))
-        case .call(let call): node.notifyConsensus(.called(call), transactions.pool)
-        case .follow(let hash, let blocks, let receiver):
-            follow(hash, blocks)
-            node.reply((), to: receiver)
-        }
-    }
-
-    private mutating func handle(_ request: ChainRequest, from requester: ChainQueue.Requester) {
+    mutating func handle(_ request: ChainRequest, from requester: ChainQueue.Requester) {
         if case .reportFailure(let why) = request {
             if case .user(let receiver) = requester { node.reply(nil, to: receiver) }
             return node.emit(.sealingFailed(why))
@@ -56,8 +43,9 @@ extension EthNode {
         case .inserted(let block, _, let error?):
             node.emit(.blockRejected(number: block.number, hash: block.hash, why: "\(error)"))
         case .headSet(_, nil): headSet(by: requester)
+        case .headSet(_, let error?): if let why = error.reorgRefusal { node.emit(.trustFailed(why)) }
         case .built(let built, _): if let why = built.hindrance { node.emit(.sealingFailed("\(why)")) }
-        case .judged, .inserted, .headSet, .declared: break
+        case .judged, .inserted, .declared: break
         }
         respond(response, to: requester)
     }

@@ -21,7 +21,7 @@ extension EthNode {
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         // These are for the program that runs the node.
-        case .consensus(let event): node.emit(.event(event))
+        case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
     }
 
@@ -49,9 +49,9 @@ extension EthNode {
         case .transactions, .newPooledTransactionHashes, .getPooledTransactions, .pooledTransactions, .getCells, .cells:
             _ = transactions.gossip.received(message, from: peer, pool: transactions.pool, now: node.now)
         case .newBlock(let block, let totalDifficulty):
-            guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer) }
-            let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
-            pushed(PushedBlock(content: .encoded(block), source: BlockSource(peer: peer, path: .eth)), head)
+            receive(
+                PushedBlock(content: .encoded(block), source: BlockSource(peer: peer, path: .eth)),
+                totalDifficulty: totalDifficulty)
         case .newBlockHashes(let blocks):
             guard let newest = blocks.max(by: { $0.number < $1.number }) else { return }
             let head = PeerHead(hash: newest.hash, number: newest.number)
@@ -84,9 +84,9 @@ extension EthNode {
         case .announced(let hash, let number, let peer):
             headChanged(of: peer, to: PeerHead(hash: hash, number: number))
         case .block(let block, let totalDifficulty, let peer):
-            node.emit(.blockArrived(hash: block.hash, number: block.number, at: node.now, sealedHere: false))
-            let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
-            pushed(PushedBlock(content: .block(block), source: BlockSource(peer: peer, path: .gossip)), head)
+            receive(
+                PushedBlock(content: .block(block), source: BlockSource(peer: peer, path: .gossip)),
+                totalDifficulty: totalDifficulty)
         }
     }
 
@@ -95,10 +95,20 @@ extension EthNode {
         transactions.gossip.headChanged(of: peer, to: ChainPosition(head), now: node.now)
     }
 
-    /// A peer has sent a block, which is the head of its chain as far as it says.
-    private mutating func pushed(_ block: PushedBlock, _ head: PeerHead) {
-        noteTimestamp(of: block.header, from: block.source.peer)
-        headChanged(of: block.source.peer, to: head)
+    /// The entrance for blocks that peers push, over any protocol.
+    mutating func receive(_ block: PushedBlock, totalDifficulty: UInt256? = nil) {
+        let peer = block.source.peer
+        let number = block.header.number
+        switch block.source.path {
+        // The other protocols enforce their own rate limits.
+        case .eth: guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer) }
+        case .gossip, .pieces:
+            node.emit(.blockArrived(hash: block.hash, number: number, at: node.now, sealedHere: false))
+        }
+        if block.source.hasBlock {
+            noteTimestamp(of: block.header, from: peer)
+            headChanged(of: peer, to: PeerHead(hash: block.hash, number: number, totalDifficulty: totalDifficulty))
+        }
         intake.received(block, chain, &node)
     }
 

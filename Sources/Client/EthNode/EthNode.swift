@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import DequeModule
 public import DevP2P
 import EthWire
 import Execution
@@ -11,7 +12,6 @@ import Primitives
 public import SansIO
 import Storage
 import Sync
-import Topics
 
 /// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `st.txids`, and the consensus engine.
 ///
@@ -89,13 +89,15 @@ public struct EthNode: CapabilityHosting {
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
 
     public var index: Int {
-        get { node.hosts.roster.first }
-        set { node.placeHosts(from: newValue) }
+        get { node.hosts.roster.firstIndex }
+        set { node.assignIndices(from: newValue) }
     }
 
-    public func hasHandshake(at index: Int) -> Bool { node.hosts.hasHandshake(at: index) }
+    public func hasHandshake(at index: Int) -> Bool { node.hosts.roster.hasHandshake(at: index) }
 
-    public func use(of id: UInt8, at index: Int) -> MessageUse { node.hosts.host(of: index).use(of: id, at: index) }
+    public func use(of id: UInt8, at index: Int) -> MessageUse {
+        node.hosts[node.hosts.roster.owner(of: index)].use(of: id, at: index)
+    }
 
     public func takesCommands(of name: CapabilityName) -> Bool {
         descriptors.contains { $0.name == name } || node.hosts.consensus.takesCommands(of: name)
@@ -139,34 +141,20 @@ public struct EthNode: CapabilityHosting {
         case .joined(let peer, let index):
             // Other peers have something better than `gossip/1`, or no chain.
             let isEarlier = descriptors[index - self.index].name == EarlierGossip.name
-            if !isEarlier || node.isEarlier(peer) { node.call(node.hosts.owner(of: index), call) }
-        case .received(_, let index, _, _), .left(_, let index): node.call(node.hosts.owner(of: index), call)
-        case .sessionOpened: node.call(node.hosts.place(of: EthSessions.self), call)
+            if !isEarlier || node.isEarlier(peer) { node.call(node.hosts.roster.owner(of: index), call) }
+        case .received(_, let index, _, _), .left(_, let index): node.call(node.hosts.roster.owner(of: index), call)
+        case .sessionOpened: node.call(.eth, call)
         case .deadlineReached: deadlineReached()
         case .jobCompleted(let ticket): if let result = node.takeResult(of: ticket) { jobCompleted(result) }
         // The other capabilities open no topics.
-        case .topicMessage, .talkRequested, .talkEnded: node.callConsensus(call)
+        case .topicMessage, .talkRequested, .talkEnded: node.call(.consensus, call)
         case .nodeFound: break
-        case .commandReceived(let command):
-            switch command {
-            case let command as EthCommand: handle(command)
-            case let batch as SubmissionBatch: transactions.submit(batch, &node)
-            case let submission as CheckedSubmission: transactions.submit(submission, &node)
-            case let command as DevelopmentCommand: handle(command)
-            case is HistoryStored:
-                downloads.backfill.restart(now: node.now)
-                recordsStored()
-            case let event as PieceEvent:
-                if let block = pieces?.handle(event, pool: transactions.pool, &node) {
-                    intake.received(block, chain, &node)
-                }
-            default: node.callConsensus(call)
-            }
+        case .commandReceived(let payload): handle(HostCommand(payload))
         case .clockSet:
             retryDelayedBlocks()
-            node.callConsensus(call)
+            node.call(.consensus, call)
         case .stopping:
-            node.callConsensus(call)
+            node.call(.consensus, call)
             for reply in chain.close() { node.emit(.reply(reply)) }
             transactions.close(&node)
         }
@@ -175,8 +163,8 @@ public struct EthNode: CapabilityHosting {
     /// Discovery finds nodes often, and no other capability than the consensus can have something to do for that.
     private mutating func nodeFound(_ contact: NodeContact) {
         node.checkForkID(of: contact)
-        node.callConsensus(.nodeFound(contact))
-        if !node.hosts.roster.isSettled { deadline = node.now }
+        node.call(.consensus, .nodeFound(contact))
+        if !node.hosts.roster.effects.isEmpty { deadline = node.now }
     }
 
     private mutating func started() {
@@ -193,7 +181,7 @@ public struct EthNode: CapabilityHosting {
         let areBlocksDue = node.polling.isDue(now: node.now)
         if areBlocksDue { downloads.deadlineReached(now: node.now) }
         transactions.gossip.deadlineReached(pool: transactions.pool, now: node.now)
-        for host in node.hosts.members.indices where node.hosts.roster.isDue(host, now: node.now) {
+        for host in node.hosts.roster.hosts where node.hosts.roster.isDue(host, now: node.now) {
             node.call(host, .deadlineReached)
         }
         guard areBlocksDue else { return }
@@ -242,7 +230,7 @@ public struct EthNode: CapabilityHosting {
             if node.polling.isNeeded, drainDownloads() { hadWork = true }
             if transactions.drainEffects(&node) { hadWork = true }
             if node.polling.isNeeded, drainConsensus() { hadWork = true }
-            guard hadWork else { return node.hosts.roster.isSettled }
+            guard hadWork else { return node.hosts.roster.effects.isEmpty }
         }
         return false
     }

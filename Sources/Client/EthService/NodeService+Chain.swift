@@ -20,14 +20,16 @@ extension NodeService {
     /// - Returns: the hash of the transaction.
     /// - Throws: `rejected` with the reason of the pool; `service` if the node isn't running or has no chain.
     public func submit(_ transaction: PooledTransaction) async throws(SubmissionError) -> Hash32 {
-        try await CommandSender(self).submit { EthCommand.submit(transaction, $0) }.get()
+        try await CommandSender(self).submit { Submission(transaction, $0) }.get()
     }
 
     /// Hands the node the local transactions that it had accepted before a restart. It returns when all are checked.
     package func restore(_ transactions: [PooledTransaction]) async throws(NodeServiceError) {
-        for part in SubmissionBatch.parts(of: transactions) {
+        for part in Submission.parts(of: transactions) {
             // The queue of checks may be busy with a reorganization.
-            while try await ask(EthNode.builtIn[0], { SubmissionBatch(part, isRestored: true, $0) }) == nil {
+            while try await ask(EthNode.name, { ChainCommand.submit(Submission(batch: part, isRestored: true, $0)) })
+                == nil
+            {
                 guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .notRunning }
             }
         }
@@ -39,7 +41,7 @@ extension NodeService {
     /// - Throws: `notRunning` before `start`; `noSuchCapability` if the node has no chain.
     package func chain<R: Sendable>(_ body: @Sendable (EthNode) -> R) throws(NodeServiceError) -> R {
         guard let result = try read({ (core: NodeCore) in core.host(EthNode.self).map(body) }) else {
-            throw .noSuchCapability(EthNode.builtIn[0])
+            throw .noSuchCapability(EthNode.name)
         }
         return result
     }

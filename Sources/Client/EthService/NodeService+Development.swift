@@ -12,14 +12,16 @@ extension NodeService {
     package func submit(
         _ transaction: PooledTransaction, from sender: Address
     ) async throws(SubmissionError) -> Hash32 {
-        try await CommandSender(self).submit { DevelopmentCommand.submit(transaction, sender: sender, $0) }.get()
+        try await CommandSender(self).submit { Submission(transaction, impersonating: sender, $0) }.get()
     }
 
     /// Sends another command, and waits for the answer.
     package func develop<Answer: Sendable>(
         _ command: (ReplyTo<Answer?>) -> DevelopmentCommand
     ) async throws(NodeServiceError) -> Answer {
-        guard let answer = try await ask(EthNode.builtIn[0], command) else { throw .notRunning }
+        guard let answer = try await ask(EthNode.name, { ChainCommand.development(command($0)) }) else {
+            throw .notRunning
+        }
         return answer
     }
 }

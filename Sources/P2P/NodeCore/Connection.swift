@@ -19,7 +19,7 @@ struct Connection: Sendable {
     /// The peer, once its session is open and it has a slot.
     var peer: Peer?
     /// The responses that wait until the peer has read the earlier ones.
-    var owed: [(host: Int, job: ServingJob)] = []
+    var owed: [(host: HostID, job: ServingJob)] = []
     /// The limit for requests of an ignored peer.
     var requestBudget: TokenBucket?
     /// Whether a Disconnect was sent. All further messages of the peer are dropped.

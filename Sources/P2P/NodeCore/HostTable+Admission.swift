@@ -21,18 +21,19 @@ extension HostTable {
     /// Passes a peer to the gate, which emits `admitted` or disconnects it.
     mutating func requestAdmission(of peer: Peer, _ node: inout HostContext<any Sendable>) {
         guard let index = gate?.index else { return }
-        if peer.shared.contains(AdmissionGate.name) { call(owner(of: index), .joined(peer, index: index), &node) }
-        with({ $0 }, { $0.withGate($1) }, &node) { (gate: inout AdmissionGate, node) in gate.greeted(peer, &node) }
+        if peer.shared.contains(AdmissionGate.name) { call(.gate, .joined(peer, index: index), &node) }
+        withGate(&node) { $0.greeted(peer, &$1) }
     }
 
     /// Whether a capability already knows a peer whose session isn't open yet, and so takes its messages.
     func isActive(_ capability: Int, _ isAdmitted: Bool) -> Bool {
-        isAdmitted && hasHandshake(at: capability) || capability == gate?.index
+        isAdmitted && roster.hasHandshake(at: capability) || capability == gate?.index
     }
 
-    mutating func withGate(_ body: (inout CapabilityHost<AdmissionGate>) -> Void) {
-        guard var host = gate.take() else { return }
-        body(&host)
-        gate = host
+    mutating func withGate(
+        _ node: inout HostContext<any Sendable>,
+        _ body: (inout AdmissionGate, inout CapabilityContext<AdmissionGate>) -> Void
+    ) {
+        roster.enqueue(gate?.run(&node, body), from: .gate, as: HostEvent.admission)
     }
 }

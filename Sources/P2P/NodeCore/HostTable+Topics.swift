@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import EthCrypto
 import Primitives
@@ -10,8 +11,9 @@ extension HostTable {
     ///
     /// - Parameter key: the node key, which signs the manifests of large messages.
     mutating func perform(
-        _ request: TopicRequest, of owner: Int, key: PrivateKey, _ node: inout HostContext<any Sendable>
+        _ request: TopicRequest, of host: HostID, key: PrivateKey, _ node: inout HostContext<any Sendable>
     ) {
+        let owner = roster.position(of: host)
         switch request {
         case .subscribe(let topic):
             withTopics(&node) { $0.subscribe(to: topic, owner: owner, &$1) }
@@ -42,24 +44,25 @@ extension HostTable {
     }
 
     /// Performs a host's request for its own channel.
-    mutating func perform(_ request: PieceRequest, of host: Int, _ node: inout HostContext<any Sendable>) {
+    mutating func perform(_ request: PieceRequest, of host: HostID, _ node: inout HostContext<any Sendable>) {
+        let owner = roster.position(of: host)
         // A manifest must precede the host's announcements, or peers would request the whole payload.
-        let pending: HostRoster<any Sendable>.Effects = roster.takeEffects()
+        let pending = exchange(&roster.effects, with: [])
         withPieces(&node) { pieces, node in
             switch request {
             case .subscribe(let channel, let publishers):
-                pieces.subscribe(to: channel, publishers: publishers, owner: .host(host), &node)
+                pieces.subscribe(to: channel, publishers: publishers, owner: .host(owner), &node)
             case .publish(let manifest, let payload): _ = pieces.publish(manifest, payload: payload, &node)
             }
         }
-        roster.append(pending)
+        roster.effects.append(contentsOf: pending)
     }
 
     /// Passes an event of `st.piece/1` to the owner of its channel.
     mutating func deliver(_ event: PieceEvent, _ node: inout HostContext<any Sendable>) {
         switch event.owner {
         case .topic(let topic): withTopics(&node) { $0.handle(event, on: topic, &$1) }
-        case .host(let host): call(host, .commandReceived(event), &node)
+        case .host(let position): call(roster.hosts[position], .command(.pieces(event)), &node)
         }
     }
 
@@ -73,13 +76,13 @@ extension HostTable {
         _ node: inout HostContext<any Sendable>,
         _ body: (inout TopicsCapability, inout CapabilityContext<TopicsCapability>) -> Void
     ) {
-        with({ $0 }, { $1(&$0.topics) }, &node, body)
+        roster.enqueue(topics.run(&node, body), from: .topics, as: HostEvent.topics)
     }
 
     private mutating func withPieces(
         _ node: inout HostContext<any Sendable>,
         _ body: (inout PiecesCapability, inout CapabilityContext<PiecesCapability>) -> Void
     ) {
-        with({ $0 }, { $1(&$0.pieces) }, &node, body)
+        roster.enqueue(pieces.run(&node, body), from: .pieces, as: HostEvent.pieces)
     }
 }

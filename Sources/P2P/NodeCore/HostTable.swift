@@ -1,43 +1,94 @@
 import DequeModule
 import DevP2P
+import Reach
 import SansIO
 import StarlingAdmission
 import Topics
 
+/// Identifies one of a node's hosts. The cases are in the order of their capabilities.
+enum HostID: Equatable, Sendable {
+    case reach
+    /// An index into `HostTable.registered`.
+    case registered(Int)
+    case topics
+    case pieces
+    case gate
+}
+
 /// The hosts of a node's capabilities.
-struct HostTable: HostGroup {
-    /// The hosts in the order of registration, which are all but `topics`, `st.piece` and `st.admit`.
+struct HostTable: Sendable {
+    /// Nil for a node without `NodeConfiguration.reach`.
+    private var reach: CapabilityHost<ReachCapability>?
+    /// The application's hosts, in the order of registration.
     private(set) var registered: [any CapabilityHosting] = []
-    /// Every node has `topics` and `st.piece`. They follow the registered ones.
     var topics: CapabilityHost<TopicsCapability>
     var pieces: CapabilityHost<PiecesCapability>
-    /// The last capability; nil for a node that admits everyone.
+    /// Nil for a node that admits everyone.
     var gate: CapabilityHost<AdmissionGate>?
-    private(set) var members: [HostMember<HostTable>] = [
-        HostMember<HostTable>({ $0 }) { $1(&$0.topics) }, HostMember<HostTable>({ $0 }) { $1(&$0.pieces) },
-    ]
-    var roster = HostRoster<any Sendable>()
+    var roster = HostRoster<HostID, HostEvent>()
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
     private var inbox: Deque<HostCall> = []
-    private var inboxHost: Int = 0
+    private var inboxHost: HostID = .topics
 
     init(_ configuration: NodeConfiguration) {
         topics = CapabilityHost(TopicsCapability(limits: TopicLimits().scaled(by: configuration.timeoutScale)))
         pieces = CapabilityHost(PiecesCapability(timeoutScale: configuration.timeoutScale))
-        if let options = configuration.admission {
-            gate = CapabilityHost(AdmissionGate(options))
-            members.append(HostMember<HostTable>({ $0 }) { $0.withGate($1) })
-        }
-        place(from: 0)
+        if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
+        gate = configuration.admission.map { CapabilityHost(AdmissionGate($0)) }
+        assignIndices()
     }
 
-    /// The place of the host that handles a capability's commands; nil if there is none.
-    func recipient(ofCommandsFor name: CapabilityName) -> Int? {
-        if name == AdmissionGate.name, gate != nil { return members.count - 1 }
-        return registered.firstIndex { $0.takesCommands(of: name) }
+    mutating func register(_ host: some CapabilityHosting) {
+        registered.append(host)
+        assignIndices()
+    }
+
+    private mutating func assignIndices() {
+        roster = HostRoster()
+        reach?.join(&roster, as: .reach)
+        for index in registered.indices { registered[index].join(&roster, as: .registered(index)) }
+        topics.join(&roster, as: .topics)
+        pieces.join(&roster, as: .pieces)
+        gate?.join(&roster, as: .gate)
+    }
+
+    /// A copy of a host, for infrequent queries.
+    subscript(host: HostID) -> (any CapabilityHosting)? {
+        switch host {
+        case .reach: reach
+        case .registered(let index): registered[index]
+        case .topics: topics
+        case .pieces: pieces
+        case .gate: gate
+        }
+    }
+
+    var all: [any CapabilityHosting] { roster.hosts.compactMap { self[$0] } }
+
+    /// Calls a host, and queues its effects.
+    mutating func call(_ host: HostID, _ call: HostCall, _ node: inout HostContext<any Sendable>) {
+        switch host {
+        case .reach: roster.enqueue(reach?.call(call, &node), from: host, as: HostEvent.reach)
+        case .registered(let index):
+            roster.enqueue(registered[index].dispatch(call, &node), from: host, as: HostEvent.init)
+        case .topics: roster.enqueue(topics.call(call, &node), from: host, as: HostEvent.topics)
+        case .pieces: roster.enqueue(pieces.call(call, &node), from: host, as: HostEvent.pieces)
+        case .gate: roster.enqueue(gate?.call(call, &node), from: host, as: HostEvent.admission)
+        }
+    }
+
+    /// Counts a message that is sent to one peer.
+    mutating func sent(_ message: OutboundMessage) {
+        switch roster.owner(of: message.capability) {
+        case .reach: reach?.sent(message)
+        case .registered(let index): registered[index].sent(message)
+        case .topics: topics.sent(message)
+        case .pieces: pieces.sent(message)
+        case .gate: gate?.sent(message)
+        }
     }
 
     var capabilityStatuses: [CapabilityStatus] {
@@ -51,11 +102,11 @@ struct HostTable: HostGroup {
     var hasQueuedMessages: Bool { !inbox.isEmpty }
 
     /// Whether the queued messages are for the host of this capability.
-    func isQueuing(for capability: Int) -> Bool { owner(of: capability) == inboxHost }
+    func isQueuing(for capability: Int) -> Bool { roster.owner(of: capability) == inboxHost }
 
     /// Queues a message. Those for another host must have been delivered.
     mutating func enqueue(_ id: UInt8, _ payload: [UInt8], of capability: Int, from connection: ConnectionID) {
-        inboxHost = owner(of: capability)
+        inboxHost = roster.owner(of: capability)
         inbox.append(.received(connection, index: capability, id: id, payload: payload))
     }
 
@@ -64,15 +115,5 @@ struct HostTable: HostGroup {
         swap(&inbox, &node.pendingMessages)
         while let message = node.pendingMessages.popFirst() { call(inboxHost, message, &node) }
         swap(&inbox, &node.pendingMessages)
-    }
-
-    mutating func register(_ host: some CapabilityHosting) {
-        let place = registered.count
-        registered.append(host)
-        let member = HostMember<HostTable>(
-            show: { $1($0.registered[place]) }, place: { $0.registered[place].index = $1 },
-            sent: { $0.registered[place].sent($1) }, take: { $0.registered[place].answer(to: $1, &$2) })
-        members.insert(member, at: place)
-        self.place(from: 0)
     }
 }

@@ -3,10 +3,9 @@ import SansIO
 
 /// The receiver of a job's result.
 enum JobOwner: Sendable {
-    /// A host at this index.
-    case host(Int, ticket: UInt64)
-    /// A host at this index that builds a response for a peer.
-    case serving(Int, ticket: UInt64, Served)
+    case host(HostID, ticket: UInt64)
+    /// A host that builds a response for a peer.
+    case serving(HostID, ticket: UInt64, Served)
     case archive(ticket: UInt64)
     case nodeLists(ticket: UInt64)
 }

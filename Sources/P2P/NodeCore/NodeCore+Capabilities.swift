@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import Discovery
 import EthCrypto
@@ -12,13 +13,13 @@ import Topics
 
 // Calls the hosts of capabilities, and carries out their effects.
 extension NodeCore {
-    /// Calls a host by its place in the group. `carryOutHosts` carries out its effects.
-    mutating func call(_ host: Int, _ call: HostCall) {
+    /// Calls a host. `drainHosts` performs its effects.
+    mutating func call(_ host: HostID, _ call: HostCall) {
         withHosts { $0.call(host, call, &$1) }
     }
 
     /// Calls the host that has a capability.
-    mutating func call(at capability: Int, _ call: HostCall) { self.call(hosts.owner(of: capability), call) }
+    mutating func call(at capability: Int, _ call: HostCall) { self.call(hosts.roster.owner(of: capability), call) }
 
     /// Passes the queued messages to their host.
     mutating func deliverMessages() {
@@ -27,7 +28,7 @@ extension NodeCore {
 
     /// Calls all hosts.
     mutating func callAll(_ call: HostCall) {
-        for host in hosts.members.indices { self.call(host, call) }
+        for host in hosts.roster.hosts { self.call(host, call) }
     }
 
     mutating func withHosts(_ body: (inout HostTable, inout HostContext<any Sendable>) -> Void) {
@@ -40,49 +41,24 @@ extension NodeCore {
         random = context.random
     }
 
-    /// Carries out a host's request to `topics`.
-    private mutating func carryOut(_ request: TopicRequest, of owner: Int) {
-        let key: PrivateKey = configuration.key
-        withHosts { $0.perform(request, of: owner, key: key, &$1) }
-    }
-
-    private mutating func carryOut(_ event: TopicsCapability.Event) {
-        switch event {
-        case .message(let message, let owner): call(owner, .topicMessage(message))
-        case .contacts(let contacts, let peer):
-            let named = contacts.map {
-                NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
-            }
-            addHearsay(named, from: peer)
-        }
-    }
-
-    private mutating func carryOut(_ event: AdmissionGate.Event) {
-        switch event {
-        case .admitted(let id): admitted(id)
-        case .mayRetry(let ids): for id in ids { peers.retry(id, now: now) }
-        case .notice(let text): emit(.capability(AdmissionGate.name, text))
-        case .storageFailed(let text): emit(.peersForgotten(text))
-        }
-    }
-
-    /// Passes a command of the program that runs the node to a capability.
-    mutating func command(_ command: any Sendable, to name: CapabilityName) {
-        if let host = hosts.recipient(ofCommandsFor: name) { call(host, .commandReceived(command)) }
+    /// Passes a command to the registered host of a capability, if there is one.
+    mutating func deliver(_ command: HostCommand, to name: CapabilityName) {
+        guard let index = hosts.registered.firstIndex(where: { $0.takesCommands(of: name) }) else { return }
+        call(.registered(index), .command(command))
     }
 
     /// Carries out the effects of hosts in order. An effect may lead to the call of another host, whose effects
     /// follow.
     ///
     /// - Parameter budget: the number of effects that may still be carried out for the current input.
-    mutating func carryOutHosts(_ budget: inout Int) {
-        while budget > 0, let (host, effect) = hosts.roster.popEffect() {
+    mutating func drainHosts(_ budget: inout Int) {
+        while budget > 0, let (host, effect) = hosts.roster.effects.popFirst() {
             budget -= 1
-            carryOut(effect, of: host)
+            perform(effect, of: host)
         }
     }
 
-    private mutating func carryOut(_ effect: HostEffect<any Sendable>, of host: Int) {
+    private mutating func perform(_ effect: HostEffect<HostEvent>, of host: HostID) {
         switch effect {
         case .send(let id, let message): send(message, to: id)
         case .disconnect(let id, let reason): close(id, reason)
@@ -96,7 +72,8 @@ extension NodeCore {
         case .run(let job): run(job, for: .host(host, ticket: job.ticket))
         case .serve(let job): serve(job, for: host)
         case .heldBack: upload.noteAnnouncedOnly()
-        case .topic(let request): carryOut(request, of: host)
+        case .topic(let request):
+            withHosts { [key = configuration.key] in $0.perform(request, of: host, key: key, &$1) }
         case .recordEntry(let key, let rlp):
             // If an entry doesn't fit into the record, it is left out (`setRecordEntry`).
             try? discovery.setEntry(key, rlp: rlp)
@@ -113,13 +90,29 @@ extension NodeCore {
             peers.setHeldUp(progress.expectsDeliveries ? progress.isHeldUp : nil, now: now)
         case .clockDifference(let id, let difference): noteClock(difference, of: id)
         case .reply(let reply): append(.reply(reply))
-        case .event(let event as TopicsCapability.Event): carryOut(event)
-        case .event(let event as AdmissionGate.Event): carryOut(event)
-        case .event(let event as PieceEvent): withHosts { $0.deliver(event, &$1) }
-        case .event(let request as PieceRequest): withHosts { $0.perform(request, of: host, &$1) }
-        case .event(let event as ReachCapability.Event): tellReach { $0.handle(event, $1, now: $2) }
-        case .event(let output as SocketHostOutput): carryOut(output)
-        case .event(let event): emit(.capability(hosts.registered[host].eventName, event))
+        case .event(let event): handle(event, of: host)
+        }
+    }
+
+    private mutating func handle(_ event: HostEvent, of host: HostID) {
+        switch event {
+        case .reach(let event): withReach { $0.handle(event, $1, now: $2) }
+        case .topics(.message(let message, let owner)): call(hosts.roster.hosts[owner], .topicMessage(message))
+        case .topics(.contacts(let contacts, let peer)):
+            let advertised = contacts.map {
+                NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
+            }
+            addHearsay(advertised, from: peer)
+        case .pieces(let event): withHosts { $0.deliver(event, &$1) }
+        case .admission(.admitted(let id)): admitted(id)
+        case .admission(.mayRetry(let ids)): for id in ids { peers.retry(id, now: now) }
+        case .admission(.notice(let text)): append(.notice(.admission(text)))
+        case .admission(.storageFailed(let text)): append(.notice(.storageFailed(text)))
+        case .pieceRequest(let request): withHosts { $0.perform(request, of: host, &$1) }
+        case .socketRequest(let effect):
+            upload.note(effect, now: now)
+            if case .requestUpload = effect { drainUploads() } else { append(.socket(effect)) }
+        case .application(let payload): if let name = hosts[host]?.eventName { emit(.capability(name, payload)) }
         }
     }
 }

@@ -10,7 +10,7 @@ import StarlingAdmission
 // The life of a connection: TCP, RLPx handshake, Hello, session, end.
 extension NodeCore {
     mutating func accepted(_ id: ConnectionID, from endpoint: Endpoint) {
-        if !id.isRelayed, !id.isOffTCP, tellReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
+        if !id.isRelayed, !id.isOffTCP, withReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
             return append(.disconnect(id, .requested))
         }
         let isPunched = reach?.isPunching(endpoint) ?? false
@@ -55,7 +55,7 @@ extension NodeCore {
             // open before these are handled.
             guard connections.isOpening(id) || hosts.isManifest(event) else { continue }
             var budget = Self.maxOpeningEffects
-            carryOutHosts(&budget)
+            drainHosts(&budget)
         }
     }
 
@@ -96,7 +96,7 @@ extension NodeCore {
         guard connections.isOpen(id), let peer = connections[id]?.session?.peer, let hello = connections[id]?.hello,
             let kept = connections[id]?.session?.admit()
         else { return }
-        let first = hello.shared.filter { hosts.hasHandshake(at: $0) }
+        let first = hello.shared.filter { hosts.roster.hasHandshake(at: $0) }
         for index in first { call(at: index, .joined(peer, index: index)) }
         if first.isEmpty { openSession(id) }
         for message in kept { received(message, from: id) }
@@ -114,10 +114,10 @@ extension NodeCore {
         connections[id]?.session = nil
         connections[id]?.peer = session.peer
         emit(.peerConnected(session.peer, capabilities: hello.shared.map { hosts.roster.descriptors[$0].name }))
-        for index in hello.shared where !hosts.hasHandshake(at: index) {
+        for index in hello.shared where !hosts.roster.hasHandshake(at: index) {
             call(at: index, .joined(session.peer, index: index))
         }
-        for index in hello.shared where hosts.hasHandshake(at: index) {
+        for index in hello.shared where hosts.roster.hasHandshake(at: index) {
             call(at: index, .sessionOpened(id))
         }
         for message in session.messages { received(message, from: id) }
@@ -193,7 +193,7 @@ extension NodeCore {
         }
     }
 
-    mutating func carryOutPeerBook() {
+    mutating func drainPeerBook() {
         for effect in peers.takeEffects() {
             switch effect {
             case .disconnect(let id, let reason): close(id, reason)

@@ -13,17 +13,17 @@ extension NodeCore {
     }
 
     /// Carries out the effects of discovery.
-    mutating func carryOutDiscovery() {
+    mutating func drainDiscovery() {
         guard configuration.discoveryEnabled else { return }
         if let warning = time.compare(expirations: discovery.takeExpirations()) { emit(warning) }
         // Further rounds contain the responses to requests of protocols that no host answers.
         while case let effects = discovery.takeEffects(), !effects.isEmpty {
-            for effect in effects { carryOut(effect) }
+            for effect in effects { perform(effect) }
         }
         discovery.sample?.demand = peers.candidateDemand
     }
 
-    private mutating func carryOut(_ effect: DiscoveryEffect) {
+    private mutating func perform(_ effect: DiscoveryEffect) {
         switch effect {
         case .send(let bytes, let to):
             guard hosts.allows(to.ip) else { return }

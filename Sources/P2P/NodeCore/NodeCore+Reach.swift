@@ -4,15 +4,10 @@ import EthCrypto
 import NodeRecord
 import PeerBook
 import Primitives
-package import Reach
+import Reach
 import SansIO
 
-// Programs switch over the cases of inputs and effects, so those of `Reach` are a command and an event of its capability.
-extension NodeInput {
-    package static func reach(_ input: ReachInput) -> Self { .command(ReachCapability.name, input) }
-}
-
-extension NodeEffect {
+extension KernelEffect {
     /// The effect as an order for a connection through a relay; nil if it concerns no connection.
     fileprivate var asTunnelOrder: (id: ConnectionID, order: TunnelOrder)? {
         switch self {
@@ -21,14 +16,16 @@ extension NodeEffect {
         case .demandAnswer(let id): (id, .demandAnswer)
         case .pause(let id): (id, .pause(true))
         case .resume(let id): (id, .pause(false))
-        default: nil
+        case .sendDatagram, .dial, .resolve, .resolveTexts, .sendMulticast, .run, .reply, .event, .notice, .reach,
+            .socket:
+            nil
         }
     }
 }
 
 // Joins `Reach` to discovery, the peer book and the connections.
 extension NodeCore {
-    /// It is registered first.
+    /// `reach/1` is the first capability in the node's list.
     private static let reachIndex = 0
 
     mutating func startReach() {
@@ -38,7 +35,7 @@ extension NodeCore {
 
     /// Calls `Reach` with what the node knows; nil if there is none.
     @discardableResult
-    mutating func tellReach<Result>(_ body: (inout Reach, Reach.Node, Instant) -> Result) -> Result? {
+    mutating func withReach<Result>(_ body: (inout Reach, Reach.Node, Instant) -> Result) -> Result? {
         guard var own = reach.take() else { return nil }
         defer { reach = own }
         let node = Reach.Node(
@@ -69,26 +66,26 @@ extension NodeCore {
     }
 
     /// - Returns: whether there was anything to do, from which more may follow.
-    mutating func carryOutReach() -> Bool {
+    mutating func drainReach() -> Bool {
         if reach?.hasTunnels == true { divertToTunnels() }
         let effects = reach?.takeEffects(now: time.now) ?? []
-        for effect in effects { carryOut(effect) }
+        for effect in effects { perform(effect) }
         peers.isUnreachable = reach?.isReachable == false
         return !effects.isEmpty
     }
 
     /// No driver knows the connections that go through relays.
     private mutating func divertToTunnels() {
-        for effect in takeEffects() {
+        for effect in takeKernelEffects() {
             if let (id, order) = effect.asTunnelOrder, id.isRelayed {
-                reach?.carryOut(order, on: id, now: time.now)
+                reach?.perform(order, on: id, now: time.now)
             } else {
                 append(effect)
             }
         }
     }
 
-    private mutating func carryOut(_ effect: ReachEffect) {
+    private mutating func perform(_ effect: ReachEffect) {
         switch effect {
         case .send(let message, let id): send(OutboundMessage(message, capability: Self.reachIndex), to: id)
         case .talk(let request, let helper):
@@ -104,8 +101,8 @@ extension NodeCore {
                 guard hosts.mayDial(key.nodeID, at: endpoint.ip, peers.isOperatorPeer(key.nodeID), time) else { return }
                 reach?.dialed(endpoint.ip, now: time.now)
             }
-            emit(.capability(ReachCapability.name, order))
-        case .event(let event): emit(.capability(ReachCapability.name, event))
+            append(.reach(order))
+        case .event(let event): append(.notice(.reach(event)))
         }
     }
 }

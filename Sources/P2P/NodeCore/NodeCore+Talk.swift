@@ -8,7 +8,7 @@ import Reach
 /// The pending requests of applications' protocols over discv5 (TALKREQ), in both directions.
 struct TalkTable: Sendable {
     enum Asker {
-        case host(Int, ticket: UInt64)
+        case host(HostID, ticket: UInt64)
         /// `Reach`, which has asked this node to dial back.
         case reach(NodeID)
     }
@@ -58,9 +58,9 @@ extension NodeCore {
             return discovery.respond(to: request, with: response, now: now)
         }
         guard let name = String(validating: request.protocolID, as: UTF8.self),
-            let host = hosts.registered.firstIndex(where: { $0.answersTalk(of: name) })
+            let index = hosts.registered.firstIndex(where: { $0.answersTalk(of: name) })
         else { return discovery.respond(to: request, with: [], now: now) }
-        call(host, .talkRequested(hosts.talks.add(request, protocolName: name)))
+        call(.registered(index), .talkRequested(hosts.talks.add(request, protocolName: name)))
     }
 
     mutating func answerTalk(_ number: UInt64, with message: [UInt8]) {
@@ -68,7 +68,7 @@ extension NodeCore {
     }
 
     mutating func talk(
-        _ message: [UInt8], _ protocolName: String, to contact: NodeContact, ticket: UInt64, of host: Int
+        _ message: [UInt8], _ protocolName: String, to contact: NodeContact, ticket: UInt64, of host: HostID
     ) {
         guard configuration.discoveryEnabled,
             hosts.mayTalk(to: contact.id, at: contact.ip, peers.isOperatorPeer(contact.id), time),

@@ -14,13 +14,13 @@ extension NodeCore {
     }
 
     /// Runs a job that builds a response for a peer, or queues it until the upload limits allow it and a thread is free for it.
-    mutating func serve(_ job: ServingJob, for host: Int) {
+    mutating func serve(_ job: ServingJob, for host: HostID) {
         guard let connection = connections[job.connection], !connection.isClosing else { return }
         guard !upload.congested.contains(job.connection) || connection.owed.count >= Self.maxOwed else {
             connections[job.connection]?.owed.append((host, job))
             return
         }
-        if let release = upload.take(ServingQueue.Entry(job: job, host: host), now: now) { carryOut(release) }
+        if let release = upload.take(ServingQueue.Entry(job: job, host: host), now: now) { perform(release) }
     }
 
     /// The maximum number of jobs that wait for a congested connection. `eth` has one at a time, other capabilities a
@@ -36,23 +36,14 @@ extension NodeCore {
     }
 
     /// Runs the queued jobs and sends the queued messages that the upload limits allow now.
-    mutating func carryOutUploads() {
-        while let release = upload.release(now: now) { carryOut(release) }
+    mutating func drainUploads() {
+        while let release = upload.release(now: now) { perform(release) }
     }
 
-    mutating func carryOut(_ output: SocketHostOutput) {
-        switch output {
-        case .event(let event): emit(.capability(.sockets, event))
-        case .effect(let effect):
-            upload.note(effect, now: now)
-            if case .requestUpload = effect { carryOutUploads() } else { emit(.capability(.sockets, effect)) }
-        }
-    }
-
-    private mutating func carryOut(_ release: Upload.Release) {
+    private mutating func perform(_ release: Upload.Release) {
         switch release {
         case .send(let id, let message): transmit(message, to: id)
-        case .grant(let bytes): command(SocketInput.uploadGranted(bytes: bytes), to: .sockets)
+        case .grant(let bytes): deliver(.socket(.uploadGranted(bytes: bytes)), to: .sockets)
         case .serve(let entry, let bytes):
             let served = Served(connection: entry.job.connection, bytes: bytes, since: now)
             run(entry.job.job(bytes: bytes), for: .serving(entry.host, ticket: entry.job.ticket, served))

@@ -1,3 +1,4 @@
+import DequeModule
 public import DevP2P
 package import Discovery
 import EthCrypto
@@ -7,6 +8,7 @@ public import PeerBook
 import Primitives
 import Reach
 public import SansIO
+import StarlingAdmission
 import Topics
 
 /// A node: connections, discovery, peers and capabilities, composed into one deterministic state machine. It knows no
@@ -25,7 +27,7 @@ public struct NodeCore: Sendable {
 
     var time: NodeTime
     private var phase = Phase.new
-    private(set) var effects: [NodeEffect] = []
+    private(set) var effects: [KernelEffect] = []
     var random: NodeRandom
 
     var connections: [ConnectionID: Connection] = [:]
@@ -76,7 +78,6 @@ public struct NodeCore: Sendable {
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
         time = NodeTime(now: now, timeoutScale: configuration.timeoutScale)
         self.random = random
-        if configuration.reach != nil { register(ReachCapability()) }
         if let browsers = configuration.browsers { register(TopicRelay(topics: browsers.topics)) }
     }
 
@@ -123,18 +124,13 @@ public struct NodeCore: Sendable {
         case .resolved(let lookup, let addresses): resolved(lookup, addresses)
         case .textsResolved(let lookup, let texts): textsResolved(lookup, texts)
         case .multicast(let bytes, let source): multicast(bytes, from: source)
-        case .command(ReachCapability.name, let input as ReachInput): handle(input)
-        case .command(TrustedAddresses.name, let node as TrustedAddresses):
-            for ip in node.addresses { peers.expect(node.id, at: ip) }
-        case .command(RecordEntry.name, let entry as RecordEntry):
-            try? discovery.setEntry(entry.key, rlp: entry.rlp.isEmpty ? nil : entry.rlp)
-        case .command(let name, let command): self.command(command, to: name)
+        case .command(let name, let payload): handle(KernelCommand(payload, to: name))
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.note(control: bytes, now: now)
         case .deadlineReached: deadlineReached()
         case .stop: stop()
         }
-        settle()
+        drainEffects()
     }
 
     /// Handles what several connections have received in one event loop tick, with one pass over the resulting effects.
@@ -142,7 +138,7 @@ public struct NodeCore: Sendable {
         time.now = now
         for batch in tick { enqueue(batch.events, of: batch.connection) }
         deliverMessages()
-        settle()
+        drainEffects()
     }
 
     /// When to call `handle` with `deadlineReached`; nil for never.
@@ -150,7 +146,7 @@ public struct NodeCore: Sendable {
         mutating get {
             // This is read after each input, so it avoids allocations.
             guard phase != .new else { return nil }
-            if !hosts.roster.isSettled { return now }
+            if !hosts.roster.effects.isEmpty { return now }
             var earliest = Instant.distantFuture
             func note(_ deadline: Instant?) { if let deadline, deadline < earliest { earliest = deadline } }
             note(hosts.roster.deadline)
@@ -165,9 +161,19 @@ public struct NodeCore: Sendable {
     }
 
     /// Removes and returns the pending effects, in order.
-    public mutating func takeEffects() -> [NodeEffect] {
-        defer { effects = [] }
-        return effects
+    public mutating func takeEffects() -> [NodeEffect] { takeKernelEffects().map(NodeEffect.init) }
+
+    package mutating func takeKernelEffects() -> [KernelEffect] { exchange(&effects, with: []) }
+
+    private mutating func handle(_ command: KernelCommand) {
+        switch command {
+        case .reach(let input): handle(input)
+        case .expect(let id, let addresses): for ip in addresses { peers.expect(id, at: ip) }
+        case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
+        case .admission(let command): withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
+        case .socket(let input): deliver(.socket(input), to: .sockets)
+        case .host(let name, let payload): deliver(.application(payload), to: name)
+        }
     }
 
     private mutating func start() {
@@ -176,7 +182,7 @@ public struct NodeCore: Sendable {
         callAll(.started)
         // A host's candidate filter applies to the restored peers, so it must be set first.
         var budget = Self.maxHostEffects
-        carryOutHosts(&budget)
+        drainHosts(&budget)
         restorePeers()
         restoreLists()
         addConfiguredNames()
@@ -199,9 +205,9 @@ public struct NodeCore: Sendable {
         followLists()
         searchLocalNetwork()
         peers.deadlineReached(now: now)
-        if reach?.deadline ?? .distantFuture <= now { tellReach { $0.deadlineReached($1, now: $2) } }
+        if reach?.deadline ?? .distantFuture <= now { withReach { $0.deadlineReached($1, now: $2) } }
         if archive.nextWrite.map({ $0 <= now }) ?? false { savePeers() }
-        for host in hosts.members.indices where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }
+        for host in hosts.roster.hosts where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }
     }
 
     /// The maximum number of host effects for one input. No correct capability reaches it; a faulty one must not stop
@@ -210,27 +216,27 @@ public struct NodeCore: Sendable {
 
     /// Carries out the consequences of an input. If the maximum is reached, the next call continues with the
     /// remaining effects, and `deadline` is now.
-    private mutating func settle() {
+    private mutating func drainEffects() {
         var budget = Self.maxHostEffects
-        repeat { settle(&budget) } while reach != nil && carryOutReach()
+        repeat { drainEffects(&budget) } while reach != nil && drainReach()
     }
 
-    private mutating func settle(_ budget: inout Int) {
-        carryOutHosts(&budget)
-        carryOutDiscovery()
+    private mutating func drainEffects(_ budget: inout Int) {
+        drainHosts(&budget)
+        drainDiscovery()
         // What hosts do about nodes that discovery has found, and their responses to requests over discv5.
-        if !hosts.roster.isSettled, budget > 0 {
-            carryOutHosts(&budget)
-            carryOutDiscovery()
+        if !hosts.roster.effects.isEmpty, budget > 0 {
+            drainHosts(&budget)
+            drainDiscovery()
         }
         // The results of dials and disconnects arrive as further inputs.
-        carryOutPeerBook()
+        drainPeerBook()
         dial()
-        carryOutPeerBook()
-        carryOutUploads()
+        drainPeerBook()
+        drainUploads()
     }
 
-    mutating func append(_ effect: NodeEffect) { effects.append(effect) }
+    mutating func append(_ effect: KernelEffect) { effects.append(effect) }
 
     mutating func emit(_ event: NodeEvent) { effects.append(.event(event)) }
 

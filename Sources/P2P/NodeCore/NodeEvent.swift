@@ -21,7 +21,7 @@ public enum NodeEvent: Sendable {
     case capability(CapabilityName, any Sendable)
     /// An external plugin (sidecar) started or stopped serving a capability.
     case sidecar(CapabilityName, isAttached: Bool)
-    /// Persisted peer or node list data can't be read or written. The message names the record and the cause.
+    /// Stored peers, node lists or revocations can't be read or written. The message names the record and the cause.
     case peersForgotten(String)
     /// The system clock was set forwards, or backwards if the value is negative.
     case clockSet(by: Duration)
@@ -33,16 +33,4 @@ public enum NodeEvent: Sendable {
     case descriptorsLacking(limit: Int)
     /// A host name didn't resolve. The string gives the cause, and `again` is the delay until the next lookup.
     case nameNotFound(String, again: Duration)
-}
-
-extension NodeEvent {
-    /// Returns the typed event if `source` emitted it, and nil otherwise.
-    ///
-    ///     if let decision = event.event(of: RoundRobin.self) { … }
-    public func event<Source: EventSource>(of source: Source.Type) -> Source.Event? {
-        guard case .capability(Source.eventName, let event) = self else { return nil }
-        // This is the only cast of events. All events of a node are one ordered stream, whose type can't list those
-        // of all hosts. Only `Source` emits events with this name.
-        return event as? Source.Event
-    }
 }

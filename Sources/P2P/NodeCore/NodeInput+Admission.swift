@@ -1,12 +1,11 @@
 public import DevP2P
 public import StarlingAdmission
 
-// These inputs are commands, because programs switch exhaustively over the cases of `NodeInput`. A node without
-// `NodeConfiguration.admission` ignores them.
+// A node without `NodeConfiguration.admission` ignores these inputs.
 extension NodeInput {
     /// Replaces the admission policy, and disconnects the peers that the new one refuses.
     public static func setAdmissionPolicy(_ policy: any AdmissionPolicy) -> NodeInput {
-        .command(AdmissionGate.name, AdmissionGate.Command.setPolicy(policy))
+        .kernel(.admission(.setPolicy(policy)))
     }
 
     /// Submits a revocation, which the node stores and forwards to its peers.
@@ -15,6 +14,6 @@ extension NodeInput {
     public static func revoke(
         _ revocation: Revocation, _ receiver: ReplyTo<RevocationError?> = ReplyTo { _ in }
     ) -> NodeInput {
-        .command(AdmissionGate.name, AdmissionGate.Command.revoke(revocation, receiver))
+        .kernel(.admission(.revoke(revocation, receiver)))
     }
 }

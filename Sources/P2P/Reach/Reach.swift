@@ -119,8 +119,8 @@ package struct Reach: Sendable {
         for tunnel in tunnels.all { tunnel.deadlineReached(now: now) }
     }
 
-    package func carryOut(_ order: TunnelOrder, on id: ConnectionID, now: Instant) {
-        tunnels.all.first { $0.id == id }?.carryOut(order, now: now)
+    package func perform(_ order: TunnelOrder, on id: ConnectionID, now: Instant) {
+        tunnels.all.first { $0.id == id }?.perform(order, now: now)
     }
 
     package mutating func handle(_ event: ReachCapability.Event, _ node: Node, now: Instant) {

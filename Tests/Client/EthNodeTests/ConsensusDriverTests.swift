@@ -143,6 +143,26 @@ struct ConsensusDriverTests {
         #expect(error.reason == .unknownParent(.zero))
     }
 
+    @Test("a command of an unknown type is reported, and doesn't reach the engine")
+    mutating func unknownCommand() {
+        stage.clear()
+        stage.handle(.command(Scripted.name, 42))
+        let reported = stage.events.compactMap {
+            if case .unknownCommand(let type) = ChainEvent($0) { type } else { nil }
+        }
+        #expect(reported == ["Int"] && events.isEmpty)
+    }
+
+    @Test("only a development chain accepts an impersonated sender")
+    mutating func impersonation() async {
+        let transfer = LegacyTransaction(nonce: 0, gasPrice: 1, gasLimit: 21_000, to: nil, value: 1)
+        let pooled = PooledTransaction(transfer.signed(by: key, chainID: 1))
+        await confirmation { refused in
+            let submission = Submission(pooled, impersonating: Address(), ReplyTo { if case nil = $0 { refused() } })
+            stage.handle(.chain(.submit(submission)))
+        }
+    }
+
     @Test("of too many requests the last are refused")
     mutating func bound() throws {
         stage.holdsJobs = true

@@ -27,7 +27,7 @@ struct UploadTests {
         let job = ServingJob(
             name: "serve", ticket: 1, connection: ConnectionID(rawValue: peer), bytes: bytes, since: since
         ) { _ in }
-        return ServingQueue.Entry(job: job, host: 1)
+        return ServingQueue.Entry(job: job, host: .registered(1))
     }
 
     private let peer = ConnectionID(rawValue: 1)

@@ -128,7 +128,7 @@ struct RelayTests {
         var random = NodeRandom(seed: 1)
         let payloads = (0..<200).map { _ in random.bytes(16_000) }
         let messages = payloads.map { OutboundMessage(capability: 0, id: 6, compressing: $0) }
-        nodes[1].reach.carryOut(.send(messages), on: ConnectionID(relayed: 1), now: start)
+        nodes[1].reach.perform(.send(messages), on: ConnectionID(relayed: 1), now: start)
         let (events, seen) = exchange(&nodes, nodes[1].wait(0), of: 1)
         #expect(events[2].compactMap { if case .message(_, _, let payload) = $0 { payload } else { nil } } == payloads)
         #expect(seen.count > 3_200_000 && seen.prefix(100_000).firstRange(of: payloads[0][100..<132]) == nil)

@@ -32,9 +32,9 @@ struct FieldTests {
     private static let name = CapabilityName("chat", version: 3)
     private static let hash = Keccak256.empty
 
-    private static func bytes(_ write: (FieldWriter) -> Void) -> ArraySlice<UInt8> {
+    private static func bytes(_ write: (FieldWriter) throws -> Void) rethrows -> ArraySlice<UInt8> {
         let out = FieldWriter()
-        write(out)
+        try write(out)
         return withExtendedLifetime(out) { ArraySlice(out.written) }
     }
 
@@ -46,10 +46,10 @@ struct FieldTests {
     private static func check(_ inputs: [NodeInput]) throws {
         var open = OpenEffects()
         for input in inputs {
-            let bytes = bytes(input.write)
+            let bytes = try bytes(input.write)
             var (whole, cut) = (FieldReader(bytes), FieldReader(bytes.dropLast()))
             let read = try NodeInput.read(from: &whole, answering: &open)
-            #expect("\(read)" == "\(input)" && input.obstacle == nil)
+            #expect("\(read)" == "\(input)")
             #expect(throws: MalformedField.self) { try NodeInput.read(from: &cut, answering: &open) }
         }
     }
@@ -63,9 +63,10 @@ struct FieldTests {
             .jobCompleted(JobID(rawValue: 300)), .multicast([], from: place),
             .addPeer(NodeReference("enode://\(key.hex)@127.0.0.1:1?discport=2")),
             .removePeer(key.nodeID), .trust(key.nodeID, false), .controlSent(128), .clockSet(offset: .milliseconds(-5)),
-            .deadlineReached, .stop, .reach(.woke), .reach(.addresses([place.ip], reachable: .v6)),
-            .reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9))), .reach(.notForwarded(.v4, "why")),
-            .command(TrustedAddresses.name, TrustedAddresses(key.nodeID, [place.ip])),
+            .deadlineReached, .stop, .kernel(.reach(.woke)), .kernel(.reach(.addresses([place.ip], reachable: .v6))),
+            .kernel(.reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9)))),
+            .kernel(.reach(.notForwarded(.v4, "why"))),
+            .kernel(.expect(key.nodeID, at: [place.ip])), .kernel(.setRecordEntry("quic", rlp: [1])),
         ])
     }
 
@@ -110,18 +111,20 @@ struct FieldTests {
             .setHead(hash), .declare(.safe, hash), .reportFailure("why"),
         ]
         let values: [ConsensusValue] = [.null, .bool(true), .number(0.1), .list([["a": .string("b")]])]
-        var commands: [EthCommand] = requests.map { .request($0, ReplyTo { _ in }) }
+        var commands: [ChainCommand] = requests.map { .request($0, ReplyTo { _ in }) }
         commands += [
             .call(ConsensusCall("m", values, ReplyTo { _ in })), .follow(hash, [HandedBlock(block)], ReplyTo { _ in }),
         ]
         try Self.check(commands.map { .command(Self.name, $0) })
         let transfer = LegacyTransaction(nonce: 0, gasPrice: 1, gasLimit: 21_000, to: nil, value: 1)
         let pooled = (0..<2).map { PooledTransaction(transfer.signed(by: DevAccounts.key($0), chainID: 1)) }
-        try Self.check([.command(Self.name, SubmissionBatch(pooled, ReplyTo { _ in }))])
+        try Self.check(
+            [false, true].map { .chain(.submit(Submission(batch: pooled, isRestored: $0, ReplyTo { _ in }))) })
+        try Self.check([.chain(.submit(Submission(pooled[0], ReplyTo { _ in }))), .chain(.historyStored)])
         let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
         let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
-        let check = CheckedSubmission.Check(candidate, head: hash, fork: .prague)
-        try Self.check([.command(Self.name, CheckedSubmission(check, ReplyTo { _ in }))])
+        let check = Submission.Check(candidate, head: hash, fork: .prague)
+        try Self.check([.chain(.submit(Submission(checked: check, ReplyTo { _ in })))])
     }
 
     @Test func commandsOfASidecar() throws {

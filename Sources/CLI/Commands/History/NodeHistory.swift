@@ -52,7 +52,8 @@ struct NodeHistory: Sendable {
         }
         guard let name = flags.historyFetch else { return nil }
         let importer: HistoryImporter = HistoryImporter(
-            chain, length: length, mode: .online { try? await service.send(HistoryStored(), to: EthNode.builtIn[0]) })
+            chain, length: length,
+            mode: .online { try? await service.send(ChainCommand.historyStored, to: EthNode.name) })
         var fetcher: HistoryFetcher = try HistoryFetcher(name, into: importer, context)
         if let share = flags.historyShare { fetcher.hold(share, node: node) }
         return Task(executorPreference: BlockingExecutor.shared) { await fetcher.follow() }

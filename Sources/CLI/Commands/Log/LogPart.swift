@@ -19,7 +19,7 @@ enum LogPart: String, CaseIterable {
         switch (event, event.event(of: EthNode.self)) {
         case (_, .syncStarted?), (_, .syncProgress?), (_, .syncFinished?), (_, .stateFetched?), (_, .stateStopped?):
             self = .sync
-        case (.capability(_, is ReachEvent), _): self = .peers
+        case (.capability, _) where event.ofReach != nil: self = .peers
         case (_, _?), (.capability, _): self = .chain
         case (.peerConnected, _), (.peerDisconnected, _), (.connectionRefused, _), (.offence, _), (.peerBook, _),
             (.peersForgotten, _):

@@ -125,8 +125,19 @@ struct NodeLog {
             logger.warning("\(count) more lines like '\(cause)' suppressed")
         }
         let part = LogPart(of: event)
-        if let report = event.event(of: LocalTransactionReport.self) { return logger(of: part).log(report) }
-        guard let line = line(of: event), output.levels[part] <= line.level else { return }
+        let line: LogLine?
+        switch ChainEvent(event) {
+        case .chain(let event): line = self.line(of: event)
+        case .localTransactions(let report): return logger(of: part).log(report)
+        case .pluginFailed(let fault): line = .limited(.info, "consensus", "consensus: \(fault)")
+        case .engine(let event): line = .limited(.info, "consensus", "consensus: \(event)")
+        case .unknownCommand(let type):
+            line = .limited(
+                .error, "unknown command",
+                "ignored a command of type \(type): the chain takes EthCommand and its engine's Command")
+        case nil: line = self.line(of: event)
+        }
+        guard let line, output.levels[part] <= line.level else { return }
         if let cause = line.cause, !limit.admits(cause, of: line.peer?.id, isOfChain: line.isOfChain, now: now) {
             return
         }
@@ -144,8 +155,7 @@ struct NodeLog {
     }
 
     private func line(of event: NodeEvent) -> LogLine? {
-        if let event = event.event(of: EthNode.self) { return line(of: event) }
-        return switch event {
+        switch event {
         case .peerConnected(let peer, let capabilities):
             // Each direction has its own rate limit, so that a flood of inbound connections can't hide outbound peers.
             .limited(
@@ -166,10 +176,8 @@ struct NodeLog {
         case .peerBook(let decision):
             .limited(
                 .debug, "peers: \(decision.kind.words)", about: LogSubject(peer: decision.node), "peers: \(decision)")
-        // The chain passes on the events of its consensus.
-        case .capability(EthNode.eventName, let event): .limited(.info, "consensus", "consensus: \(event)")
-        case .capability(_, let event as ReachEvent): line(of: event)
-        case .capability(let name, let event): .limited(.info, "\(name)", "\(name): \(event)")
+        case .capability(let name, let payload):
+            event.ofReach.map(line(of:)) ?? .limited(.info, "\(name)", "\(name): \(payload)")
         case .sidecar(let name, let isAttached):
             .limited(.info, "\(name)", "\(name): \(isAttached ? "sidecar attached" : "sidecar detached")")
         case .peersForgotten(let text): .limited(.warning, "peer database failed", "\(text)")

@@ -20,7 +20,7 @@ struct ReplayRun {
 
     init(_ replay: NodeReplay, _ command: ReplayCommand) {
         (self.replay, self.command) = (replay, command)
-        log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
+        log = command.log.makeLog()
     }
 
     mutating func run() throws {
@@ -68,7 +68,7 @@ struct ReplayRun {
         if step.isFinished { equalSteps += 1 }
         for effect in effects {
             if command.trace { say("    \(replay.summary(of: effect))") }
-            if case .event(let event) = effect { try report(event, of: step) }
+            if case .event(let event) = NodeEffect(effect) { try report(event, of: step) }
         }
     }
 
@@ -85,7 +85,7 @@ struct ReplayRun {
     }
 
     private mutating func showProgress() {
-        guard command.logFormat == .text, ContinuousClock.now >= nextProgress else { return }
+        guard command.log.format == .text, ContinuousClock.now >= nextProgress else { return }
         nextProgress = .now + .milliseconds(200)
         progress.show("replaying: step \(equalSteps)" + (replay.steps.progress.map { ", \(Int($0 * 100)) %" } ?? ""))
     }

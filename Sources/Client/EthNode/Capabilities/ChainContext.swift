@@ -60,7 +60,9 @@ struct ChainContext: Sendable {
 
     mutating func emit(_ effect: HostEffect<any Sendable>) { kernel.effects.append(effect) }
 
-    mutating func emit(_ event: EthNodeEvent) { emit(.event(event)) }
+    mutating func emit(_ event: ChainEvent) { emit(.event(event.payload)) }
+
+    mutating func emit(_ event: EthNodeEvent) { emit(.chain(event)) }
 
     mutating func reply<Answer>(_ answer: Answer, to receiver: ReplyTo<Answer>) { emit(.reply(receiver.reply(answer))) }
 
@@ -73,20 +75,19 @@ struct ChainContext: Sendable {
     // MARK: Capabilities
 
     /// Assigns the capabilities their indices in the node's list.
-    mutating func placeHosts(from first: Int) { hosts.place(from: first) }
+    mutating func assignIndices(from first: Int) { hosts.assignIndices(from: first) }
 
     /// Counts a message that is sent to one peer.
     mutating func sent(_ message: OutboundMessage) { hosts.sent(message) }
 
-    /// Calls the capability at an index of `ChainHosts.all`.
-    mutating func call(_ host: Int, _ call: HostCall) {
-        if host == ChainHosts.driverPlace { polling.recordEngineCall() }
+    mutating func call(_ host: ChainHosts.ID, _ call: HostCall) {
+        if host == .consensus { polling.recordEngineCall() }
         hosts.call(host, call, &kernel)
     }
 
     /// Calls all capabilities.
     mutating func callAll(_ call: HostCall) {
-        for host in hosts.members.indices { self.call(host, call) }
+        for host in hosts.roster.hosts { self.call(host, call) }
     }
 
     /// Forwards the capabilities' effects to the kernel, up to the next event. When no effect is left, it continues with the next
@@ -101,17 +102,17 @@ struct ChainContext: Sendable {
                 polling.record(event)
                 return event
             }
-            emit(hosts.passing(effect.erased, of: host))
+            forward(effect.erased, of: host)
         }
         return nil
     }
 
-    private mutating func nextEffect() -> (host: Int, effect: HostEffect<ChainHosts.Event>)? {
+    private mutating func nextEffect() -> (host: ChainHosts.ID, effect: HostEffect<ChainHosts.Event>)? {
         // A message about blocks ends the call, because its consequences must precede the next message.
-        while hosts.roster.isSettled, !polling.isNeeded, let message = kernel.pendingMessages.popFirst() {
-            if case .received(_, let index, _, _) = message { call(hosts.owner(of: index), message) }
+        while hosts.roster.effects.isEmpty, !polling.isNeeded, let message = kernel.pendingMessages.popFirst() {
+            if case .received(_, let index, _, _) = message { call(hosts.roster.owner(of: index), message) }
         }
-        return hosts.roster.popEffect()
+        return hosts.roster.effects.popFirst()
     }
 
     // MARK: eth and snap
@@ -151,25 +152,30 @@ struct ChainContext: Sendable {
     /// Sends an `eth` message to peers of any version. It is encoded once for each version.
     mutating func send(_ message: EthMessage, to receivers: [Peer]) {
         guard !receivers.isEmpty else { return }
-        hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.send(message, to: receivers, &$1) }
+        withEth { $0.send(message, to: receivers, &$1) }
     }
 
     /// Sends `st.txids/1` messages.
     mutating func send(_ messages: [(message: TxIDsMessage, peer: Peer)]) {
         guard !messages.isEmpty else { return }
-        hosts.with(ChainHosts.Event.txids, { $1(&$0.txids) }, &kernel) { _, node in
+        let output = hosts.txids.run(&kernel) { _, node in
             for (message, peer) in messages { node.send(message, to: peer) }
         }
+        hosts.roster.enqueue(output, from: .txids, as: ChainHosts.Event.txids)
     }
 
     /// Pauses or resumes reading from a peer whose transactions wait for validation.
     mutating func setBackpressure(_ isOn: Bool, on peer: Peer) {
-        hosts.with(ChainHosts.Event.eth, { $1(&$0.eth) }, &kernel) { $0.setBackpressure(isOn, on: peer, &$1) }
+        withEth { $0.setBackpressure(isOn, on: peer, &$1) }
+    }
+
+    private mutating func withEth(_ body: (inout EthSessions, inout CapabilityContext<EthSessions>) -> Void) {
+        hosts.roster.enqueue(hosts.eth.run(&kernel, body), from: .eth, as: ChainHosts.Event.eth)
     }
 
     /// Calls methods that only `snap` has.
     mutating func withSnap(_ body: (inout SnapSessions, inout CapabilityContext<SnapSessions>) -> Void) {
-        hosts.with(ChainHosts.Event.snap, { $1(&$0.snap) }, &kernel, body)
+        hosts.roster.enqueue(hosts.snap.run(&kernel, body), from: .snap, as: ChainHosts.Event.snap)
     }
 
     // MARK: Block gossip
@@ -193,29 +199,22 @@ struct ChainContext: Sendable {
 
     /// Calls methods that only `blocks` has.
     mutating func withBlocks(_ body: (inout BlockGossip, inout CapabilityContext<BlockGossip>) -> Void) {
-        hosts.with(ChainHosts.Event.blocks, { $1(&$0.blocks) }, &kernel, body)
+        hosts.roster.enqueue(hosts.blocks.run(&kernel, body), from: .blocks, as: ChainHosts.Event.blocks)
     }
 
     /// Calls methods that only `gossip/1` has.
     mutating func withEarlier(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
-        hosts.with(ChainHosts.Event.earlier, { $1(&$0.earlier) }, &kernel, body)
+        hosts.roster.enqueue(hosts.earlier.run(&kernel, body), from: .earlier, as: ChainHosts.Event.earlier)
     }
 
     // MARK: The consensus engine
-
-    /// Forwards a call from the kernel to the engine.
-    mutating func callConsensus(_ call: HostCall) {
-        self.call(ChainHosts.driverPlace, call)
-    }
 
     /// Notifies the engine. Updates its view of the pool first, because the pool may be the cause.
     mutating func notifyConsensus(_ notification: ConsensusNotification, _ pool: TransactionPool) {
         updateConsensusView(of: pool)
         polling.recordEngineCall()
-        hosts.collect(ChainHosts.driverPlace, &kernel) { hosts, node in
-            let effects = node.lend { hosts.consensus.handle(notification, &$0) }
-            return HostAnswer(effects.map { $0.map(ChainHosts.Event.consensus) }, deadline: hosts.consensus.deadline)
-        }
+        let effects = kernel.lend { hosts.consensus.handle(notification, &$0) }
+        hosts.roster.enqueue((effects, hosts.consensus.deadline), from: .consensus, as: ChainHosts.Event.consensus)
     }
 
     /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
@@ -240,22 +239,36 @@ struct ChainContext: Sendable {
 
     // MARK: Jobs
 
+    private static let jobOwnerCount = UInt64(ChainHosts.ID.allCases.count + 1)
+
+    /// Passes an effect to the kernel. The kernel sees the chain as one host, so a job's ticket also encodes its owner.
+    ///
+    /// - Parameter host: nil for the chain's own jobs.
+    private mutating func forward(_ effect: HostEffect<any Sendable>, of host: ChainHosts.ID?) {
+        func encode(_ ticket: UInt64) -> UInt64 { ticket * Self.jobOwnerCount + (host?.rawValue ?? 0) }
+        switch effect {
+        case .run(let job): emit(.run(job.renamed(encode(job.ticket))))
+        case .serve(let job): emit(.serve(job.renamed(encode(job.ticket))))
+        default: emit(effect)
+        }
+    }
+
     /// Runs work on a worker thread.
     mutating func run(_ name: StaticString, _ work: @escaping @Sendable () -> EthJobResult) {
-        emit(hosts.passing(.run(jobs.add(name, work)), of: nil))
+        forward(.run(jobs.add(name, work)), of: nil)
     }
 
     /// Runs work that builds a response for a peer, once the upload limits have room for it.
     mutating func serve(
         _ name: StaticString, to peer: Peer, bytes: Int, _ work: @escaping @Sendable (_ bytes: Int) -> EthJobResult
     ) {
-        emit(hosts.passing(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil))
+        forward(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil)
     }
 
     /// The result of a job of the chain's own; nil for one of a capability, which gets it.
     mutating func takeResult(of ticket: UInt64) -> EthJobResult? {
-        let (host, ticket) = hosts.owner(ofTicket: ticket)
-        if let host {
+        let (ticket, owner) = ticket.quotientAndRemainder(dividingBy: Self.jobOwnerCount)
+        if let host = ChainHosts.ID(rawValue: owner) {
             call(host, .jobCompleted(ticket: ticket))
             return nil
         }

@@ -10,8 +10,13 @@ import Topics
 
 /// The capabilities of a chain, each with its host.
 ///
-/// A new one is a property, a line in `all` and a case of `Event`, for which `EthNode+Events` says what the chain does about it.
-struct ChainHosts: HostGroup {
+/// To add one, add a property, a case of `ID` and a case of `Event`. The compiler finds the switches that must handle them.
+struct ChainHosts: Sendable {
+    /// The cases are in the order in which the capabilities are offered to peers.
+    enum ID: UInt64, CaseIterable, Sendable {
+        case eth = 1, blocks, snap, consensus, earlier, txids
+    }
+
     enum Event: Sendable {
         case eth(EthSessions.Event)
         case blocks(BlockGossip.Event)
@@ -28,31 +33,14 @@ struct ChainHosts: HostGroup {
     var consensus: any ConsensusHosting
     /// For peers that have blocks and nothing newer for them than `gossip/1`.
     var earlier = CapabilityHost(EarlierGossip())
-    var txids: CapabilityHost<TxIDsCapability> = CapabilityHost(TxIDsCapability())
+    var txids = CapabilityHost(TxIDsCapability())
+    var roster = HostRoster<ID, Event>()
 
-    /// In the order in which they are offered to peers.
-    static let all: [HostMember<Self>] = [
-        HostMember(Event.eth) { $1(&$0.eth) },
-        HostMember(Event.blocks) { $1(&$0.blocks) },
-        HostMember(Event.snap) { $1(&$0.snap) },
-        driver,
-        HostMember(Event.earlier) { $1(&$0.earlier) },
-        HostMember(Event.txids) { $1(&$0.txids) },
-    ]
-
-    /// The place of the driver in `all`.
-    static let driverPlace = all.firstIndex { $0.type == ObjectIdentifier((any ConsensusHosting).self) } ?? 0
-
-    private static let driver = HostMember<Self>(
-        (any ConsensusHosting).self, show: { $1($0.consensus) }, place: { $0.consensus.index = $1 },
-        sent: { $0.consensus.sent($1) },
-        take: { hosts, call, node in
-            let effects = node.lend { hosts.consensus.take(call, &$0) }
-            return HostAnswer(effects.map { $0.map(Event.consensus) }, deadline: hosts.consensus.deadline)
-        })
-
-    var members: [HostMember<Self>] { Self.all }
-    var roster = HostRoster<Event>()
+    /// The capabilities that don't depend on the consensus engine.
+    static let names: [CapabilityName] = [
+        EthSessions.descriptors, BlockGossip.descriptors, SnapSessions.descriptors, EarlierGossip.descriptors,
+        TxIDsCapability.descriptors,
+    ].joined().map(\.name)
 
     /// - Parameter unixTime: the time of day in seconds. By it the blocks that peers have now are known to have access lists, or not.
     init(
@@ -76,6 +64,59 @@ struct ChainHosts: HostGroup {
                 isServing ? StateServer(store) : nil,
                 hasAccessLists: config.amsterdamTime.map { $0 <= unixTime } ?? false))
         consensus = try configuration.consensus.hosted(head, in: store)
-        place(from: 0)
+        assignIndices(from: 0)
+    }
+
+    /// Assigns the capabilities their indices in the node's list.
+    mutating func assignIndices(from first: Int) {
+        roster = HostRoster(firstIndex: first)
+        for host in ID.allCases {
+            switch host {
+            case .eth: eth.join(&roster, as: host)
+            case .blocks: blocks.join(&roster, as: host)
+            case .snap: snap.join(&roster, as: host)
+            case .consensus: consensus.join(&roster, as: host)
+            case .earlier: earlier.join(&roster, as: host)
+            case .txids: txids.join(&roster, as: host)
+            }
+        }
+    }
+
+    /// A copy of a host, for infrequent queries.
+    subscript(host: ID) -> any CapabilityHosting {
+        switch host {
+        case .eth: eth
+        case .blocks: blocks
+        case .snap: snap
+        case .consensus: consensus
+        case .earlier: earlier
+        case .txids: txids
+        }
+    }
+
+    var all: [any CapabilityHosting] { roster.hosts.map { self[$0] } }
+
+    /// Calls a host, and queues its effects.
+    mutating func call(_ host: ID, _ call: HostCall, _ kernel: inout HostContext<any Sendable>) {
+        switch host {
+        case .eth: roster.enqueue(eth.call(call, &kernel), from: host, as: Event.eth)
+        case .blocks: roster.enqueue(blocks.call(call, &kernel), from: host, as: Event.blocks)
+        case .snap: roster.enqueue(snap.call(call, &kernel), from: host, as: Event.snap)
+        case .consensus: roster.enqueue(consensus.dispatch(call, &kernel), from: host, as: Event.consensus)
+        case .earlier: roster.enqueue(earlier.call(call, &kernel), from: host, as: Event.earlier)
+        case .txids: roster.enqueue(txids.call(call, &kernel), from: host, as: Event.txids)
+        }
+    }
+
+    /// Counts a message that is sent to one peer.
+    mutating func sent(_ message: OutboundMessage) {
+        switch roster.owner(of: message.capability) {
+        case .eth: eth.sent(message)
+        case .blocks: blocks.sent(message)
+        case .snap: snap.sent(message)
+        case .consensus: consensus.sent(message)
+        case .earlier: earlier.sent(message)
+        case .txids: txids.sent(message)
+        }
     }
 }

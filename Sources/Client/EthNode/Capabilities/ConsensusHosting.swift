@@ -16,6 +16,9 @@ package protocol ConsensusHosting: CapabilityHosting {
     /// The driver's view of the chain.
     var chain: ChainPort { get set }
 
+    /// Whether a value has the engine's `Command` type.
+    func accepts(command: any Sendable) -> Bool
+
     /// The requests that the driver has made since the last call.
     mutating func takeRequests() -> [ChainRequest]
 
@@ -44,6 +47,8 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
         get { capability.chain }
         set { capability.chain = newValue }
     }
+
+    package func accepts(command: any Sendable) -> Bool { command is C.Command }
 
     package mutating func takeRequests() -> [ChainRequest] {
         var requests: [ChainRequest] = []

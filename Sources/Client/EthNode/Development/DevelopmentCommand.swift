@@ -1,16 +1,12 @@
-package import Chain
 package import Consensus
 package import DevP2P
 package import Execution
-package import Gossip
 package import KeyValue
 package import Primitives
 package import Storage
 
 /// What only the user of a development chain can tell a node: one whose consensus is `Development`. All others reply nil.
 package indirect enum DevelopmentCommand: Sendable {
-    /// As `EthCommand.submit`, for a transaction whose sender needn't have signed it.
-    case submit(PooledTransaction, sender: Address, ReplyTo<Result<Hash32, PoolError>?>)
     /// Removes all transactions from the pool.
     case clearPool(ReplyTo<Void?>)
     /// Makes the pool check transactions against the chosen limits, instead of those that follow from the head.

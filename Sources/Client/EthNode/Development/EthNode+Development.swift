@@ -8,9 +8,6 @@ extension EthNode {
     mutating func handle(_ command: DevelopmentCommand) {
         let isOpen = configuration.consensus is Development && !chain.isClosed
         switch command {
-        case .submit(let transaction, let sender, let receiver):
-            guard isOpen else { return node.reply(nil, to: receiver) }
-            transactions.submit(transaction, sender: sender, receiver, &node)
         case .clearPool(let receiver):
             guard isOpen else { return node.reply(nil, to: receiver) }
             transactions.clear(&node)

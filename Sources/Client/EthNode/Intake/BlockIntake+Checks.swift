@@ -13,9 +13,9 @@ extension BlockIntake {
     /// Takes a block that a peer has sent. If it is far from the head, it only counts as an announcement for the
     /// downloader.
     mutating func received(_ block: PushedBlock, _ chain: ChainQueue, _ node: inout ChainContext) {
-        guard Self.isNear(block.header.number, head: node.head.number) else { return forget(block, &node) }
-        guard !isRejected(block.hash) else { return blame(block.source, for: block.hash, isHeader: false, &node) }
-        for dropped in append(block) { forget(dropped, &node) }
+        guard Self.isNear(block.header.number, head: node.head.number) else { return block.report(.dropped, &node) }
+        guard !isRejected(block.hash) else { return block.report(.invalid(isHeader: false), &node) }
+        for dropped in append(block) { dropped.report(.dropped, &node) }
         beginChecks(chain, &node)
     }
 
@@ -53,7 +53,7 @@ extension BlockIntake {
         node.withBlocks { $0.headerChecked(hash, from: peer, isRight: isRight, &$1) }
         switch result.verdict {
         case .success(.right), .success(.orphan): break
-        case .success(.stored): forget(hash, result.source, isForGood: true, &node)
+        case .success(.stored): result.source.report(.ignored, of: hash, &node)
         // The chain that is here may be too short to know the signer.
         case .success(.stray):
             downloader.headChanged(of: peer, to: PeerHead(hash: hash, number: result.header.number), now: node.now)
@@ -71,44 +71,28 @@ extension BlockIntake {
         finish(block.hash)
         switch result.verdict {
         case .right(let checked) where admits(checked, now: node.now):
-            relay(checked, &node)
+            checked.report(.verified(checked), &node)
             return checked
         // The parent may be in the chain queue. Then it is imported first.
         case .orphan(let checked) where admits(checked, now: node.now): return checked
         case .early(let checked, let until) where admits(checked, now: node.now):
             delay(checked, until: until, &chain, &node)
-        case .right, .orphan, .early, .known: ignore(block, &node)
-        case .stray: forget(block, &node)
-        case .fault(.otherBody): otherBody(block, &node)
+        case .right, .orphan, .early, .known: block.report(.ignored, &node)
+        case .stray: block.report(.dropped, &node)
+        case .fault(.otherBody): block.report(.bodyMismatch, &node)
         case .fault(.undecodable(let error)):
             node.report(error.offence, by: block.source.peer)
-            forget(block, &node)
+            block.report(.dropped, &node)
         case .fault(.refused(let error)): refuse(block.source, block.header, error, &node)
         }
         return nil
-    }
-
-    /// Forwards a block with a valid header and body over `blocks/1`, before it is executed.
-    private func relay(_ checked: CheckedBlock, _ node: inout ChainContext) {
-        switch checked.source.path {
-        case .eth: break
-        case .gossip: node.withBlocks { $0.verified(checked.block.hash, &$1) }
-        case .pieces(let lack):
-            guard let total = checked.totalDifficulty else { return }
-            node.withBlocks { $0.relay(checked.block, totalDifficulty: total, lack: lack, &$1) }
-        }
-    }
-
-    /// The chain's queue has no room for a block.
-    func dropped(_ checked: CheckedBlock, _ node: inout ChainContext) {
-        forget(checked.block.hash, checked.source, &node)
     }
 
     private func delay(
         _ checked: CheckedBlock, until moment: Instant, _ chain: inout ChainQueue, _ node: inout ChainContext
     ) {
         guard !chain.delay(checked, until: moment, now: node.unixTime) else { return }
-        forget(checked.block.hash, checked.source, &node)
+        checked.report(.dropped, &node)
     }
 
     /// The chain has taken a block, or not.
@@ -122,7 +106,7 @@ extension BlockIntake {
         guard let failure = result.outcome.failure else {
             // Another copy was imported in the meantime.
             guard result.outcome.knownCount == 0, let head = result.outcome.imported.last else {
-                forget(block.hash, checked.source, isForGood: true, &node)
+                checked.report(.ignored, &node)
                 return nil
             }
             // Only a block that becomes the head earns credit. Others are easy to make if the key of a signer is
@@ -131,7 +115,7 @@ extension BlockIntake {
             return head
         }
         switch (failure.error.reason, failure.error.cause) {
-        case (.unknownParent, _) where checked.source.isPieces: forget(block.hash, checked.source, &node)
+        case (.unknownParent, _) where !checked.source.hasBlock: checked.report(.dropped, &node)
         case (.unknownParent, _):
             orphans.insert(checked)
             let head = PeerHead(hash: block.hash, number: block.number)
@@ -147,59 +131,10 @@ extension BlockIntake {
         _ source: BlockSource, _ header: Header, _ error: ImportError, _ node: inout ChainContext
     ) {
         node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
-        guard case .sender = error.cause else { return forget(error.hash, source, &node) }
-        if header.hashOmitsSeals {
-            // Anybody can put false seals on a valid block. So other copies with this hash may be valid, and only the
-            // sender of this copy is at fault.
-            if !source.isPieces { node.report(.invalidBlock, by: source.peer) }
-            return forget(error.hash, source, &node)
-        }
+        guard case .sender = error.cause else { return source.report(.dropped, of: error.hash, &node) }
+        guard !header.hashOmitsSeals else { return source.report(.invalidCopy, of: error.hash, &node) }
         reject(error.hash, now: node.now)
         let isHeader = if case .header = error.reason { true } else { false }
-        blame(source, for: error.hash, isHeader: isHeader, &node)
-    }
-
-    /// Reports an invalid block according to its protocol.
-    ///
-    /// In `eth`, peers push blocks that they have imported. go-ethereum pushed them after checking only the header,
-    /// so the offence is a judgement and not a proof. In `blocks/1`, honest peers relay blocks before execution, so
-    /// only an invalid header is an offence.
-    private func blame(_ source: BlockSource, for hash: Hash32, isHeader: Bool, _ node: inout ChainContext) {
-        switch source.path {
-        case .eth: node.report(.invalidBlock, by: source.peer)
-        case .gossip:
-            let offence: Offence? = isHeader ? .invalidHeader : nil
-            node.withBlocks { $0.blockRejected(hash, offence: offence, from: source.peer, &$1) }
-        case .pieces: node.withBlocks { $0.blockRejected(hash, offence: nil, from: source.peer, &$1) }
-        }
-    }
-
-    /// Handles a body that doesn't belong to its header. In `eth`, the sender of both has committed an offence,
-    /// because honest nodes check a body before they send it. In `blocks/1`, the compact block may have been
-    /// assembled wrongly.
-    private func otherBody(_ block: PushedBlock, _ node: inout ChainContext) {
-        switch block.source.path {
-        case .eth: node.report(.protocolBreach, by: block.source.peer)
-        case .gossip: node.withBlocks { $0.bodyMismatched(block.hash, &$1) }
-        case .pieces: forget(block, &node)
-        }
-    }
-
-    /// Drops a block without judging it. Another copy may be accepted.
-    private func forget(_ block: PushedBlock, _ node: inout ChainContext) { forget(block.hash, block.source, &node) }
-
-    /// Drops a block, and ignores all other copies.
-    private func ignore(_ block: PushedBlock, _ node: inout ChainContext) {
-        forget(block.hash, block.source, isForGood: true, &node)
-    }
-
-    private func forget(
-        _ hash: Hash32, _ source: BlockSource, isForGood: Bool = false, _ node: inout ChainContext
-    ) {
-        switch source.path {
-        case .eth: break
-        case .gossip: node.withBlocks { $0.forget(hash, isForGood: isForGood, &$1) }
-        case .pieces: PieceRelay.stopExpecting(TopicMessageID(prefixOf: hash), &node)
-        }
+        source.report(.invalid(isHeader: isHeader), of: error.hash, &node)
     }
 }

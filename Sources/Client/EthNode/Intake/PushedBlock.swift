@@ -1,28 +1,7 @@
 import Chain
 import Consensus
-import DevP2P
 import EthWire
-import Gossip
 import Primitives
-
-/// The peer that sent a block, and the protocol. It stays with the block until the block is judged, so that credits
-/// and offences go to the right peer.
-struct BlockSource: Sendable {
-    enum Path: Sendable {
-        /// A NewBlock message: one peer has sent the header and the body.
-        case eth
-        /// A block of `blocks/1`: `BlockGossip` knows which peer sent which part.
-        case gossip
-        /// A payload of `st.piece/1`, with the transactions that the pool lacked. The peer forwarded the last piece
-        /// without seeing the block, so it is never at fault, and may not have the block.
-        case pieces(lack: RepairSize?)
-    }
-
-    let peer: Peer
-    let path: Path
-
-    var isPieces: Bool { if case .pieces = path { true } else { false } }
-}
 
 /// A block as a peer has pushed it. Nothing has been checked.
 struct PushedBlock: Sendable {
@@ -49,6 +28,8 @@ struct PushedBlock: Sendable {
         }
     }
 
+    func report(_ outcome: BlockSource.Outcome, _ node: inout ChainContext) { source.report(outcome, of: hash, &node) }
+
     var byteCount: Int {
         switch content {
         case .encoded(let block): block.byteCount
@@ -69,6 +50,10 @@ struct CheckedBlock: Sendable {
     /// Nil if the parent was unknown.
     var totalDifficulty: UInt256?
     let source: BlockSource
+
+    func report(_ outcome: BlockSource.Outcome, _ node: inout ChainContext) {
+        source.report(outcome, of: block.hash, &node)
+    }
 }
 
 extension Block {

@@ -3,6 +3,7 @@ import Consensus
 import DevP2P
 import EthCrypto
 import Gossip
+import NodeCore
 import Primitives
 import SansIO
 import Storage
@@ -28,7 +29,7 @@ struct PieceRelay: Sendable {
     }
 
     func subscribe(_ node: inout ChainContext) {
-        node.emit(.event(PieceRequest.subscribe(channel, publishers: validators)))
+        node.emit(.kernel(.pieceRequest(.subscribe(channel, publishers: validators))))
     }
 
     mutating func update(validators: [Address], _ node: inout ChainContext) {
@@ -52,7 +53,7 @@ struct PieceRelay: Sendable {
             let manifest = PieceManifest(
                 payload: payload, on: channel, subject: id, timestamp: node.unixTime.unixSeconds, key: key)
         else { return }
-        node.emit(.event(PieceRequest.publish(manifest, payload: payload)))
+        node.emit(.kernel(.pieceRequest(.publish(manifest, payload: payload))))
         Self.expect(id, peers: peers.map(\.connection), &node)
     }
 
@@ -68,10 +69,8 @@ struct PieceRelay: Sendable {
                 Self.stopExpecting(event.subject, &node)
                 return nil
             }
-            let block: Block = payload.block
-            node.emit(.blockArrived(hash: block.hash, number: block.number, at: node.now, sealedHere: false))
             return PushedBlock(
-                content: .block(block), source: BlockSource(peer: peer, path: .pieces(lack: payload.lack)))
+                content: .block(payload.block), source: BlockSource(peer: peer, path: .pieces(lack: payload.lack)))
         }
         return nil
     }

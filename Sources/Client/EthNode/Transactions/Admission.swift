@@ -46,8 +46,8 @@ struct Admission: Sendable {
     struct Entry: Sendable {
         let transaction: PooledTransaction
         /// Nil for the account that has signed it.
-        let sender: Address?
-        let origin: Origin
+        var sender: Address?
+        var origin: Origin
         /// The result of verifying its blobs. A batch is checked again after each new head, and would never finish if that
         /// took longer than a block interval.
         var blobCheck: Result<PooledTransaction, PoolError>?

@@ -16,7 +16,7 @@ package final class SubmissionChecker: Sendable {
 
     /// Returns nil if the node must check the transaction: if it is invalid, if the state of the head isn't stored, and if it has
     /// blobs or authorizations, which take too long.
-    package func check(_ pooled: PooledTransaction, unixTime: UInt64) -> CheckedSubmission.Check? {
+    package func check(_ pooled: PooledTransaction, unixTime: UInt64) -> Submission.Check? {
         guard pooled.transaction.type != .blob, pooled.transaction.type != .setCode, let head = head() else {
             return nil
         }
@@ -26,7 +26,7 @@ package final class SubmissionChecker: Sendable {
             accounts: configuration.accounts, executor: configuration.executor, verifier: nil,
             entries: [(Admission.Entry(transaction: pooled, origin: .user(ticket: 0)), nil)])
         guard case .candidate(let candidate)? = job.run().checked.first?.verdict else { return nil }
-        return CheckedSubmission.Check(candidate, head: head.hash, fork: rules.fork)
+        return Submission.Check(candidate, head: head.hash, fork: rules.fork)
     }
 
     private func head() -> ChainHead? {

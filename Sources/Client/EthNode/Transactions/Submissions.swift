@@ -6,10 +6,8 @@ import Primitives
 ///
 /// Their number is bounded by the users' share in `Admission`.
 struct Submissions: Sendable {
-    typealias Receiver = ReplyTo<Result<Hash32, PoolError>?>
-
     private struct Waiting: Sendable {
-        let reply: @Sendable (SubmissionBatch.Results?) -> Reply
+        let reply: @Sendable (Submission.Results?) -> Reply
         var results: [Result<Hash32, PoolError>?]
         var missing: Int
     }
@@ -22,7 +20,7 @@ struct Submissions: Sendable {
     /// Adds a user who waits for the results of `count` transactions, at least one.
     ///
     /// - Returns: the ticket by which to find the user.
-    mutating func add(count: Int, _ reply: @escaping @Sendable (SubmissionBatch.Results?) -> Reply) -> UInt64 {
+    mutating func add(count: Int, _ reply: @escaping @Sendable (Submission.Results?) -> Reply) -> UInt64 {
         lastTicket += 1
         waiting[lastTicket] = Waiting(reply: reply, results: Array(repeating: nil, count: count), missing: count)
         return lastTicket

@@ -58,37 +58,42 @@ struct Transactions: Sendable {
         for entry in admission.peerLeft(peer) { refuse(entry, .queueFull, &node) }
     }
 
-    /// Takes a local transaction. Its user gets the result.
-    ///
-    /// - Parameter sender: nil for the account that has signed it.
-    mutating func submit(
-        _ transaction: PooledTransaction, sender: Address? = nil, _ receiver: Submissions.Receiver,
-        _ node: inout ChainContext
-    ) {
-        guard !isClosed else { return node.reply(nil, to: receiver) }
+    /// Validates local transactions, and replies once all of them have a result.
+    mutating func submit(_ submission: Submission, _ node: inout ChainContext) {
+        guard !submission.transactions.isEmpty else { return node.emit(.reply(submission.reply([]))) }
+        guard !isClosed, accepts(submission, node) else { return node.emit(.reply(submission.reply(nil))) }
         followFork(&node)
-        let ticket = submissions.add(count: 1) { receiver.reply($0?.first) }
-        enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .user(ticket: ticket)), &node)
+        let isFirstInLine = submissions.isEmpty && !admission.hasReturns
+        let ticket = submissions.add(count: submission.transactions.count, submission.reply)
+        for (index, transaction) in submission.transactions.enumerated() {
+            var entry = Admission.Entry(transaction: transaction, origin: .user(ticket: ticket, index: index))
+            switch submission.kind {
+            case .single, .batch(isRestored: false): break
+            case .batch(isRestored: true):
+                local.track(transaction.transaction, sender: nil, now: node.now)
+                entry.origin = .journal(ticket: ticket, index: index)
+            case .impersonated(let sender): entry.sender = sender
+            // It skips the queue, unless it would overtake other local transactions.
+            case .checked(let check) where isFirstInLine && isCurrent(check, node):
+                guard screen(entry, &node) else { return }
+                return admit(AdmissionResult(head: check.head, checked: [(entry, .candidate(check.candidate))]), &node)
+            case .checked(let check): entry.sender = check.candidate.sender
+            }
+            enqueue(entry, &node)
+        }
         beginAdmission(&node)
     }
 
-    /// Takes several local transactions. Their user gets one reply for all.
-    mutating func submit(_ batch: SubmissionBatch, _ node: inout ChainContext) {
-        guard !batch.transactions.isEmpty else { return node.reply([], to: batch.receiver) }
-        guard !isClosed, admission.hasRoom(forBatch: batch.transactions) else {
-            return node.reply(nil, to: batch.receiver)
+    private func accepts(_ submission: Submission, _ node: ChainContext) -> Bool {
+        switch submission.kind {
+        case .single, .checked: true
+        case .impersonated: node.configuration.consensus is Development
+        case .batch: admission.hasRoom(forBatch: submission.transactions)
         }
-        followFork(&node)
-        let ticket = submissions.add(count: batch.transactions.count) { [receiver = batch.receiver] in
-            receiver.reply($0)
-        }
-        for (index, transaction) in batch.transactions.enumerated() {
-            if batch.isRestored { local.track(transaction.transaction, sender: nil, now: node.now) }
-            let origin: Admission.Origin =
-                batch.isRestored ? .journal(ticket: ticket, index: index) : .user(ticket: ticket, index: index)
-            enqueue(Admission.Entry(transaction: transaction, origin: origin), &node)
-        }
-        beginAdmission(&node)
+    }
+
+    private func isCurrent(_ check: Submission.Check, _ node: ChainContext) -> Bool {
+        check.head == node.head.hash && check.fork == pool.head.fork && hasAccounts(node)
     }
 
     /// Removes all transactions.
@@ -123,7 +128,7 @@ struct Transactions: Sendable {
         if hasNewTransactions { beginAdmission(&node) }
         let changes: [(peer: Peer, isPaused: Bool)] = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
-        if let report = local.takeReport() { node.emit(.event(report)) }
+        if let report = local.takeReport() { node.emit(.localTransactions(report)) }
         return !actions.isEmpty || !changes.isEmpty || !shortIDs.isEmpty
     }
 

@@ -32,7 +32,7 @@ public struct ConsensusProgram: Sendable {
         let consensus: (any ConsensusDriver)? = try await service.read { (core: NodeCore) in
             core.host(EthNode.self)?.configuration.consensus
         }
-        guard let consensus else { throw .noSuchCapability(EthNode.builtIn[0]) }
+        guard let consensus else { throw .noSuchCapability(EthNode.name) }
         guard consensus is External || consensus is any ProgramPlugin else { return nil }
         (self.path, self.service, external) = (path, service, consensus as? External)
     }

@@ -15,7 +15,7 @@ extension NodeService {
     ///   performed.
     /// - Throws: `notRunning`; `noSuchCapability` if the node has no chain.
     public func request(_ request: ChainRequest) async throws(NodeServiceError) -> ChainResponse? {
-        try await ask(EthNode.builtIn[0]) { EthCommand.request(request, $0) }
+        try await ask(EthNode.name) { ChainCommand.request(request, $0) }
     }
 
     /// Calls one of the methods that the consensus offers to the operator (`ConsensusDriver.methods`).
@@ -25,7 +25,7 @@ extension NodeService {
     public func call(
         _ method: ConsensusMethod, _ arguments: [ConsensusValue]
     ) async throws(NodeServiceError) -> Result<ConsensusValue, ConsensusCallError> {
-        try await ask(EthNode.builtIn[0]) { EthCommand.call(ConsensusCall(method.name, arguments, $0)) }
+        try await ask(EthNode.name) { ChainCommand.call(ConsensusCall(method.name, arguments, $0)) }
     }
 
     /// Follows the chain that leads to a block which isn't in the store: its headers are searched for, then its blocks are
@@ -34,6 +34,6 @@ extension NodeService {
     /// - Parameter blocks: the block and its ancestors, ascending, as far as the caller has them; 32 at most.
     /// - Throws: as `request`.
     public func follow(_ hash: Hash32, _ blocks: [HandedBlock]) async throws(NodeServiceError) {
-        try await ask(EthNode.builtIn[0]) { EthCommand.follow(hash, blocks, $0) }
+        try await ask(EthNode.name) { ChainCommand.follow(hash, blocks, $0) }
     }
 }

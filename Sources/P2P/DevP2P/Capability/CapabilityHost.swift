@@ -123,7 +123,7 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
             withContext(&node) { $0.talkEnded(ticket: ticket, response, &$1) }
         case .commandReceived(let command):
             guard let command = command as? C.Command else {
-                preconditionFailure("a command is of the type that its capability declares")
+                preconditionFailure("\(C.name) takes commands of type \(C.Command.self), not \(type(of: command))")
             }
             withContext(&node) { $0.commandReceived(command, &$1) }
         case .clockSet: withContext(&node) { $0.clockSet(&$1) }

@@ -53,7 +53,7 @@ extension NodeCore {
 
     /// Restores the sequence numbers of the node lists, so that an older version of a list is refused after a restart too.
     mutating func restoreLists() {
-        if let loss = dns.lists.restore(from: listRecords, now: now) { emit(.peersForgotten(loss)) }
+        if let loss = dns.lists.restore(from: listRecords, now: now) { append(.notice(.storageFailed(loss))) }
     }
 
     private mutating func saveLists() {
@@ -62,7 +62,7 @@ extension NodeCore {
 
     mutating func listsSaved(_ ticket: UInt64) {
         if let error = dns.lists.saved(ticket, now: now) {
-            emit(.peersForgotten("the sequence numbers of the node lists can't be written: \(error)"))
+            append(.notice(.storageFailed("the sequence numbers of the node lists can't be written: \(error)")))
         } else {
             saveLists()
         }

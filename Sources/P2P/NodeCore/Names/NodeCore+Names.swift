@@ -45,7 +45,7 @@ extension NodeCore {
     /// Begins the lookups that are due, and reports those without an answer.
     mutating func resolveNames() {
         guard let deadline = dns.hosts.deadline, deadline <= now else { return }
-        for outcome in dns.hosts.overdue(now: now) { carryOut(outcome) }
+        for outcome in dns.hosts.overdue(now: now) { perform(outcome) }
         let connected = Set(connections.values.compactMap(\.peer?.id))
         let lookups = dns.hosts.due(now: now) { id, use in
             switch use {
@@ -57,10 +57,10 @@ extension NodeCore {
     }
 
     mutating func resolved(_ lookup: NameLookup, _ addresses: [IPAddress]) {
-        carryOut(dns.hosts.answered(lookup, addresses, now: now))
+        perform(dns.hosts.answered(lookup, addresses, now: now))
     }
 
-    private mutating func carryOut(_ outcome: NodeNames.Outcome) {
+    private mutating func perform(_ outcome: NodeNames.Outcome) {
         switch outcome {
         case .moved(let contact, .bootnode): discovery.seed([contact])
         case .moved(let contact, .staticPeer): peers.addStatic(contact, now: now)

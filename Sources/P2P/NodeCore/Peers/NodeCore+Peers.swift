@@ -13,7 +13,7 @@ extension NodeCore {
     /// Restores the records of an earlier run, then adds the operator's peers, which ends their bans.
     mutating func restorePeers() {
         archive.noteLosses(peers.restore(archive.load(), now: now))
-        for line in archive.takeLosses() { emit(.peersForgotten(line)) }
+        for line in archive.takeLosses() { append(.notice(.storageFailed(line))) }
         for contact in configuration.staticPeers.compactMap(\.contact) { peers.addStatic(contact, now: now) }
         for key in configuration.trustedPeers + configuration.privatePeers { peers.addTrusted(key.nodeID, now: now) }
     }
@@ -27,7 +27,7 @@ extension NodeCore {
 
     mutating func peersSaved(_ ticket: UInt64) {
         guard let error = archive.finished(ticket) else { return }
-        emit(.peersForgotten("the peer database can't be written: \(error)"))
+        append(.notice(.storageFailed("the peer database can't be written: \(error)")))
     }
 
     /// Adds the nodes that a peer has named as hearsay. Addresses that the peer can't know are left out.
@@ -41,7 +41,7 @@ extension NodeCore {
     /// seen, so it counts as new when another peer delivers it.
     mutating func admitMessage(_ message: UInt8, of index: Int, from id: ConnectionID) -> Bool {
         guard let peer = connections.member(id), peers.isIgnored(peer, now: now) else { return true }
-        let use: MessageUse = hosts.host(of: index).use(of: message, at: index)
+        let use = hosts[hosts.roster.owner(of: index)]?.use(of: message, at: index) ?? .other
         return connections[id]?.admitsWhileIgnored(use, now: time.now) ?? false
     }
 }

@@ -9,7 +9,7 @@ struct ServingQueue: Sendable {
     struct Entry: Sendable {
         let job: ServingJob
         /// The index of the host that answers the request.
-        let host: Int
+        let host: HostID
     }
 
     /// The maximum number of requests per peer. Most capabilities send one at a time here, and queue the others

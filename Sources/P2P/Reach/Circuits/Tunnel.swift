@@ -38,7 +38,7 @@ final class Tunnel: @unchecked Sendable {
 
     func deadlineReached(now: Instant) { machine.deadlineReached(now: now) }
 
-    func carryOut(_ order: TunnelOrder, now: Instant) {
+    func perform(_ order: TunnelOrder, now: Instant) {
         switch order {
         case .send(let messages): machine.send(messages, now: now)
         case .disconnect(let reason): machine.disconnect(reason, now: now)

@@ -33,7 +33,7 @@ extension NodeDriver {
     /// Tells the node what has changed in the machine's network.
     func watchNetwork() {
         guard let input = surroundings?.watch.look(at: NodeClock.systemTime()) else { return }
-        handle(.reach(input))
+        handle(.kernel(.reach(input)))
         // Routes come a moment after the address.
         for mapper in surroundings?.mappers ?? [] { mapper.renew(in: .milliseconds(500)) }
     }

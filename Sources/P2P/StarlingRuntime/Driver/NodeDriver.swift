@@ -36,6 +36,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     var surroundings: Surroundings?
     /// Nil if the node uses only TCP.
     var transports: TransportSet?
+    /// Nil unless the node has a `SocketProtocol`.
+    var socketDriver: SocketDriver?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
     var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: nil)
@@ -43,7 +45,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private let texts: TextResolver
     var runningJobs = 0
     /// The receivers of the events of some capabilities, in place of the readers of `events`.
-    var relays: [CapabilityName: (any Sendable) -> Void] = [:]
+    private var relays: [CapabilityName: (any Sendable) -> Void] = [:]
     private(set) var isStopping = false
     /// Succeeds when all connections are closed and all jobs are done.
     private var idle: EventLoopPromise<Void>?
@@ -141,6 +143,13 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     // MARK: Effects
 
+    /// Passes a host's events to `receiver` instead of `events`.
+    func relayEvents<Event: Sendable>(of name: CapabilityName, to receiver: @escaping (Event) -> Void) {
+        relays[name] = { if let event = Payload.open($0, as: Event.self) { receiver(event) } }
+    }
+
+    func stopRelaying(_ name: CapabilityName) { relays[name] = nil }
+
     func scheduleFlush() {
         guard !isFlushScheduled else { return }
         isFlushScheduled = true
@@ -152,14 +161,14 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         isFlushScheduled = false
         let control = setup.bytes.takeControl()
         if control > 0 { pass(.controlSent(control)) }
-        for effect in recorder?.takeEffects(of: &core) ?? core.takeEffects() { carryOut(effect) }
+        for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
         outgoing.handOver()
         socket?.flush()
         guard !isStopping else { return checkIdle() }
         timer.set(core.deadline, on: home, clock: setup.clock, calling: self)
     }
 
-    private func carryOut(_ effect: NodeEffect) {
+    private func perform(_ effect: KernelEffect) {
         switch effect {
         case .sendDatagram(let bytes, let endpoint): socket?.send(bytes, to: endpoint)
         case .dial(let id, let endpoint, let key): dial(id, endpoint, key)
@@ -176,8 +185,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendMulticast(let bytes): multicast?.send(bytes)
         case .run(let id, let job): run(id, job)
         case .reply(let reply): reply()
-        case .event(.capability(ReachCapability.name, let order as ReachOrder)):
-            if let surroundings { surroundings.carryOut(order, on: loops.group.next(), core.configuration) }
+        case .reach(let order): surroundings?.perform(order, on: loops.group.next(), core.configuration)
+        case .socket(let effect): socketDriver?.perform(effect)
+        case .notice(let notice): events.emit(NodeEvent(notice))
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
@@ -204,11 +214,11 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// Passes the addresses in a trusted node's URL to the node. With a proxy, host names are not resolved locally.
     func expect(_ node: NodeReference) {
         let id: NodeID = node.publicKey.nodeID
-        if let ip = node.contact?.ip { return handle(.command(TrustedAddresses.name, TrustedAddresses(id, [ip]))) }
+        if let ip = node.contact?.ip { return handle(.kernel(.expect(id, at: [ip]))) }
         guard case .name(let host)? = node.name?.host, setup.proxy == nil else { return }
         Task {
-            let found: TrustedAddresses = TrustedAddresses(id, await self.resolver.addresses(host))
-            self.home.execute { if !self.isStopping { self.handle(.command(TrustedAddresses.name, found)) } }
+            let addresses = await self.resolver.addresses(host)
+            self.home.execute { if !self.isStopping { self.handle(.kernel(.expect(id, at: addresses))) } }
         }
     }
 
@@ -243,7 +253,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         for text in diagnostics.warnings(for: core, now: now, hasRoute: { Route.to($0) != nil }) { warn(text) }
     }
 
-    func warn(_ text: String) { events.emit(.capability(ReachCapability.name, ReachEvent.cannotConnect(text))) }
+    func warn(_ text: String) { events.emit(NodeEvent(.reach(.cannotConnect(text)))) }
 
     private func run(_ id: JobID, _ job: Job) {
         runningJobs += 1

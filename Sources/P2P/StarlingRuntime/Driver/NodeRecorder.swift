@@ -12,8 +12,8 @@ package protocol NodeRecorder: AnyObject, Sendable {
     /// Takes the place of `NodeCore.handle`.
     func handle(_ input: NodeInput, now: Instant, by core: inout NodeCore)
 
-    /// Takes the place of `NodeCore.takeEffects`.
-    func takeEffects(of core: inout NodeCore) -> [NodeEffect]
+    /// Takes the place of `NodeCore.takeKernelEffects`.
+    func takeEffects(of core: inout NodeCore) -> [KernelEffect]
 
     /// Takes the place of `Job.work`.
     func run(_ job: Job, _ id: JobID)

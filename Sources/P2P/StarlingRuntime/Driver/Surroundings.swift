@@ -15,7 +15,7 @@ struct Surroundings {
     let mappers: [PortMapper]
 
     /// Opens the connection of a hole punch or a dial-back.
-    func carryOut(_ order: ReachOrder, on loop: any EventLoop, _ node: NodeConfiguration) {
+    func perform(_ order: ReachOrder, on loop: any EventLoop, _ node: NodeConfiguration) {
         guard FileDescriptors.areSpare else { return }
         let timeout: Duration = Reach.punchTime * node.timeoutScale
         switch order {
@@ -48,7 +48,7 @@ extension Surroundings {
         let mappers: [PortMapper] = families.compactMap { family in
             guard let mapping = configuration.portMapping else { return nil }
             return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: driver.home) {
-                [weak driver] in driver?.handle(.reach($0))
+                [weak driver] in driver?.handle(.kernel(.reach($0)))
             }
         }
         self.init(listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)

@@ -62,22 +62,22 @@ final class SurveyDriver: @unchecked Sendable {
             self.alarm = self.loop.scheduleTask(in: TimeAmount(duration)) {
                 self.abandoned = self.survey.openCount
                 self.survey.stop()
-                self.carryOut()
+                self.perform()
                 self.close()
             }
             self.socket.open { datagrams in
                 for datagram in datagrams {
                     self.survey.receive(datagram.bytes[...], from: datagram.from, now: self.clock.now)
                 }
-                self.carryOut()
+                self.perform()
             }
             begin(&self.survey, self.clock.now)
-            self.carryOut()
+            self.perform()
         }
         return stream
     }
 
-    private func carryOut() {
+    private func perform() {
         guard steps != nil else { return }
         for effect in survey.takeEffects() {
             switch effect {
@@ -92,7 +92,7 @@ final class SurveyDriver: @unchecked Sendable {
         timer?.cancel()
         timer = loop.scheduleTask(in: TimeAmount(max(.zero, deadline - clock.now))) {
             self.survey.deadlineReached(now: self.clock.now)
-            self.carryOut()
+            self.perform()
         }
     }
 

@@ -144,9 +144,7 @@ extension AsyncCapability: RelayAttachment {
         state.withLock { $0.driver = driver }
         let name = relay.descriptor.name
         try? await driver.home.submit {
-            driver.relays[name] = { [weak self] value in
-                if let event = value as? RelayEvent<Message> { self?.take(event) }
-            }
+            driver.relayEvents(of: name) { [weak self] (event: RelayEvent<Message>) in self?.take(event) }
         }.get()
     }
 

@@ -48,9 +48,9 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
                 session.refuse(.alreadyAttached)
                 return write()
             }
-            socket.carryOut(command)
+            socket.perform(command)
         }
-        for command in outcome.commands { socket.carryOut(command) }
+        for command in outcome.commands { socket.perform(command) }
         write()
     }
 
@@ -58,7 +58,7 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
 
     func channelInactive(context: ChannelHandlerContext) {
         alarm?.cancel()
-        if let number = session.attachment { socket.carryOut(.detach(number)) }
+        if let number = session.attachment { socket.perform(.detach(number)) }
         socket.detach(self)
         socket.closed(self)
         self.context = nil

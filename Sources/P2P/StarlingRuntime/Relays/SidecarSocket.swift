@@ -64,8 +64,8 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
                 chmod(path, 0o600)
                 self.driver = driver
                 self.channel = channel
-                driver.relays[self.name] = { [weak self] value in
-                    if let event = value as? RelayEvent<RawMessage> { self?.attached?.relay(event) }
+                driver.relayEvents(of: self.name) { [weak self] (event: RelayEvent<RawMessage>) in
+                    self?.attached?.relay(event)
                 }
             }.get()
         } catch {
@@ -107,7 +107,7 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
         return attachments
     }
 
-    func carryOut(_ command: RelayCommand<RawMessage>) { driver?.handle(.command(name, command)) }
+    func perform(_ command: RelayCommand<RawMessage>) { driver?.handle(.command(name, command)) }
 
     /// Reports that a program has disconnected, or is being disconnected.
     func detach(_ program: SidecarHandler) {

@@ -61,9 +61,9 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
             for datagram in datagrams {
                 self.discovery.receive(datagram.bytes[...], from: datagram.from, now: self.clock.now)
             }
-            self.carryOut()
+            self.perform()
         }
-        carryOut()
+        perform()
     }
 
     /// Called by the event loop at the deadline.
@@ -71,10 +71,10 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
         timer.fired()
         discovery.wall = WallClock(offset: clock.wallOffset)
         discovery.deadlineReached(now: clock.now)
-        carryOut()
+        perform()
     }
 
-    private func carryOut() {
+    private func perform() {
         var effects = discovery.takeEffects()
         while !effects.isEmpty {
             for effect in effects {

@@ -14,6 +14,6 @@ extension NodeService {
     ///
     /// - Throws: as `setAdmissionPolicy`.
     public func revoke(_ revocation: Revocation) async throws(NodeServiceError) -> RevocationError? {
-        try await ask(AdmissionGate.name) { AdmissionGate.Command.revoke(revocation, $0) }
+        try await ask(AdmissionGate.name) { KernelCommand.admission(.revoke(revocation, $0)) }
     }
 }

@@ -128,10 +128,7 @@ public actor NodeService {
         onStop: @escaping @Sendable () -> Void
     ) throws(NodeServiceError) {
         try register(SocketHostConfiguration(hosted, files: DiskFiles()))
-        attachments.append(
-            SocketDriver(home: home, host: host, allows: allows, onStop: onStop) {
-                if let event = $0 as? Hosted.Event { onEvent(event) }
-            })
+        attachments.append(SocketDriver(home: home, host: host, allows: allows, onStop: onStop, onEvent: onEvent))
     }
 
     /// Binds the ports, opens the hosts, and starts looking for peers.

@@ -14,7 +14,8 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     /// Whether streams and datagrams may come from an address, and go to it.
     let allows: @Sendable (IPAddress) -> Bool
     private let onStop: @Sendable () -> Void
-    private let onEvent: @Sendable (any Sendable) -> Void
+    /// Connects the protocol's events to the application.
+    private let subscribe: (NodeDriver) -> Void
     /// Nil unless the node is running.
     private var driver: NodeDriver?
     private var listener: Listener?
@@ -27,27 +28,29 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private var unflushed: Set<StreamID> = []
     private var isFlushScheduled: Bool = false
 
-    init(
+    init<Event: Sendable>(
         home: any EventLoop, host: String, allows: @escaping @Sendable (IPAddress) -> Bool,
-        onStop: @escaping @Sendable () -> Void,
-        onEvent: @escaping @Sendable (any Sendable) -> Void
+        onStop: @escaping @Sendable () -> Void, onEvent: @escaping @Sendable (Event) -> Void
     ) {
-        (self.home, self.host, self.onStop, self.onEvent) = (home, host, onStop, onEvent)
+        self.home = home
+        self.host = host
         self.allows = allows
+        self.onStop = onStop
+        subscribe = { $0.relayEvents(of: .sockets, to: onEvent) }
     }
 
     func open(on driver: NodeDriver) async {
         try? await home.submit {
             self.driver = driver
-            driver.relays[.sockets] = { output in
-                if let effect = output as? SocketEffect { self.perform(effect) } else { self.onEvent(output) }
-            }
+            driver.socketDriver = self
+            self.subscribe(driver)
         }.get()
     }
 
     func close() async {
         try? await home.flatSubmit { [self] in
-            driver.take()?.relays[.sockets] = nil
+            driver?.stopRelaying(.sockets)
+            driver.take()?.socketDriver = nil
             fetcher?.stop()
             fetches = [:]
             for stream in streams.values { stream.close() }
@@ -59,14 +62,14 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     }
 
     func handle(_ input: SocketInput) {
-        if let driver, !driver.isStopping { driver.handle(.command(.sockets, input)) }
+        if let driver, !driver.isStopping { driver.handle(.kernel(.socket(input))) }
     }
 
     func streamEnded(_ id: StreamID) {
         if streams.removeValue(forKey: id) != nil { handle(.closed(id)) }
     }
 
-    private func perform(_ effect: SocketEffect) {
+    func perform(_ effect: SocketEffect) {
         guard let driver else { return }
         switch effect {
         case .listen(let port): listen(on: port, driver.setup)

@@ -23,48 +23,19 @@ extension PooledTransaction: Field {
     }
 }
 
-extension SubmissionBatch: Field {
-    func write(to out: FieldWriter) { out.put(transactions) }
-    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        try Self(fields.take(), ReplyTo { _ in })
-    }
-}
-
-extension CheckedSubmission: Field {
+extension Submission.Check: Field {
     func write(to out: FieldWriter) {
-        let account: PoolAccount = check.candidate.account
-        out.put(check.candidate.pooled).put(check.candidate.sender)
+        let account: PoolAccount = candidate.account
+        out.put(candidate.pooled).put(candidate.sender)
         out.put(account.nonce).put(account.balance).put(account.isDelegated)
-        out.put(check.head).byte(check.fork.rawValue)
+        out.put(head).byte(fork.rawValue)
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         let candidate: PoolCandidate = try PoolCandidate(
             fields.take(PooledTransaction.self), sender: fields.take(),
             account: PoolAccount(nonce: fields.take(), balance: fields.take(), isDelegated: fields.take()))
-        let check: Check = try Check(candidate, head: fields.take(), fork: required(Fork(rawValue: fields.byte())))
-        return Self(check, ReplyTo { _ in })
-    }
-}
-
-extension EthCommand: Field {
-    func write(to out: FieldWriter) {
-        switch self {
-        case .submit(let transaction, _): out.byte(0).put(transaction)
-        case .request(let request, _): out.byte(1).put(request)
-        case .call(let call): out.byte(2).put(call.method).put(call.arguments)
-        case .follow(let hash, let blocks, _): out.byte(3).put(hash).put(blocks)
-        }
-    }
-
-    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        switch try fields.byte() {
-        case 0: try .submit(fields.take(), ReplyTo { _ in })
-        case 1: try .request(fields.take(), ReplyTo { _ in })
-        case 2: try .call(ConsensusCall(fields.take(), fields.take(), ReplyTo { _ in }))
-        case 3: try .follow(fields.take(), fields.take(), ReplyTo { _ in })
-        default: throw MalformedField()
-        }
+        return try Self(candidate, head: fields.take(), fork: required(Fork(rawValue: fields.byte())))
     }
 }
 

@@ -1,4 +1,5 @@
 import Chain
+import Consensus
 import DevP2P
 import EthNode
 import NodeCore
@@ -11,22 +12,8 @@ import StarlingContent
 import StarlingSockets
 
 extension NodeInput {
-    /// Why the input can't be written; nil if it can. A command is a value of any type, and only some have an encoding.
-    var obstacle: String? {
-        guard case .command(let name, let command) = self else { return nil }
-        let kind: Any.Type = type(of: command)
-        if kind == EthCommand.self || kind == SubmissionBatch.self || kind == RelayCommand<RawMessage>.self
-            || kind == ReachInput.self || kind == TrustedAddresses.self || kind == CheckedSubmission.self
-            || kind == AdmissionGate.Command.self || kind == RecordEntry.self || kind == SocketInput.self
-            || kind == ContentCommand.self || kind == HistoryStored.self
-        {
-            return nil
-        }
-        return "a command of type \(kind) to \(name) can't be recorded"
-    }
-
-    /// Writes an input that has no `obstacle`.
-    func write(to out: FieldWriter) {
+    /// - Throws: for a command that has no encoding.
+    func write(to out: FieldWriter) throws(UnrecordableCommand) {
         switch self {
         case .start: out.byte(0)
         case .datagram(let bytes, let source): out.byte(1).bytes(bytes).put(source)
@@ -42,18 +29,7 @@ extension NodeInput {
         case .addPeer(let node): out.byte(11).put(node)
         case .removePeer(let id): out.byte(12).put(id)
         case .trust(let id, let isTrusted): out.byte(13).put(id).put(isTrusted)
-        case .command(let name, let command as EthCommand): out.byte(14).put(name).put(command)
-        case .command(let name, let command as RelayCommand<RawMessage>): out.byte(15).put(name).put(command)
-        case .command(let name, let batch as SubmissionBatch): out.byte(batch.isRestored ? 22 : 20).put(name).put(batch)
-        case .command(let name, let submission as CheckedSubmission): out.byte(33).put(name).put(submission)
-        case .command(_, let input as ReachInput): out.byte(21).put(input)
-        case .command(_, let node as TrustedAddresses): out.byte(32).put(node.id).put(node.addresses)
-        case .command(_, let command as AdmissionGate.Command): out.byte(34).put(command)
-        case .command(_, let entry as RecordEntry): out.byte(35).put(entry.key).bytes(entry.rlp)
-        case .command(_, let input as SocketInput): out.byte(36).put(input)
-        case .command(_, let command as ContentCommand): out.byte(37).put(command)
-        case .command(let name, is HistoryStored): out.byte(38).put(name)
-        case .command: preconditionFailure("the recorder stops at other commands")
+        case .command(let name, let payload): try KernelCommand(payload, to: name).write(to: out)
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
         case .deadlineReached: out.byte(18)
@@ -77,22 +53,86 @@ extension NodeInput {
         case 11: try .addPeer(fields.take())
         case 12: try .removePeer(fields.take())
         case 13: try .trust(fields.take(), fields.take())
-        case 14: try .command(fields.take(), fields.take(EthCommand.self))
+        case 14: try .command(fields.take(), ChainCommand.read(from: &fields))
         case 15: try .command(fields.take(), fields.take(RelayCommand<RawMessage>.self))
         case 16: try .controlSent(fields.take())
         case 17: try .clockSet(offset: fields.take())
         case 18: .deadlineReached
         case 19: .stop
-        case 20: try .command(fields.take(), fields.take(SubmissionBatch.self))
-        case 21: try .reach(fields.take())
-        case 22: try .command(fields.take(), SubmissionBatch(fields.take(), isRestored: true, ReplyTo { _ in }))
-        case 32: try .command(TrustedAddresses.name, TrustedAddresses(fields.take(), fields.take()))
-        case 33: try .command(fields.take(), fields.take(CheckedSubmission.self))
-        case 34: try .command(AdmissionGate.name, fields.take(AdmissionGate.Command.self))
-        case 35: try .command(RecordEntry.name, RecordEntry(fields.take(), rlp: fields.bytes()))
-        case 36: try .command(.sockets, fields.take(SocketInput.self))
+        case 20: try .command(fields.take(), ChainCommand.submit(Submission(batch: fields.take(), ReplyTo { _ in })))
+        case 21: try .kernel(.reach(fields.take()))
+        case 22:
+            try .command(
+                fields.take(), ChainCommand.submit(Submission(batch: fields.take(), isRestored: true, ReplyTo { _ in }))
+            )
+        case 32: try .kernel(.expect(fields.take(), at: fields.take()))
+        case 33: try .command(fields.take(), ChainCommand.submit(Submission(checked: fields.take(), ReplyTo { _ in })))
+        case 34: try .kernel(.admission(fields.take()))
+        case 35: try .kernel(.setRecordEntry(fields.take(), rlp: fields.bytes()))
+        case 36: try .kernel(.socket(fields.take()))
         case 37: try .command(.sockets, fields.take(ContentCommand.self))
-        case 38: try .command(fields.take(), HistoryStored())
+        case 38: try .command(fields.take(), ChainCommand.historyStored)
+        default: throw MalformedField()
+        }
+    }
+}
+
+/// A command of an application's own capability, or of a development chain.
+struct UnrecordableCommand: Error, CustomStringConvertible {
+    let type: any Sendable.Type
+    let recipient: CapabilityName
+
+    var description: String { "a command of type \(type) to \(recipient) can't be recorded" }
+}
+
+extension KernelCommand {
+    fileprivate func write(to out: FieldWriter) throws(UnrecordableCommand) {
+        switch self {
+        case .reach(let input): out.byte(21).put(input)
+        case .expect(let id, let addresses): out.byte(32).put(id).put(addresses)
+        case .admission(let command): out.byte(34).put(command)
+        case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
+        case .socket(let input): out.byte(36).put(input)
+        case .host(let name, let payload):
+            // One branch for each kind of `RecordedHost`.
+            if let command = ChainCommand(payload) {
+                try command.write(for: name, to: out)
+            } else if let command = Payload.open(payload, as: RelayCommand<RawMessage>.self) {
+                out.byte(15).put(name).put(command)
+            } else if let command = Payload.open(payload, as: ContentCommand.self) {
+                out.byte(37).put(command)
+            } else {
+                throw UnrecordableCommand(type: type(of: payload), recipient: name)
+            }
+        }
+    }
+}
+
+extension ChainCommand {
+    fileprivate func write(for name: CapabilityName, to out: FieldWriter) throws(UnrecordableCommand) {
+        switch self {
+        case .submit(let submission):
+            switch submission.kind {
+            case .single: out.byte(14).put(name).byte(0).put(submission.transactions[0])
+            case .batch(let isRestored): out.byte(isRestored ? 22 : 20).put(name).put(submission.transactions)
+            case .checked(let check): out.byte(33).put(name).put(check)
+            case .impersonated: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)
+            }
+        case .request(let request, _): out.byte(14).put(name).byte(1).put(request)
+        case .call(let call): out.byte(14).put(name).byte(2).put(call.method).put(call.arguments)
+        case .follow(let hash, let blocks, _): out.byte(14).put(name).byte(3).put(hash).put(blocks)
+        case .historyStored: out.byte(38).put(name)
+        case .development: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)
+        }
+    }
+
+    /// Reads one of the commands with tag 14.
+    fileprivate static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        switch try fields.byte() {
+        case 0: try .submit(Submission(fields.take(), ReplyTo { _ in }))
+        case 1: try .request(fields.take(), ReplyTo { _ in })
+        case 2: try .call(ConsensusCall(fields.take(), fields.take(), ReplyTo { _ in }))
+        case 3: try .follow(fields.take(), fields.take(), ReplyTo { _ in })
         default: throw MalformedField()
         }
     }

@@ -42,11 +42,18 @@ final class EntryWriter: Sendable {
         isOn.store(true, ordering: .relaxed)
     }
 
-    func append(_ kind: EntryKind, _ fields: (FieldWriter) -> Void) {
+    /// Appends an entry. If `fields` throws, the recording ends with that error as its reason.
+    func append(_ kind: EntryKind, _ fields: (FieldWriter) throws -> Void) {
         let obstacle: String? = file.withLock { file in
             out.clear()
-            fields(out.byte(kind.rawValue))
-            guard let obstacle = file?.append(out.written) else { return nil }
+            let obstacle: String?
+            do {
+                try fields(out.byte(kind.rawValue))
+                obstacle = file?.append(out.written)
+            } catch {
+                obstacle = "\(error)"
+            }
+            guard file != nil, let obstacle else { return nil }
             // Under the same lock: no entry may follow one that is missing.
             end(&file, obstacle)
             return obstacle

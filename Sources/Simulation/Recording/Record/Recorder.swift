@@ -32,7 +32,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     private let entries: EntryWriter
     private let scratch = FieldWriter()
     private var start = Instant(nanoseconds: 0)
-    private var effects: [NodeEffect] = []
+    private var effects: [KernelEffect] = []
 
     /// - Parameter onStop: gets the reason, on any thread, if recording stops. The node goes on.
     package init(_ options: Options, onStop: @escaping @Sendable (String) -> Void) {
@@ -87,17 +87,18 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     }
 
     package func handle(_ input: NodeInput, now: Instant, by core: inout NodeCore) {
-        if entries.isRecording, let obstacle = input.obstacle { entries.end(obstacle) }
+        if entries.isRecording {
+            entries.append(.input) { try input.write(to: $0.put(now.nanoseconds &- start.nanoseconds)) }
+        }
         guard entries.isRecording else { return core.handle(input, now: now) }
-        entries.append(.input) { input.write(to: $0.put(now.nanoseconds &- start.nanoseconds)) }
         entries.asker = RecordFormat.home
         core.handle(input, now: now)
-        let new = core.takeEffects()
+        let new = core.takeKernelEffects()
         handled(new, deadline: core.deadline)
         if effects.isEmpty { effects = new } else { effects += new }
     }
 
-    private func handled(_ effects: [NodeEffect], deadline: Instant?) {
+    private func handled(_ effects: [KernelEffect], deadline: Instant?) {
         entries.asker = nil
         entries.append(.handled) { out in
             out.put(effects.count)
@@ -106,10 +107,10 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         }
     }
 
-    package func takeEffects(of core: inout NodeCore) -> [NodeEffect] {
+    package func takeEffects(of core: inout NodeCore) -> [KernelEffect] {
         defer { effects = [] }
         // The node has some only after recording has stopped.
-        let later = core.takeEffects()
+        let later = core.takeKernelEffects()
         return later.isEmpty ? effects : effects + later
     }
 

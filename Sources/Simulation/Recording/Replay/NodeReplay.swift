@@ -61,9 +61,9 @@ package struct NodeReplay {
     /// Runs a step, and compares it with the record if that has its end.
     ///
     /// - Throws: `differs`; `notOpened`.
-    package mutating func run(_ step: RecordedStep) throws(RecordError) -> [NodeEffect] {
+    package mutating func run(_ step: RecordedStep) throws(RecordError) -> [KernelEffect] {
         store.begin(step.answers)
-        var (effects, deadline, failure): ([NodeEffect], Instant?, NodeError?) = ([], nil, nil)
+        var (effects, deadline, failure): ([KernelEffect], Instant?, NodeError?) = ([], nil, nil)
         switch step.work {
         case .opening:
             do throws(NodeError) {
@@ -75,7 +75,7 @@ package struct NodeReplay {
             }
         case .input(let input):
             core?.handle(input, now: step.time)
-            effects = core?.takeEffects() ?? []
+            effects = core?.takeKernelEffects() ?? []
             deadline = core?.deadline
         case .job(_, let job): job.work()
         }
@@ -89,7 +89,7 @@ package struct NodeReplay {
         return effects
     }
 
-    private mutating func compare(_ effects: [NodeEffect], with recorded: [EffectMark]) -> String? {
+    private mutating func compare(_ effects: [KernelEffect], with recorded: [EffectMark]) -> String? {
         for (index, effect) in effects.enumerated() {
             let mark = EffectMark(effect, using: scratch)
             let expected = index < recorded.count ? recorded[index] : nil
@@ -122,7 +122,7 @@ package struct NodeReplay {
     }
 
     /// The effect in one line.
-    package func summary(of effect: NodeEffect) -> String { effect.summary(names) }
+    package func summary(of effect: KernelEffect) -> String { NodeEffect(effect).summary(names) }
 
     private var names: [CapabilityName] { core?.localHello.capabilities.map(\.name) ?? [] }
 }

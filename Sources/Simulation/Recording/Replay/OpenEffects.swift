@@ -8,7 +8,7 @@ struct OpenEffects {
     private var names: [UInt64: NameLookup] = [:]
     private var texts: [TextLookup] = []
 
-    mutating func note(_ effect: NodeEffect) {
+    mutating func note(_ effect: KernelEffect) {
         if case .run(let id, let job) = effect { jobs[id.rawValue] = job }
         if case .resolve(let lookup) = effect { names[lookup.number] = lookup }
         if case .resolveTexts(let lookup) = effect { texts.append(lookup) }

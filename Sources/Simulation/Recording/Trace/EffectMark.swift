@@ -4,6 +4,7 @@ import NodeCore
 import NodeLists
 import PeerBook
 import Primitives
+import Reach
 import SansIO
 import StarlingSockets
 import Storage
@@ -29,7 +30,7 @@ extension EffectMark: Field {
 
 extension EffectMark {
     /// - Parameter out: memory to work in.
-    init(_ effect: NodeEffect, using out: FieldWriter) {
+    init(_ effect: KernelEffect, using out: FieldWriter) {
         out.clear()
         switch effect {
         case .sendDatagram(let bytes, let endpoint): self.init(.sendDatagram, out.bytes(bytes).put(endpoint))
@@ -47,6 +48,10 @@ extension EffectMark {
         // Its value is inside a closure.
         case .reply: self.init(.reply, out)
         case .event(let event): self.init(.event, Self.write(event, to: out))
+        // The format stores these as events.
+        case .notice(let notice): self.init(.event, Self.write(NodeEvent(notice), to: out))
+        case .reach: self.init(.event, out.byte(6).put(ReachCapability.name))
+        case .socket(let effect): self.init(.event, effect.mark(in: out.byte(13)))
         }
     }
 
@@ -68,9 +73,11 @@ extension EffectMark {
         case .connectionRefused(let endpoint, _): out.byte(2).put(endpoint)
         case .offence(let peer, let offence): out.byte(3).put(peer.id).put(offence)
         case .peerBook(let decision): out.byte(4).put(decision.kind.rawValue).put(decision.node).put(decision.score)
-        case .capability(_, let event as EthNodeEvent): write(event, to: out.byte(5))
-        case .capability(_, let effect as SocketEffect): effect.mark(in: out.byte(13))
-        case .capability(let name, _): out.byte(6).put(name)
+        case .capability(let name, let payload):
+            switch ChainEvent(payload: payload) {
+            case .chain(let event): write(event, to: out.byte(5))
+            case .localTransactions, .pluginFailed, .engine, .unknownCommand: out.byte(6).put(name)
+            }
         case .sidecar(let name, let isAttached): out.byte(7).put(name).put(isAttached)
         case .peersForgotten: out.byte(8)
         case .clockSet(let change): out.byte(9).put(change)

@@ -18,12 +18,13 @@ extension NodeInput {
         case .connection(let id, let events):
             "connection \(id): " + events.map { $0.summary(names) }.joined(separator: "; ")
         case .jobCompleted(let id): "job \(id.rawValue) completed"
-        case .command(_, EthCommand.submit(let transaction, _)): "submit \(transaction.hash)"
-        case .command(_, let submission as CheckedSubmission): "submit \(submission.check.candidate.pooled.hash)"
-        case .command(_, let batch as SubmissionBatch):
-            "submit " + batch.transactions.map(\.hash.description).joined(separator: " ")
-        case .command(_, EthCommand.call(let call)): "call \(call.method)"
-        case .command(let name, _): "command to \(name)"
+        case .command(let name, let payload):
+            switch ChainCommand(payload) {
+            case .submit(let submission):
+                "submit " + submission.transactions.map(\.hash.description).joined(separator: " ")
+            case .call(let call): "call \(call.method)"
+            case .request, .follow, .development, .historyStored, nil: "command to \(name)"
+            }
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
             .removePeer, .trust,
             .controlSent, .clockSet, .deadlineReached, .stop:

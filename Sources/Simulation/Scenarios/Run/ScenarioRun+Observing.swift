@@ -18,12 +18,13 @@ extension ScenarioRun {
         let indexes = Dictionary(
             network.keys.enumerated().map { ($1.publicKey.nodeID, $0) }, uniquingKeysWith: { first, _ in first })
         simulation.eventObserver = { [unowned self] node, event in
-            if let event = event.event(of: EthNode.self) {
-                observe(event, by: node.index)
-            } else if let report = event.event(of: LocalTransactionReport.self) {
-                users?.note(report, of: node.index, at: elapsed)
-            } else {
-                observe(event, by: node.index, indexes)
+            switch ChainEvent(event) {
+            case .chain(let event): observe(event, by: node.index)
+            case .localTransactions(let report): users?.note(report, of: node.index, at: elapsed)
+            case .pluginFailed(let fault) where tally.pluginFailure == nil:
+                tally.pluginFailure = "the consensus plugin of \(Roster.name(node.index)) failed: \(fault)"
+            case .pluginFailed, .engine, .unknownCommand: break
+            case nil: observe(event, by: node.index, indexes)
             }
         }
         simulation.lifeObserver = { [unowned self] node in
@@ -51,8 +52,6 @@ extension ScenarioRun {
             guard let id = event.node, let other = indexes[id] else { return }
             observe(event, by: node, of: other, at: elapsed)
         case .offence(_, let offence): tally.offences["\(offence)", default: 0] += 1
-        case .capability(_, let fault as ProgramFault) where tally.pluginFailure == nil:
-            tally.pluginFailure = "the consensus plugin of \(Roster.name(node)) failed: \(fault)"
         default: break
         }
     }

@@ -30,7 +30,7 @@ struct Users {
 
     /// Nodes may reply on other threads.
     private final class Replies: Sendable {
-        let byAccount: Mutex<[Int: SubmissionBatch.Results?]> = Mutex([:])
+        let byAccount: Mutex<[Int: Submission.Results?]> = Mutex([:])
     }
 
     private static let restorer: Int = -1
@@ -73,7 +73,7 @@ struct Users {
             gateway.outcomes[$0.hash] == nil && seen.insert($0.hash).inserted
         }
         (gateway.sent, gateway.replies, gateway.restoring) = (
-            [:], Replies(), SubmissionBatch.parts(of: kept.reversed())
+            [:], Replies(), Submission.parts(of: kept.reversed())
         )
         gateways[node] = gateway
     }
@@ -114,7 +114,7 @@ struct Users {
     }
 
     private mutating func takeReplies(of index: Int, at now: Double) {
-        let replies: [Int: SubmissionBatch.Results?]? = gateways[index]?.replies.byAccount.withLock { replies in
+        let replies: [Int: Submission.Results?]? = gateways[index]?.replies.byAccount.withLock { replies in
             defer { replies = [:] }
             return replies
         }
@@ -146,11 +146,11 @@ struct Users {
         for (account, transactions) in batches {
             gateways[index, default: Gateway()].sent[account] = transactions
             for transaction in transactions { ledger.begin(transaction.hash, now: simulation.now) }
-            let receiver: ReplyTo<SubmissionBatch.Results?> = ReplyTo { [replies = gateways[index]?.replies] results in
+            let receiver: ReplyTo<Submission.Results?> = ReplyTo { [replies = gateways[index]?.replies] results in
                 replies?.byAccount.withLock { _ = $0.updateValue(results, forKey: account) }
             }
-            let batch: SubmissionBatch = SubmissionBatch(transactions, isRestored: account == Self.restorer, receiver)
-            inputs.append((node, .command(EthNode.builtIn[0], batch)))
+            let batch = Submission(batch: transactions, isRestored: account == Self.restorer, receiver)
+            inputs.append((node, .chain(.submit(batch))))
         }
     }
 

@@ -15,7 +15,7 @@ extension Lane {
         if case .connection(_, let events) = input { node.count(events) }
         let deeds = deeds(about: input, at: node)
         node.core.handle(input, now: node.clock.local(now))
-        carryOut(of: node)
+        drainEffects(of: node)
         perform(deeds, by: node)
     }
 
@@ -55,7 +55,7 @@ extension Lane {
         case .socket(let arrival):
             guard let input = node.sockets?.receive(arrival) else { return }
             post(.trace(Trace.Event(kind: 7, input.payload)), node)
-            handle(.command(.sockets, input), at: node)
+            handle(.kernel(.socket(input)), at: node)
         case .start: simulation.start(node)
         case .resolved(let lookup, let addresses): handle(.resolved(lookup, addresses), at: node)
         case .textsResolved(let lookup, let texts): handle(.textsResolved(lookup, texts), at: node)
@@ -64,9 +64,9 @@ extension Lane {
         }
     }
 
-    func carryOut(of node: SimulatedNode) {
-        for effect in node.core.takeEffects() {
-            simulation.observer?(node, effect, now)
+    func drainEffects(of node: SimulatedNode) {
+        for effect in node.core.takeKernelEffects() {
+            simulation.observer?(node, NodeEffect(effect), now)
             switch effect {
             case .sendDatagram(let bytes, let to): sendDatagram(outgoing(bytes, by: node), to: to, from: node)
             case .dial(let id, let to, let key): post(.dial(id, to: to, key), node)
@@ -96,17 +96,20 @@ extension Lane {
             case .sendMulticast(let bytes): post(.multicast(bytes), node)
             case .run(let id, let job): schedule(.jobCompleted(id), at: now + run(job, of: node), node)
             case .reply(let reply): post(.reply(reply), node)
-            case .event(.capability(ReachCapability.name, let order as ReachOrder)):
-                post(.order(order, attempt: 0), node)
-            case .event(.capability(.sockets, let effect as SocketEffect)):
+            case .reach(let order): post(.order(order, attempt: 0), node)
+            case .socket(let effect):
                 if node.sockets == nil { node.sockets = VirtualSockets(of: node, in: simulation) }
                 node.sockets?.perform(effect)
-            case .event(let event):
-                node.keep(event)
-                post(.event(event), node)
+            case .notice(let notice): emit(NodeEvent(notice), of: node)
+            case .event(let event): emit(event, of: node)
             }
         }
         reschedule(node)
+    }
+
+    private func emit(_ event: NodeEvent, of node: SimulatedNode) {
+        node.keep(event)
+        post(.event(event), node)
     }
 
     /// Does a job at once, and returns the virtual time that it takes.

@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import DevP2P
+import EthNode
 import Execution
 import KeyValue
 import Primitives
@@ -34,7 +35,7 @@ struct Referee {
     }
 
     mutating func note(_ observation: Observation, at replica: Replica) {
-        if case .emitted(let fault as ProgramFault) = observation {
+        if case .emitted(let event) = observation, case .pluginFailed(let fault) = ChainEvent(payload: event) {
             find(
                 replica.network.committee.contender.isLost() ? .endless : .trap,
                 "the plugin of \(replica.name) failed: \(fault)")

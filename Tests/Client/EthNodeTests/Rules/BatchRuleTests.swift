@@ -15,12 +15,12 @@ import Testing
 @Suite("Rules: batches of transactions")
 struct BatchRuleTests {
     private final class Replies: Sendable {
-        let all = Mutex<[SubmissionBatch.Results?]>([])
-        var values: [SubmissionBatch.Results?] { all.withLock { $0 } }
+        let all = Mutex<[Submission.Results?]>([])
+        var values: [Submission.Results?] { all.withLock { $0 } }
 
         func batch(_ transactions: [Transaction]) -> NodeInput {
-            let receiver = ReplyTo<SubmissionBatch.Results?> { results in self.all.withLock { $0.append(results) } }
-            return .command(EthNode.builtIn[0], SubmissionBatch(transactions.map { PooledTransaction($0) }, receiver))
+            let receiver = ReplyTo<Submission.Results?> { results in self.all.withLock { $0.append(results) } }
+            return .chain(.submit(Submission(batch: transactions.map { PooledTransaction($0) }, receiver)))
         }
     }
 

@@ -22,13 +22,13 @@ struct CheckedSubmissionRuleTests {
             checker = SubmissionChecker(store: node.chainStore, configuration: node.configuration)
         }
 
-        func check(_ transaction: Transaction) -> CheckedSubmission.Check? {
+        func check(_ transaction: Transaction) -> Submission.Check? {
             checker.check(PooledTransaction(transaction), unixTime: Stage.start.unixSeconds)
         }
 
-        func input(_ check: CheckedSubmission.Check?) throws -> NodeInput {
+        func input(_ check: Submission.Check?) throws -> NodeInput {
             let receiver = ReplyTo<Result<Hash32, PoolError>?> { result in self.all.withLock { $0.append(result) } }
-            return .command(EthNode.builtIn[0], CheckedSubmission(try #require(check), receiver))
+            return .chain(.submit(Submission(checked: try #require(check), receiver)))
         }
     }
 
@@ -80,7 +80,7 @@ struct CheckedSubmissionRuleTests {
         var stage = try Stage(Forge.genesis())
         let (client, transfer) = (Client(of: stage), try Forge.transfer(0))
         let check = try #require(client.check(transfer))
-        stage.handle(try client.input(CheckedSubmission.Check(check.candidate, head: check.head, fork: .frontier)))
+        stage.handle(try client.input(Submission.Check(check.candidate, head: check.head, fork: .frontier)))
         #expect(stage.jobs == ["check transactions"])
         #expect(client.results == [.success(transfer.hash)])
     }

@@ -110,8 +110,8 @@ struct FullPoolRuleTests {
         stage.push(try Forge(genesis, blocks: 1, transfers: 1), by: 1)
         stage.say(.transactions(EncodedList(dear)), by: 1)
         let own = try (0..<3).map { try Forge.transfer($0) }
-        let batch = SubmissionBatch(own.map { PooledTransaction($0) }, isRestored: true, ReplyTo { _ in })
-        stage.handle(.command(EthNode.builtIn[0], batch))
+        let batch = Submission(batch: own.map { PooledTransaction($0) }, isRestored: true, ReplyTo { _ in })
+        stage.handle(.chain(.submit(batch)))
         let view = PoolView(of: stage.node.ethNode)
         #expect(own.map(\.hash).allSatisfy(view.keeps) && view.parked.count == 2)
         #expect(try view.nextNonce(of: Forge.signer().publicKey.address) == 3)

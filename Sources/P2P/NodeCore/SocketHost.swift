@@ -1,10 +1,8 @@
 package import DevP2P
 package import SansIO
+package import StarlingSockets
 
 /// Runs a `SocketProtocol` as a host of the node core. A node has at most one; compose several protocols into one type.
-///
-/// The released enums of the core can't get new cases. So inputs and commands arrive as `NodeInput.command`, and effects
-/// and events leave as `NodeEvent.capability`, all under `CapabilityName.sockets`.
 package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
     package private(set) var hosted: Hosted
     private let files: any FileAccess
@@ -13,6 +11,7 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
     package init(_ hosted: Hosted, files: any FileAccess) { (self.hosted, self.files) = (hosted, files) }
 
     package var descriptors: [CapabilityDescriptor] { [] }
+    package var eventName: CapabilityName { .sockets }
     package var peerCounts: [Int] { [] }
     package var metrics: [CapabilityMetrics] { [] }
     package var namedMetrics: [NamedMetric] { hosted.namedMetrics }
@@ -29,24 +28,25 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
         case .started: hosted.handle(.started, &context)
         case .deadlineReached: hosted.handle(.deadlineReached, &context)
         case .jobCompleted(let ticket): hosted.handle(.jobCompleted(ticket: ticket), &context)
-        case .commandReceived(let input as SocketInput): hosted.handle(input, &context)
-        case .commandReceived(let command as Hosted.Command): hosted.handle(command: command, &context)
+        case .commandReceived(let payload):
+            switch HostCommand(payload) {
+            case .socket(let input): hosted.handle(input, &context)
+            case .application(let payload):
+                if let command = Payload.open(payload, as: Hosted.Command.self) {
+                    hosted.handle(command: command, &context)
+                }
+            case .pieces: return
+            }
         case .stopping: hosted.handle(.stopping, &context)
-        case .commandReceived, .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,
+        case .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,
             .talkEnded, .clockSet:
             return
         }
         node.random = context.random
-        for effect in context.effects { node.effects.append(.event(SocketHostOutput.effect(effect))) }
+        for effect in context.effects { node.effects.append(.kernel(.socketRequest(effect))) }
         for job in context.jobs { node.effects.append(.run(job)) }
-        for event in context.events { node.effects.append(.event(SocketHostOutput.event(event))) }
+        for event in context.events { node.effects.append(.event(event)) }
     }
-}
-
-/// The output of a `SocketHost` to the node core.
-package enum SocketHostOutput: Sendable {
-    case effect(SocketEffect)
-    case event(any Sendable)
 }
 
 extension CapabilityName {

@@ -1,0 +1,29 @@
+package import Consensus
+package import DevP2P
+package import Gossip
+package import Primitives
+
+/// A command to the chain. `EthNode` and the recorder switch over it exhaustively.
+///
+/// `EthCommand` is its public form, and documents the cases that both have.
+package indirect enum ChainCommand: Sendable {
+    case submit(Submission)
+    case request(ChainRequest, ReplyTo<ChainResponse?>)
+    case call(ConsensusCall)
+    case follow(Hash32, [HandedBlock], ReplyTo<Void>)
+    case development(DevelopmentCommand)
+    /// Bodies and receipts were verified and stored by an import. Backfill finds them, indexes them and closes the gap.
+    case historyStored
+}
+
+/// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.
+package enum ChainEvent: Sendable {
+    case chain(EthNodeEvent)
+    case localTransactions(LocalTransactionReport)
+    /// An external consensus plugin has failed or detached.
+    case pluginFailed(ProgramFault)
+    /// An event of any other consensus engine, of a type that only the engine knows.
+    case engine(any Sendable)
+    /// A command was ignored, because neither the chain nor its engine takes this type.
+    case unknownCommand(type: String)
+}

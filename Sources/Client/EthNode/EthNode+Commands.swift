@@ -1,0 +1,38 @@
+import Consensus
+import DevP2P
+import NodeCore
+import Sync
+
+// Dispatches the commands of the application and the kernel.
+extension EthNode {
+    mutating func handle(_ command: HostCommand) {
+        switch command {
+        case .pieces(let event): if let block = pieces?.handle(event, pool: transactions.pool, &node) { receive(block) }
+        case .socket: break
+        case .application(let payload):
+            if let command = ChainCommand(payload) {
+                handle(command)
+            } else if node.hosts.consensus.accepts(command: payload) {
+                node.call(.consensus, .commandReceived(payload))
+            } else {
+                node.emit(.unknownCommand(type: "\(type(of: payload))"))
+            }
+        }
+    }
+
+    private mutating func handle(_ command: ChainCommand) {
+        switch command {
+        case .submit(let submission): transactions.submit(submission, &node)
+        case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
+        case .request(let request, let receiver): handle(request, from: .user(receiver))
+        case .call(let call): node.notifyConsensus(.called(call), transactions.pool)
+        case .follow(let hash, let blocks, let receiver):
+            follow(hash, blocks)
+            node.reply((), to: receiver)
+        case .development(let command): handle(command)
+        case .historyStored:
+            downloads.backfill.restart(now: node.now)
+            recordsStored()
+        }
+    }
+}

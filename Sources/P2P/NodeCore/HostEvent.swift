@@ -1,0 +1,25 @@
+package import Reach
+package import StarlingAdmission
+package import StarlingSockets
+package import Topics
+
+/// The typed content of `HostEffect.event`: a host's output for the kernel or the application.
+package indirect enum HostEvent: Sendable {
+    case reach(ReachCapability.Event)
+    case topics(TopicsCapability.Event)
+    case pieces(PieceEvent)
+    case admission(AdmissionGate.Event)
+    case pieceRequest(PieceRequest)
+    case socketRequest(SocketEffect)
+    /// An event for the application, of a type that only the host knows.
+    case application(any Sendable)
+}
+
+/// The typed content of `HostCall.commandReceived`: a host's input from the kernel or the application.
+package enum HostCommand: Sendable {
+    /// Progress on a channel to which the host has subscribed with `HostEvent.pieceRequest`.
+    case pieces(PieceEvent)
+    case socket(SocketInput)
+    /// A command from the application, of a type that only the host knows.
+    case application(any Sendable)
+}

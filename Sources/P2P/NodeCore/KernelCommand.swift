@@ -1,0 +1,21 @@
+package import DevP2P
+package import Primitives
+package import Reach
+package import StarlingAdmission
+package import StarlingSockets
+
+/// The typed content of `NodeInput.command`. The kernel and the recorder switch over it exhaustively.
+package enum KernelCommand: Sendable {
+    /// Reports a change of the machine's addresses or port mappings.
+    case reach(ReachInput)
+    /// Sets the addresses from which a trusted node is expected to connect.
+    case expect(NodeID, at: [IPAddress])
+    /// Sets an entry of the node record. An empty value removes the entry.
+    case setRecordEntry(String, rlp: [UInt8])
+    /// A node without `NodeConfiguration.admission` ignores these.
+    case admission(AdmissionGate.Command)
+    /// Reports I/O to the node's `SocketProtocol`.
+    case socket(SocketInput)
+    /// A command for a registered host, of a type that only the host knows.
+    case host(CapabilityName, any Sendable)
+}
