@@ -27,11 +27,11 @@ final class RPCRoutes: Sendable {
     }
 
     func plan(for request: HTTPRequest) -> HTTPPlan {
-        if let refusal = tokens?.refusal(of: request) ?? hosts.refusal(of: request) { return .refuse(refusal) }
+        if let refusal = tokens?.refusal(of: request) ?? hosts.refusal(of: request) { return .respond(refusal) }
         let headers = origins.headers(for: request)
-        let plan: HTTPPlan = request.method == .OPTIONS ? .refuse(HTTPResponse(.noContent)) : route(request)
+        let plan: HTTPPlan = request.method == .OPTIONS ? .respond(HTTPResponse(.noContent)) : route(request)
         switch plan {
-        case .refuse(let response): return .refuse(response.adding(headers))
+        case .respond(let response): return .respond(response.adding(headers))
         case .answerOnLoop(let answer):
             return .answerOnLoop { await answer($0).adding(headers) }
         case .upgrade, .handOver: return plan
@@ -45,7 +45,7 @@ final class RPCRoutes: Sendable {
             // standard).
             guard request.isJSON else {
                 let text = "invalid content type, only application/json is supported\n"
-                return .refuse(HTTPResponse(.unsupportedMediaType, text: text))
+                return .respond(HTTPResponse(.unsupportedMediaType, text: text))
             }
             return .answerOnLoop { [client = request.client] in await self.call($0, for: client) }
         case "/" where WebSocketUpgrade.isWanted(by: request):
@@ -54,7 +54,7 @@ final class RPCRoutes: Sendable {
         case "/": return .view(request, allowed: "GET, HEAD, POST") { await self.page(request) }
         default:
             if let plan = monitoring.plan(for: request) { return plan }
-            guard let file = PageFiles.response(for: request.path) else { return .refuse(HTTPResponse(.notFound)) }
+            guard let file = PageFiles.response(for: request.path) else { return .respond(HTTPResponse(.notFound)) }
             return .view(request) { file }
         }
     }

@@ -71,9 +71,9 @@ public final class BrowserTransport: Transport {
         -> HTTPPlan
     {
         guard request.path == "/rlpx" else {
-            return .refuse(HTTPResponse(.notFound, text: "peers connect to /rlpx; JSON-RPC is on --http.port\n"))
+            return .respond(HTTPResponse(.notFound, text: "peers connect to /rlpx; JSON-RPC is on --http.port\n"))
         }
-        if let refusal = WebSocketUpgrade.refusal(of: request) { return .refuse(refusal) }
+        if let refusal = WebSocketUpgrade.refusal(of: request) { return .respond(refusal) }
         return .handOver(maxMessageBytes: maxMessageBytes) { channel in
             guard let remote = channel.remoteAddress.flatMap({ Endpoint($0) }) else {
                 return channel.close(promise: nil)

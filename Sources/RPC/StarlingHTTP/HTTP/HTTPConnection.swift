@@ -83,13 +83,13 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         guard head.hasFewNonASCIIBytes else {
             isLast = true
             let text: String = "the headers have more than 1024 non-ASCII bytes\n"
-            return refuse(with: HTTPResponse(.badRequest, text: text), context)
+            return respondAtOnce(with: HTTPResponse(.badRequest, text: text), context)
         }
         // After a request for another protocol the decoder reads no more.
         if !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "Upgrade") { isLast = true }
         let plan: HTTPPlan = service.plan(HTTPRequest(head, from: client, to: context.localAddress))
         switch plan {
-        case .refuse(let response): refuse(with: response, context)
+        case .respond(let response): respondAtOnce(with: response, context)
         case .upgrade, .handOver: state = .upgrading(head, plan)
         case .answerOnLoop(let answer):
             if let length = head.headers.first(name: "Content-Length").flatMap({ Int($0) }),
@@ -141,7 +141,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     /// Finishes in a later turn of the loop. The end of a response lets the next request in, so thousands of pipelined requests would
     /// otherwise be nested calls.
-    private func refuse(with response: HTTPResponse, _ context: ChannelHandlerContext) {
+    private func respondAtOnce(with response: HTTPResponse, _ context: ChannelHandlerContext) {
         let loop = context.eventLoop.assumeIsolated()
         write(response, context).whenSuccess { loop.execute { self.finish() } }
     }

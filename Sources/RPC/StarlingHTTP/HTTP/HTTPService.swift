@@ -8,8 +8,8 @@ package enum HTTPPlan: Sendable {
     /// Computes the response, in a task of its own. It gets the body, or nil if that is too large.
     package typealias Answer = @Sendable (_ body: [UInt8]?) async -> HTTPResponse
 
-    /// The response, whatever the body is.
-    case refuse(HTTPResponse)
+    /// Sends this response without reading the request's body.
+    case respond(HTTPResponse)
     /// The task starts on the connection's event loop, which it must not block: see `ServerLoop.leave`.
     case answerOnLoop(Answer)
     /// The connection becomes a WebSocket for the service's `streams`.
@@ -30,7 +30,7 @@ package enum HTTPPlan: Sendable {
     ) -> HTTPPlan {
         guard request.method != .GET, request.method != .HEAD else { return .answer { _ in await answer() } }
         let text = "\(request.method.rawValue) isn't allowed here, only \(allowed)\n"
-        return .refuse(HTTPResponse(.methodNotAllowed, text: text).adding(["Allow": allowed]))
+        return .respond(HTTPResponse(.methodNotAllowed, text: text).adding(["Allow": allowed]))
     }
 }
 

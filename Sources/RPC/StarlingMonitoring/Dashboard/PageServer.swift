@@ -47,7 +47,7 @@ package actor PageServer {
         let service = HTTPService(
             maxBodyBytes: options.maxBodyBytes,
             now: HTTPService.systemTime,
-            plan: { [answer] request in hosts.refusal(of: request).map { .refuse($0) } ?? Self.plan(request, answer) },
+            plan: { [answer] request in hosts.refusal(of: request).map { .respond($0) } ?? Self.plan(request, answer) },
             streams: nil)
         do {
             let listener = try await HTTPListener.open(
@@ -75,9 +75,9 @@ package actor PageServer {
             if request.path == "/" {
                 let text =
                     "<p>The cluster dashboard needs JavaScript. Each node also has a status page that works without it.</p>"
-                return .refuse(PageFiles.page(servedBy: "cluster", title: "Starling", withoutScripts: text))
+                return .respond(PageFiles.page(servedBy: "cluster", title: "Starling", withoutScripts: text))
             }
-            if let file = PageFiles.response(for: request.path) { return .refuse(file) }
+            if let file = PageFiles.response(for: request.path) { return .respond(file) }
             return .answer { _ in response(await answer(Request(path: request.path, body: nil))) }
         case .POST, .PUT:
             // Browsers name the origin in each POST, so one without it and without a type is a script's.
@@ -86,7 +86,7 @@ package actor PageServer {
             guard isBare || request.isJSON,
                 CrossOrigin(allowedOrigins: []).refusal(of: request) == nil
             else {
-                return .refuse(
+                return .respond(
                     HTTPResponse(
                         .forbidden, text: "only this server's dashboard may call this, with application/json\n"))
             }
@@ -94,7 +94,7 @@ package actor PageServer {
                 guard let body else { return HTTPResponse(.payloadTooLarge, text: "content too large\n") }
                 return response(await answer(Request(path: request.path, body: body, expectedTag: request["If-Match"])))
             }
-        default: return .refuse(HTTPResponse(.methodNotAllowed, text: "only GET, HEAD, POST and PUT\n"))
+        default: return .respond(HTTPResponse(.methodNotAllowed, text: "only GET, HEAD, POST and PUT\n"))
         }
     }
 

@@ -30,7 +30,7 @@ package struct MetricsServer: Sendable {
             maxBodyBytes: 0, now: HTTPService.systemTime,
             plan: { request in
                 hosts.refusal(of: request).map(HTTPPlan.refuse) ?? routes.plan(for: request)
-                    ?? .refuse(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
+                    ?? .respond(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
             }, streams: nil)
         do {
             let listener = try await HTTPListener.open(
