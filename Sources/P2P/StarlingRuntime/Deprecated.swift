@@ -3,7 +3,7 @@ public import NodeCore
 public import NodeRecord
 public import Primitives
 
-// Names of earlier releases, for programs that were written with them. `snapshot` has all of this in one value.
+// Source compatibility with earlier releases. `snapshot` replaces all of these.
 extension NodeService {
     /// The number of peers, the start time and the record.
     @available(*, deprecated, message: "use snapshot.status")
@@ -13,7 +13,7 @@ extension NodeService {
     @available(*, deprecated, message: "use snapshot.peers")
     public var peers: [PeerStatus] { get throws(NodeServiceError) { try snapshot.peers } }
 
-    /// This end of a connection; nil if it isn't open.
+    /// A connection's local endpoint; nil if it isn't open.
     @available(*, deprecated, message: "use snapshot.sockets.localEndpoints")
     public func localEndpoint(of connection: ConnectionID) throws(NodeServiceError) -> Endpoint? {
         try snapshot.sockets.localEndpoints[connection]

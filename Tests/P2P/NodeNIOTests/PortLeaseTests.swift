@@ -10,7 +10,7 @@ struct PortLeaseTests {
     private final class FakeRouter: Router {
         var now: Duration = .zero
         var outage: Range<Duration> = Duration.zero..<Duration.zero
-        var error: RouterError = .silent
+        var error: RouterError = .noResponse
         var seconds: UInt32 = 60
         var external: IPAddress = .v4(0x2200_0001)
         var gateway: Gateway = Gateway(address: .v4(0xc0a8_0101), source: .v4(0xc0a8_0102))
@@ -37,14 +37,14 @@ struct PortLeaseTests {
             while now < end {
                 let outcome: PortLease.Outcome = lease.refresh()
                 if case .notForwarded(_, let text)? = outcome.report { losses.append((now, text)) }
-                now += outcome.pause
+                now += outcome.delay
             }
         }
     }
 
     private let router: FakeRouter = FakeRouter()
 
-    @Test(arguments: [4, 60, 1200] as [UInt32], [RouterError.silent, .refused(code: 3)])
+    @Test(arguments: [4, 60, 1200] as [UInt32], [RouterError.noResponse, .refused(code: 3)])
     func aMissedRenewalIsRetriedWithinTheLease(seconds: UInt32, error: RouterError) {
         let lifetime: Duration = .seconds(seconds)
         (router.seconds, router.error, router.outage) = (seconds, error, lifetime / 10..<lifetime * 0.9)

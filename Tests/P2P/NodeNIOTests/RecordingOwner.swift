@@ -17,12 +17,12 @@ final class RecordingOwner: ConnectionOwner {
 
     init(takesAtOnce: Bool = true) { self.takesAtOnce = takesAtOnce }
 
-    func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
+    func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int) {
         state.withLock { state in
             state.batches.append(events)
             if !takesAtOnce { state.weights.append(weight) }
         }
-        if takesAtOnce { connection.taken(weight) }
+        if takesAtOnce { connection.acknowledge(weight) }
     }
 
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {
@@ -37,7 +37,7 @@ final class RecordingOwner: ConnectionOwner {
             defer { state.weights = [] }
             return state.weights
         }
-        for weight in weights { connection.taken(weight) }
+        for weight in weights { connection.acknowledge(weight) }
     }
 
     var batches: [[ConnectionEvent]] { state.withLock { $0.batches } }

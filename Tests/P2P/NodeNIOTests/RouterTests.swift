@@ -19,17 +19,17 @@ struct RouterTests {
 
     @Test func aResponseOfPCPMustBeToTheRequest() throws {
         let own = Endpoint(ip: .v4(0xc0a8_0102), port: 30303)
-        let request = PCPRouter.request(from: own, isTCP: true, outer: 30304, seconds: 600, nonce: Array(1...12))
+        let request = PCPRouter.request(from: own, isTCP: true, external: 30304, seconds: 600, nonce: Array(1...12))
         var response = request
         response[1] = 0x81
         response[56...] = [34, 0, 0, 1]
-        let (outer, seconds) = try PCPRouter.read(response, to: request)
-        #expect(request.count == 60 && outer.description == "34.0.0.1:30304" && seconds == 600)
+        let (external, seconds) = try PCPRouter.read(response, to: request)
+        #expect(request.count == 60 && external.description == "34.0.0.1:30304" && seconds == 600)
         for count in response.indices {
-            #expect(throws: RouterError.silent) { try PCPRouter.read(Array(response[..<count]), to: request) }
+            #expect(throws: RouterError.noResponse) { try PCPRouter.read(Array(response[..<count]), to: request) }
         }
         response[24] ^= 1
-        #expect(throws: RouterError.silent) { try PCPRouter.read(response, to: request) }
+        #expect(throws: RouterError.noResponse) { try PCPRouter.read(response, to: request) }
         response[3] = 2
         #expect(throws: RouterError.refused(code: 2)) { try PCPRouter.read(response, to: request) }
     }

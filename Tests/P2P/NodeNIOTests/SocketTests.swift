@@ -55,17 +55,17 @@ struct SocketTests {
 
     @Test func theGaugeWakesOnceAndOnlyWhoWaits() {
         let gauge = IngressGauge(limit: 100)
-        #expect(gauge.hasRoom())
+        #expect(gauge.hasCapacity())
         gauge.add(90)
-        #expect(gauge.hasRoom())
+        #expect(gauge.hasCapacity())
         #expect(!gauge.subtract(90))
         gauge.add(150)
-        #expect(!gauge.hasRoom())
+        #expect(!gauge.hasCapacity())
         gauge.add(10)
         #expect(!gauge.subtract(60))
         #expect(gauge.subtract(60))
         #expect(!gauge.subtract(40))
-        #expect(gauge.hasRoom())
+        #expect(gauge.hasCapacity())
     }
 
     @Test func systemRandomnessDiffers() {

@@ -139,7 +139,7 @@ struct LoadCommand: AsyncParsableCommand {
             )
         }
         line.end()
-        signals.end()
+        signals.requestShutdown()
         return try await load.value
     }
 

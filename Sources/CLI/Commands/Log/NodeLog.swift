@@ -115,12 +115,12 @@ struct NodeLog {
     func stopped() { logger.info("stopped") }
 
     /// The maximum number of lines that others can cause. It is higher for debugging.
-    var limit: LineLimit { LineLimit(factor: logger.logLevel <= .debug ? 10 : 1) }
+    var limit: LogRateLimiter { LogRateLimiter(factor: logger.logLevel <= .debug ? 10 : 1) }
 
     /// Writes the line of an event, unless the limit for lines of its kind is reached.
     ///
     /// - Parameter now: the time on a clock that doesn't run backwards.
-    func report(_ event: NodeEvent, _ limit: inout LineLimit, now: Instant) {
+    func report(_ event: NodeEvent, _ limit: inout LogRateLimiter, now: Instant) {
         for (cause, count) in limit.suppressed(now: now) {
             logger.warning("\(count) more lines like '\(cause)' suppressed")
         }

@@ -50,7 +50,7 @@ struct NodeRun {
         database = command.database.options(
             isPublic: command.network.isPublic, isClusterMember: command.clusterMember != nil)
         (states, sharing, network) = (command.history.states, command.sharing, command.network)
-        log = NodeLog(verbosity: command.verbosity, format: command.logFormat)
+        log = command.log.makeLog()
         ports = command.ports
         torrents = command.usesTorrents ? try command.torrent.settings(isServer: true) : nil
     }
@@ -154,7 +154,7 @@ struct NodeRun {
         ) { [log] in log.logger.info("\($0)") }
         return try folder.open(isStopped: { signals.wasCaught }) { [log] error in
             log.storeChanged(error)
-            if let error, !error.isTemporary { signals.end() }
+            if let error, !error.isTemporary { signals.requestShutdown() }
         }
     }
 
@@ -224,7 +224,7 @@ struct NodeRun {
     ) async throws -> (server: RPCServer, url: String)? {
         guard http.isEnabled else { return nil }
         var options = RPCOptions()
-        options.allowedOrigins = HTTPOptions.list(http.corsDomain)
+        options.allowedOrigins = http.cors.origins
         options.namespaces = http.namespaces
         options.servesMetrics = metrics.metrics
         options.allowedHosts = HTTPOptions.list(http.virtualHosts)

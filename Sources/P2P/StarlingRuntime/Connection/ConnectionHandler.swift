@@ -6,12 +6,12 @@ import SansIO
 
 /// Connects a `PeerConnection` to a socket: one per connection, on that connection's event loop.
 ///
-///     unconnected --channelActive--> open --goodbye written--> draining --> closed
+///     unconnected --channelActive--> open --Disconnect written--> draining --> closed
 ///
 /// After each batch of reads it passes the events to its owner, writes all output with one flush, and sets its timer.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `eventLoop`; the methods for other threads (`taken`,
-/// `connectionFailed`) hop to it.
+/// It is `@unchecked Sendable`: its mutable state is confined to `eventLoop`; `acknowledge` and `connectionFailed`, which
+/// any thread may call, hop to it.
 final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -29,15 +29,15 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         case closed
     }
 
-    /// Whether data flows, in each direction.
+    /// The flow control state of both directions.
     struct Flow {
         var isReading = true
-        /// Whether the owner takes no events for now. They wait in the connection, which then stops reading.
+        /// Whether the owner has paused delivery. Events queue in the connection, which then stops reading.
         var isPaused = false
-        /// Whether the owner was told that the peer is congested.
+        /// Whether the owner was notified that the peer is congested.
         var isCongested = false
-        /// Whether a `FaultyLine` takes no more output.
-        var isLineFull = false
+        /// Whether a `FaultyLink` accepts no more output.
+        var isLinkFull = false
     }
 
     let id: ConnectionID
@@ -55,9 +55,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     private var timer = DeadlineTimer()
     private(set) var isAborted = false
     private(set) var flow = Flow()
-    /// This end of the socket; nil before it is open.
+    /// Nil until the socket is open.
     private(set) var localEndpoint: Endpoint?
-    /// The name of the transport.
     private(set) var transport: String = "tcp"
     /// `TransportStream.remote`; nil for TCP.
     private(set) var streamRemote: Endpoint?
@@ -73,10 +72,10 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         self.eventLoop = eventLoop
         self.setup = setup
         self.owner = owner
-        gauge = IngressGauge(limit: setup.maxOwedBytes)
+        gauge = IngressGauge(limit: setup.maxUnhandledBytes)
     }
 
-    // MARK: For the owner, on the event loop
+    // MARK: Owner calls on the event loop
 
     /// The peer's Hello, even if no capability is shared; nil before it, and after the end of the connection.
     var remoteHello: PeerHello? { connection?.remoteHello }
@@ -85,7 +84,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     func send(_ messages: [OutboundMessage]) {
         guard stage == .open else { return }
         connection?.send(messages, now: now)
-        settle()
+        drainEffects()
     }
 
     /// Ends the connection, with the reason for the peer if it is open. A dial is cancelled.
@@ -93,23 +92,23 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         switch stage {
         case .open:
             connection?.disconnect(reason, now: now)
-            settle()
+            drainEffects()
         case .unconnected: abort()
         case .draining, .closed: break
         }
     }
 
-    /// Finds out soon whether the peer is still there.
-    func demandAnswer() {
+    /// Checks that the peer still responds, with a short timeout.
+    func checkLiveness() {
         guard stage == .open else { return }
         connection?.demandAnswer(now: now)
-        settle()
+        drainEffects()
     }
 
     /// Stops or resumes passing events to the owner.
     func pause(_ isPaused: Bool) {
         flow.isPaused = isPaused
-        settle()
+        drainEffects()
     }
 
     /// Closes the socket immediately, without sending the remaining output; during a dial, as soon as it is open.
@@ -119,13 +118,13 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         dialing?.close(promise: nil)
     }
 
-    /// Notes a socket that `begin` will be called with, so that `abort` can close it.
-    func dials(on channel: any Channel) throws(ChannelError) {
+    /// Registers a socket that `begin` will be called with, so that `abort` can close it.
+    func registerDial(on channel: any Channel) throws(ChannelError) {
         guard !isAborted else { throw .ioOnClosedChannel }
         dialing = channel
     }
 
-    /// Takes over a socket that is connected already.
+    /// Attaches the handler to a connected socket.
     func begin(on channel: any Channel) throws {
         dialing = nil
         guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
@@ -133,21 +132,23 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         if let context { channelActive(context: context) }
     }
 
-    /// Takes over a stream of another transport than TCP.
+    /// Attaches the handler to a stream of a transport other than TCP.
     func begin(on stream: TransportStream) {
-        (transport, streamRemote, binding) = (stream.protocolName ?? transport, stream.remote, stream.channelBinding)
+        transport = stream.protocolName ?? transport
+        streamRemote = stream.remote
+        binding = stream.channelBinding
         // A channel that closes without having become active sends no event.
         stream.channel.closeFuture.whenComplete { _ in self.finish() }
         guard (try? stream.channel.pipeline.syncOperations.addHandler(self)) != nil else { return }
         if stream.channel.isActive, let context { channelActive(context: context) }
     }
 
-    // MARK: For the owner, on any thread
+    // MARK: Owner calls on any thread
 
     /// Reports that the owner has handled events of this weight.
-    func taken(_ weight: Int) {
+    func acknowledge(_ weight: Int) {
         guard gauge.subtract(weight) else { return }
-        eventLoop.execute { self.settle() }
+        eventLoop.execute { self.drainEffects() }
     }
 
     /// Reports that the dial has failed.
@@ -159,7 +160,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         }
     }
 
-    // MARK: From the socket
+    // MARK: Channel events
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
 
@@ -172,7 +173,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         localEndpoint = context.channel.localAddress.flatMap { Endpoint($0) }
         owner.connectionOpened(self)
         connection = setup.makeConnection(as: role, boundTo: binding, now: now)
-        settle()
+        drainEffects()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -183,16 +184,16 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         buffer.withUnsafeReadableBytes { connection?.receive($0, now: now) }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { settle() }
+    func channelReadComplete(context: ChannelHandlerContext) { drainEffects() }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable { settle() }
+        if context.channel.isWritable { drainEffects() }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        guard let backlog = event as? FaultyLine.Backlog else { return context.fireUserInboundEventTriggered(event) }
-        flow.isLineFull = backlog.isFull
-        if !backlog.isFull { settle() }
+        guard let backlog = event as? FaultyLink.Backlog else { return context.fireUserInboundEventTriggered(event) }
+        flow.isLinkFull = backlog.isFull
+        if !backlog.isFull { drainEffects() }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -208,34 +209,32 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
         connection?.deadlineReached(now: now)
-        settle()
+        drainEffects()
     }
 
     private var now: Instant { setup.clock.now(on: eventLoop) }
 
-    // MARK: After every call
+    // MARK: Effects
 
-    /// Carries out what the connection needs after an event: events to the owner, output, reading, the timer.
-    private func settle() {
+    /// Runs after each input: delivers events, writes output, pauses or resumes reading, and sets the timer.
+    private func drainEffects() {
         guard stage == .open || stage == .draining else { return }
-        handOver()
+        deliverEvents()
         write()
-        tellCongestion()
+        reportCongestion()
         guard let context, connection != nil, stage != .closed else { return }
         switch connection?.ending {
-        case .open: read(wantsRead, context)
+        case .open: setReading(wantsRead, context)
         // Reads to the end, because closing a socket with unread data sends a reset, and the peer could lose the
         // Disconnect.
-        case .flushing: read(true, context)
-        case .finished, nil:
-            context.close(promise: nil)
-            return
+        case .flushing: setReading(true, context)
+        case .finished, nil: return context.close(promise: nil)
         }
         timer.set(connection?.deadline, on: eventLoop, clock: setup.clock, calling: self)
     }
 
     /// If both ends had full outboxes and waited for the other one to read, neither would continue. So the end that
-    /// dialed keeps reading, up to the hard limit of its outbox; strangers can only make the other end send responses.
+    /// dialed keeps reading, up to the hard limit of its outbox. Unsolicited peers can only fill the accepting end.
     private var wantsRead: Bool {
         if connection?.wantsRead == true { return true }
         guard case .initiator = role else { return false }
@@ -243,7 +242,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         return connection?.hasEvents == false
     }
 
-    private func read(_ wanted: Bool, _ context: ChannelHandlerContext) {
+    private func setReading(_ wanted: Bool, _ context: ChannelHandlerContext) {
         guard wanted != flow.isReading else { return }
         flow.isReading = wanted
         do {
@@ -254,12 +253,12 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     }
 
     /// Passes events to the owner while it keeps up. Otherwise they stay in the connection, which then stops reading.
-    private func handOver() {
-        while !flow.isPaused, connection?.hasEvents == true, gauge.hasRoom() { handOverBatch() }
+    private func deliverEvents() {
+        while !flow.isPaused, connection?.hasEvents == true, gauge.hasCapacity() { deliverBatch() }
     }
 
-    /// Tells the owner when the peer is congested, and when it has received everything.
-    private func tellCongestion() {
+    /// Notifies the owner when the outbox becomes congested, and when it has drained.
+    private func reportCongestion() {
         let isFull = connection?.isCongested == true
         let isEmpty = connection?.hasBytes != true
         guard flow.isCongested ? isEmpty : isFull else { return }
@@ -267,16 +266,16 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         owner.connection(self, isCongested: flow.isCongested)
     }
 
-    private func handOverBatch() {
+    private func deliverBatch() {
         guard let events = connection?.takeEvents(now: now), !events.isEmpty else { return }
         let weight = events.reduce(0) { $0 + $1.weight }
         gauge.add(weight)
-        owner.connection(self, saw: events, weight: weight)
+        owner.connection(self, received: events, weight: weight)
     }
 
     /// Writes if the socket is writable. Until then the bytes stay in the connection, which limits their size and age.
     private func write() {
-        guard let context, context.channel.isWritable, !flow.isLineFull, connection?.hasBytes == true else { return }
+        guard let context, context.channel.isWritable, !flow.isLinkFull, connection?.hasBytes == true else { return }
         if let control = connection?.takeControlBytes(), control > 0 { setup.bytes.addControl(control) }
         let allocator = context.channel.allocator
         let buffer = connection?.takeBytes { bytes in
@@ -309,7 +308,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard stage != .closed else { return }
         stage = .closed
         timer.cancel()
-        while connection?.hasEvents == true { handOverBatch() }
+        while connection?.hasEvents == true { deliverBatch() }
         connection = nil
         dialing = nil
         owner.connectionClosed(self)

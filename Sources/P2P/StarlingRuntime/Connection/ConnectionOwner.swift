@@ -5,11 +5,11 @@ protocol ConnectionOwner: AnyObject, Sendable {
     /// The TCP connection is open; the RLPx handshake begins.
     func connectionOpened(_ connection: ConnectionHandler)
 
-    /// The events since the last batch, in order. After handling them the owner calls `connection.taken(weight)` on any
+    /// The events since the last batch, in order. After handling them the owner calls `acknowledge(weight)` on any
     /// thread; the connection stops reading while too many events are unhandled.
-    func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int)
+    func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int)
 
-    /// The peer receives more slowly than we send, or has received everything.
+    /// The outbox has become congested because the peer reads slowly, or has drained.
     func connection(_ connection: ConnectionHandler, isCongested: Bool)
 
     /// The socket is closed, or the dial has failed. Called once, after all events.

@@ -16,14 +16,7 @@ struct ConnectionSetup: Sendable {
     var proxy: SOCKSProxy?
     /// The maximum size of one connection's events that its owner hasn't handled yet, in bytes. Together with
     /// `IngressLimits`, which bound the events in the connection itself, it limits the memory that a peer can use.
-    var maxOwedBytes = 1 << 20
-
-    init(identity: PrivateKey, hello: LocalHello, clock: NodeClock, logger: Logger) {
-        self.identity = identity
-        self.hello = hello
-        self.clock = clock
-        self.logger = logger
-    }
+    var maxUnhandledBytes = 1 << 20
 
     /// - Parameter binding: `TransportStream.channelBinding`; nil for RLPx.
     func makeConnection(as role: ConnectionHandler.Role, boundTo binding: Hash32?, now: Instant) -> PeerConnection {

@@ -4,7 +4,7 @@ import NIOPosix
 import Primitives
 import Reach
 
-/// Opens connections.
+/// Opens outbound connections.
 enum Dialer {
     /// Connects the handler to the stream of another transport, or over TCP if there is none or its dial fails.
     ///
@@ -24,7 +24,7 @@ enum Dialer {
                 return dial(endpoint, preferring: nil, listening: listening, for: handler)
             }
             // This fails only for a closed channel, which `begin` reports.
-            if let faults = handler.setup.faults { try? FaultyLine.add(to: stream.channel, faults, remote: endpoint) }
+            if let faults = handler.setup.faults { try? FaultyLink.add(to: stream.channel, faults, remote: endpoint) }
             handler.begin(on: stream)
         }
     }
@@ -39,26 +39,27 @@ enum Dialer {
         }.whenFailure { error in handler.connectionFailed(error) }
     }
 
-    /// As `dial`, from the listening port; from any other one if the system refuses that.
+    /// Dials from the listening port, or from an ephemeral port if the system refuses that.
     static func dial(_ endpoint: Endpoint, from listening: Endpoint, for handler: ConnectionHandler) {
-        // On the event loop, so that nothing is read before the handler is there.
+        // On the event loop, so that nothing is read before the handler is added.
         handler.eventLoop.execute {
             bootstrap(on: handler.eventLoop, from: listening, to: endpoint, timeout: handler.setup.limits.connect)
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         if let faults = handler.setup.faults {
-                            try FaultyLine.add(to: channel, faults, remote: endpoint)
+                            try FaultyLink.add(to: channel, faults, remote: endpoint)
                         }
-                        try handler.dials(on: channel)
+                        try handler.registerDial(on: channel)
                     }
                 }
                 .connect(to: SocketAddress(endpoint)).flatMapThrowing(handler.begin).whenFailure { error in
-                    if isPortTaken(error) { dial(endpoint, for: handler) } else { handler.connectionFailed(error) }
+                    guard isSourcePortUnusable(error) else { return handler.connectionFailed(error) }
+                    dial(endpoint, for: handler)
                 }
         }
     }
 
-    /// For connections from the listener's address, and from its port unless that is 0.
+    /// Returns a bootstrap that connects from the listener's address, and from its port unless that is 0.
     static func bootstrap(on loop: any EventLoop, from own: Endpoint, to endpoint: Endpoint, timeout: Duration)
         -> ClientBootstrap
     {
@@ -67,7 +68,7 @@ enum Dialer {
             .connectTimeout(TimeAmount(timeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
-            .channelOption(.socketOption(.sharedPort), value: 1)
+            .channelOption(.socketOption(.reusePort), value: 1)
             .bind(to: SocketAddress(Endpoint(ip: ip, port: own.port)))
     }
 
@@ -76,16 +77,14 @@ enum Dialer {
         to endpoint: Endpoint, on loop: any EventLoop, limits: ConnectionLimits = .standard, faults: FaultBoard?,
         prepare: @escaping @Sendable (any Channel) throws -> Void
     ) -> EventLoopFuture<any Channel> {
-        var bootstrap: ClientBootstrap = ClientBootstrap(group: loop)
+        var bootstrap = ClientBootstrap(group: loop)
         // The nodes of a cluster share one host, which would choose the same source address for all of them.
         if let own = faults?.ownAddress { bootstrap = bootstrap.bind(to: SocketAddress(Endpoint(ip: own, port: 0))) }
-        return
-            bootstrap
-            .connectTimeout(TimeAmount(limits.connect))
+        return bootstrap.connectTimeout(TimeAmount(limits.connect))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    if let faults { try FaultyLine.add(to: channel, faults, remote: endpoint) }
+                    if let faults { try FaultyLink.add(to: channel, faults, remote: endpoint) }
                     try prepare(channel)
                 }
             }
@@ -94,10 +93,7 @@ enum Dialer {
 
     /// Why a dial failed, as a short description.
     static func reason(_ error: any Error) -> String {
-        switch error {
-        case ChannelError.connectTimeout(let timeout):
-            "no response within \(timeout.nanoseconds / 1_000_000_000) seconds"
-        default: SocketFailure.words(error)
-        }
+        guard case ChannelError.connectTimeout(let timeout) = error else { return SocketFailure.describe(error) }
+        return "no response within \(timeout.nanoseconds / 1_000_000_000) seconds"
     }
 }

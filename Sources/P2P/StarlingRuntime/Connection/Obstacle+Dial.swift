@@ -13,8 +13,8 @@ import Primitives
 extension Obstacle {
     /// The obstacle behind a failed dial without a proxy.
     static func ofDial(_ error: any Error, to ip: IPAddress) -> Obstacle {
-        let family: String = ip.isV4 ? "IPv4" : "IPv6"
-        if isScarcity(error) {
+        let family = ip.isV4 ? "IPv4" : "IPv6"
+        if isResourceExhaustion(error) {
             return Obstacle(
                 .local, "this process is out of file descriptors or memory", remedy: "raise the limit (ulimit -n)")
         }

@@ -28,7 +28,8 @@ struct SOCKSHandshake {
     private var stage: Stage = .method
 
     init(_ target: Target, credentials: SOCKSProxy.Credentials? = nil) {
-        (self.target, self.credentials) = (target, credentials)
+        self.target = target
+        self.credentials = credentials
     }
 
     /// Version 5, and the authentication methods on offer: none (0), and a password (2) if there is one.
@@ -42,7 +43,7 @@ struct SOCKSHandshake {
         guard input.count >= 2 else { return nil }
         guard stage == .connection else {
             defer { input = [] }
-            let response: [UInt8] = try negotiate(status: input[1])
+            let response = try negotiate(status: input[1])
             guard input.count == 2 else { throw .otherProtocol }
             return .send(response)
         }
@@ -55,7 +56,7 @@ struct SOCKSHandshake {
             case 4: 16
             default: throw .otherProtocol
             }
-        let length: Int = 4 + addressLength + 2
+        let length = 4 + addressLength + 2
         return input.count < length ? nil : .established(rest: Array(input[length...]))
     }
 

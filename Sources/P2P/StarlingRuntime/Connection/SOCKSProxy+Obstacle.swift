@@ -4,9 +4,9 @@ extension SOCKSProxy {
     /// Why a dial through the proxy failed.
     enum Failure: Error, Hashable {
         case unreachable(reason: String)
-        /// It closed the connection without answering the greeting.
+        /// It closed the connection without responding to the greeting.
         case closed
-        /// It didn't answer the greeting in time.
+        /// It didn't respond to the greeting in time.
         case silent
         /// Its response isn't SOCKS5.
         case otherProtocol
@@ -14,16 +14,16 @@ extension SOCKSProxy {
         case wrongPassword
         /// It requires an authentication method other than a password.
         case passwordUnsupported
-        /// It answered the request to connect with an error (RFC 1928, section 6).
+        /// It rejected the CONNECT request (RFC 1928, section 6).
         case rejected(reply: UInt8)
-        /// It answered the greeting, but not the request to connect.
+        /// It responded to the greeting, but not to the CONNECT request.
         case noReply
     }
 
     /// The explanation of a failure for the operator. With the scope `proxy` it says nothing about the dialed node.
     func obstacle(_ failure: Failure) -> Obstacle {
-        let name: String = "the proxy at \(self)"
-        let checkPort: String = "check that --proxy names a SOCKS5 port, not an HTTP proxy or Tor's control port"
+        let name = "the proxy at \(self)"
+        let checkPort = "check that --proxy names a SOCKS5 port, not an HTTP proxy or Tor's control port"
         return switch failure {
         case .unreachable(let reason):
             Obstacle(

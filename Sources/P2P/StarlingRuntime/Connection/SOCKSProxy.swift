@@ -11,7 +11,7 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
 
         /// Returns nil unless both have 1 to 255 bytes of UTF-8.
         public init?(user: String, password: String) {
-            let fields: [[UInt8]] = [Array(user.utf8), Array(password.utf8)]
+            let fields = [Array(user.utf8), Array(password.utf8)]
             guard fields.allSatisfy({ (1...255).contains($0.count) }) else { return nil }
             request = [1] + fields.flatMap { [UInt8($0.count)] + $0 }
         }
@@ -44,8 +44,8 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
                 let established = channel.eventLoop.makePromise(of: Void.self)
                 established.futureResult.whenFailure { _ in channel.close(promise: nil) }
                 do {
-                    try handler.dials(on: channel)
-                    let handshake: SOCKSHandshake = SOCKSHandshake(target, credentials: credentials)
+                    try handler.registerDial(on: channel)
+                    let handshake = SOCKSHandshake(target, credentials: credentials)
                     try channel.pipeline.syncOperations.addHandler(HandshakeHandler(handshake, established))
                 } catch {
                     established.fail(error)
@@ -68,11 +68,12 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
         private let established: EventLoopPromise<Void>
         /// Nil once the handshake has ended.
         private var handshake: SOCKSHandshake?
-        private var alarm: Scheduled<Void>?
+        private var timeoutTask: Scheduled<Void>?
         private var hasResponse: Bool = false
 
         init(_ handshake: SOCKSHandshake, _ established: EventLoopPromise<Void>) {
-            (self.handshake, self.established) = (handshake, established)
+            self.handshake = handshake
+            self.established = established
         }
 
         func handlerAdded(context: ChannelHandlerContext) {
@@ -105,17 +106,15 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
         }
 
         private func fail(_ failure: Failure, in delay: TimeAmount, _ context: ChannelHandlerContext) {
-            alarm?.cancel()
-            let task: Scheduled<Void> = context.eventLoop.scheduleTask(in: delay) { [established] in
-                established.fail(failure)
-            }
+            timeoutTask?.cancel()
+            let task = context.eventLoop.scheduleTask(in: delay) { [established] in established.fail(failure) }
             established.futureResult.whenComplete { _ in task.cancel() }
-            alarm = task
+            timeoutTask = task
         }
     }
 }
 
-/// Addresses that stand for host names which only the proxy may look up. They are from 198.18.0.0/15, where no node is.
+/// Placeholder addresses for host names that only the proxy may resolve, from the reserved range 198.18.0.0/15.
 struct ProxiedNames {
     private static let first: UInt32 = 0xc612_0001
 

@@ -5,7 +5,7 @@ import NodeCore
 import Primitives
 import Synchronization
 
-/// Numbers accepted connections, and limits how many are open.
+/// Assigns IDs to accepted connections, and limits how many are open.
 ///
 /// The peer book decides which of them may become peers; this limit protects against floods that the home loop couldn't
 /// keep up with.
@@ -13,37 +13,37 @@ final class Acceptor: Sendable {
     private let driver = Mutex<NodeDriver?>(nil)
     private let accepted = Atomic<UInt64>(0)
     private let open = Atomic<Int>(0)
-    private let openBrowsers: Atomic<Int> = Atomic(0)
+    private let openBrowsers = Atomic<Int>(0)
     private let limit: Int
     private let browserLimit: Int
-    private let trusted: Atomic<Int> = Atomic(0)
+    private let trusted = Atomic<Int>(0)
 
     /// The maximum number of open connections that aren't peers: those in a handshake or about to be closed.
-    private static let handshakes = 256
+    private static let maxHandshakes = 256
 
     init(_ node: NodeConfiguration) {
-        limit = node.maxPeers + Self.handshakes
-        browserLimit = node.browsers.map { $0.maxPeers + Self.handshakes } ?? 0
+        limit = node.maxPeers + Self.maxHandshakes
+        browserLimit = node.browsers.map { $0.maxPeers + Self.maxHandshakes } ?? 0
     }
 
     /// Raises the limit by the number of trusted nodes, which don't count towards the maximum number of peers.
     func setTrustedCount(_ count: Int) { trusted.store(count, ordering: .relaxed) }
 
-    /// Passes further connections to the driver; nil refuses them all.
-    func hand(to driver: NodeDriver?) { self.driver.withLock { $0 = driver } }
+    /// Sets the driver that receives new connections; nil refuses them all.
+    func setDriver(_ driver: NodeDriver?) { self.driver.withLock { $0 = driver } }
 
     /// Reports that the listener pauses for lack of file descriptors.
-    func paused() { driver.withLock { $0 }?.lackedDescriptors() }
+    func listenerPaused() { driver.withLock { $0 }?.reportDescriptorShortage() }
 
-    /// Makes the handler of a new TCP connection, on its event loop; nil refuses it.
+    /// Creates the handler of a new TCP connection, on its event loop; nil refuses it.
     func accept(_ channel: any Channel, as role: ConnectionHandler.Role = .recipient) -> ConnectionHandler? {
         guard let remote = channel.remoteAddress.flatMap({ Endpoint($0) }), countPeer(channel) else { return nil }
         return makeHandler(nextID(), role, on: channel.eventLoop, from: remote)
     }
 
-    /// Takes over a stream of another transport, on its event loop, or closes it.
+    /// Accepts a stream of another transport, on its event loop, or closes it.
     func accept(_ stream: TransportStream, of transport: String) {
-        let channel: any Channel = stream.channel
+        let channel = stream.channel
         guard stream.isBrowser ? countBrowser(channel) : countPeer(channel),
             let handler = makeHandler(
                 nextID().offTCP(isBrowser: stream.isBrowser), .recipient, on: channel.eventLoop, from: stream.remote)
@@ -68,8 +68,7 @@ final class Acceptor: Sendable {
         _ id: ConnectionID, _ role: ConnectionHandler.Role, on loop: any EventLoop, from remote: Endpoint
     ) -> ConnectionHandler? {
         guard let driver = driver.withLock({ $0 }) else { return nil }
-        let handler: ConnectionHandler = ConnectionHandler(
-            id: id, role: role, on: loop, setup: driver.setup, owner: driver)
+        let handler = ConnectionHandler(id: id, role: role, on: loop, setup: driver.setup, owner: driver)
         driver.accepted(handler, from: remote)
         return handler
     }

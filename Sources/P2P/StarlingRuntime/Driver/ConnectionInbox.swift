@@ -17,7 +17,7 @@ final class ConnectionInbox: Sendable {
 
     typealias Entry = (connection: ConnectionHandler, report: Report)
 
-    private let entries: Mutex<[Entry]> = Mutex([])
+    private let entries = Mutex<[Entry]>([])
 
     /// Appends a report. Returns true if the inbox was empty, so that the caller must schedule a `drain`.
     func append(_ report: Report, of connection: ConnectionHandler) -> Bool {
@@ -30,24 +30,21 @@ final class ConnectionInbox: Sendable {
     /// Removes all reports, and handles them in order.
     ///
     /// - Parameters:
-    ///   - pass: gets the events of consecutive `events` reports together.
-    ///   - handle: gets every report.
-    func drain(batches pass: ([ConnectionBatch]) -> Void, each handle: (Report, ConnectionHandler) -> Void) {
-        let drained: [Entry] = entries.withLock { entries in
-            defer { entries = [] }
-            return entries
-        }
+    ///   - deliver: receives the events of consecutive `events` reports together.
+    ///   - handle: receives every report.
+    func drain(batches deliver: ([ConnectionBatch]) -> Void, each handle: (Report, ConnectionHandler) -> Void) {
+        let drained = entries.withLock { exchange(&$0, with: []) }
         var tick: [ConnectionBatch] = []
         for (connection, report) in drained {
             if case .events(let events, _) = report {
                 tick.append(ConnectionBatch(connection.id, events))
             } else if !tick.isEmpty {
-                pass(tick)
+                deliver(tick)
                 tick = []
             }
             handle(report, connection)
         }
-        if !tick.isEmpty { pass(tick) }
-        for case (let connection, .events(_, let weight)) in drained { connection.taken(weight) }
+        if !tick.isEmpty { deliver(tick) }
+        for case (let connection, .events(_, let weight)) in drained { connection.acknowledge(weight) }
     }
 }

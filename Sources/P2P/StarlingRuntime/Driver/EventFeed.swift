@@ -1,33 +1,33 @@
 import NodeCore
 import Synchronization
 
-/// Sends a node's events to any number of streams. A slow reader loses the oldest events.
+/// Sends a node's events to any number of streams. A slow subscriber loses the oldest events.
 final class EventFeed: Sendable {
-    private struct Reader {
-        let take: @Sendable (NodeEvent) -> Void
+    private struct Subscriber {
+        let deliver: @Sendable (NodeEvent) -> Void
         let finish: @Sendable () -> Void
     }
 
     private struct State {
         var nextID = 0
-        var readers: [Int: Reader] = [:]
+        var subscribers: [Int: Subscriber] = [:]
         var isFinished = false
     }
 
     private let state = Mutex(State())
 
-    /// A stream of what `select` finds in the events from now on.
+    /// Returns a stream of the non-nil results of `select` for all subsequent events.
     func stream<Element: Sendable>(
         buffering count: Int, _ select: @escaping @Sendable (NodeEvent) -> Element?
     ) -> AsyncStream<Element> {
         let (stream, continuation) = AsyncStream.makeStream(of: Element.self, bufferingPolicy: .bufferingNewest(count))
-        let reader = Reader(
-            take: { event in if let element = select(event) { continuation.yield(element) } },
+        let subscriber = Subscriber(
+            deliver: { event in if let element = select(event) { continuation.yield(element) } },
             finish: { continuation.finish() })
         let id: Int? = state.withLock { state in
             guard !state.isFinished else { return nil }
             state.nextID += 1
-            state.readers[state.nextID] = reader
+            state.subscribers[state.nextID] = subscriber
             return state.nextID
         }
         guard let id else {
@@ -40,19 +40,19 @@ final class EventFeed: Sendable {
 
     func emit(_ event: NodeEvent) {
         state.withLock { state in
-            for reader in state.readers.values { reader.take(event) }
+            for subscriber in state.subscribers.values { subscriber.deliver(event) }
         }
     }
 
     /// Ends all streams, including those created later.
     func finish() {
-        let readers = state.withLock { state in
+        let subscribers = state.withLock { state in
             state.isFinished = true
-            defer { state.readers = [:] }
-            return state.readers
+            defer { state.subscribers = [:] }
+            return state.subscribers
         }
-        for reader in readers.values { reader.finish() }
+        for subscriber in subscribers.values { subscriber.finish() }
     }
 
-    private func remove(_ id: Int) { state.withLock { $0.readers[id] = nil } }
+    private func remove(_ id: Int) { state.withLock { $0.subscribers[id] = nil } }
 }

@@ -11,40 +11,40 @@ import Primitives
 import Reach
 import SansIO
 
-/// Runs a `NodeCore` with sockets, the system's clock, worker threads and a resolver of host names.
+/// Runs a `NodeCore` with sockets, the system's clock, worker threads and DNS resolvers.
 ///
-/// Each event becomes a `NodeInput` on the home loop. Effects are carried out once per iteration of that loop, so that
+/// Each event becomes a `NodeInput` on the home loop. Effects are performed once per iteration of that loop, so that
 /// the output of several inputs is sent together.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let home: any EventLoop
-    /// Kept until the last lookup of a host name has ended.
+    /// Retained so that the loops outlive pending DNS lookups.
     let loops: EventLoops
     let setup: ConnectionSetup
     let events: EventFeed
     let jobs: NIOThreadPool
-    let inbox: ConnectionInbox = ConnectionInbox()
+    let inbox = ConnectionInbox()
     private let recorder: (any NodeRecorder)?
 
     var core: NodeCore
-    var links: [ConnectionID: Link] = [:]
+    var connections: [ConnectionID: ConnectionState] = [:]
     var socket: DatagramSocket?
-    /// Nil unless the node looks for others on its local network.
+    /// Nil unless local network discovery is enabled.
     private var multicast: MulticastSocket?
     /// Nil unless the node has `Reach`. Set before `start`.
-    var surroundings: Surroundings?
+    var natTraversal: NATTraversal?
     /// Nil if the node uses only TCP.
     var transports: TransportSet?
     /// Nil unless the node has a `SocketProtocol`.
     var socketDriver: SocketDriver?
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
-    var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: nil)
+    var diagnostics = ConnectionDiagnostics(bound: nil)
     private let resolver: HostResolver
-    private let texts: TextResolver
-    var runningJobs = 0
-    /// The receivers of the events of some capabilities, in place of the readers of `events`.
+    private let textResolver: TextResolver
+    private var runningJobs = 0
+    /// The receivers of the capabilities whose events bypass `events`.
     private var relays: [CapabilityName: (any Sendable) -> Void] = [:]
     private(set) var isStopping = false
     /// Succeeds when all connections are closed and all jobs are done.
@@ -52,7 +52,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     private var timer = DeadlineTimer()
     private var clockTimer: RepeatedTask?
-    /// The offset that the node was told last.
+    /// The wall clock offset last reported to the node.
     private var wallOffset = Duration.zero
     private var nextShortageNotice = Instant(nanoseconds: .min)
     private var outgoing = OutgoingBatches()
@@ -61,19 +61,19 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private static let shortageInterval = Duration.seconds(60)
 
     /// The home loop's state of a connection.
-    struct Link {
+    struct ConnectionState {
         let handler: ConnectionHandler
         /// Nil before the connection is open.
         var opened: OpenedSocket?
         /// The address that was dialed; nil for an accepted connection.
         var dialed: IPAddress?
-        /// Whether the node was told that the connection has ended.
+        /// Whether the node was notified that the connection has ended.
         var hasEnded = false
     }
 
     init(
         core: consuming NodeCore, home: any EventLoop, loops: EventLoops, setup: ConnectionSetup,
-        jobs: NIOThreadPool, resolver: HostResolver, texts: TextResolver, events: EventFeed,
+        jobs: NIOThreadPool, resolver: HostResolver, textResolver: TextResolver, events: EventFeed,
         recorder: (any NodeRecorder)?
     ) {
         self.core = core
@@ -82,7 +82,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.setup = setup
         self.jobs = jobs
         self.resolver = resolver
-        self.texts = texts
+        self.textResolver = textResolver
         self.events = events
         self.recorder = recorder
     }
@@ -93,23 +93,24 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     /// Passes an input to the node. Its effects follow at the end of this iteration of the loop.
     func handle(_ input: NodeInput) {
-        pass(input)
+        deliver(input)
         scheduleFlush()
     }
 
-    /// An input that reached the node without `pass` would be missing in its recording.
-    func pass(_ input: NodeInput) {
+    /// Passes an input to the node without scheduling a flush. An input that bypassed this wouldn't be recorded.
+    func deliver(_ input: NodeInput) {
         if let recorder { recorder.handle(input, now: now, by: &core) } else { core.handle(input, now: now) }
     }
 
     /// Passes the events of one tick as one input. A recording has one input per connection.
-    func pass(_ tick: [ConnectionBatch]) {
+    func deliver(_ tick: [ConnectionBatch]) {
         guard recorder != nil else { return core.handle(tick, now: now) }
-        for batch in tick { pass(.connection(batch.connection, batch.events)) }
+        for batch in tick { deliver(.connection(batch.connection, batch.events)) }
     }
 
-    func start(socket: DatagramSocket?, multicast: MulticastSocket? = nil) {
-        (self.socket, self.multicast) = (socket, multicast)
+    func start(socket: DatagramSocket?, multicast: MulticastSocket?) {
+        self.socket = socket
+        self.multicast = multicast
         jobs.start()
         socket?.open { [weak self] datagrams in
             guard let self else { return }
@@ -117,16 +118,16 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         }
         multicast?.open { [weak self] in self?.handle(.multicast($0.bytes, from: $0.from)) }
         handle(.start)
-        watchNetwork()
+        pollNetwork()
         clockTimer = home.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             self.checkClock()
-            self.watchNetwork()
-            self.diagnose()
+            self.pollNetwork()
+            self.emitDiagnostics()
         }
     }
 
-    /// Tells the node if the system clock has moved relative to the monotonic one. Differences below a millisecond come
-    /// from reading two clocks one after the other.
+    /// Notifies the node if the system clock has moved relative to the monotonic one. Differences below a millisecond
+    /// come from reading two clocks one after the other.
     private func checkClock() {
         let offset = setup.clock.wallOffset
         let change = offset - wallOffset
@@ -137,7 +138,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
-        if let deadline = core.deadline, deadline <= now { pass(.deadlineReached) }
+        if let deadline = core.deadline, deadline <= now { deliver(.deadlineReached) }
         flush()
     }
 
@@ -150,19 +151,19 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func stopRelaying(_ name: CapabilityName) { relays[name] = nil }
 
-    func scheduleFlush() {
+    private func scheduleFlush() {
         guard !isFlushScheduled else { return }
         isFlushScheduled = true
         home.execute { self.flush() }
     }
 
-    /// Carries out the node's effects.
+    /// Performs the node's pending effects, flushes the output and sets the timer.
     func flush() {
         isFlushScheduled = false
-        let control = setup.bytes.takeControl()
-        if control > 0 { pass(.controlSent(control)) }
+        let control = setup.bytes.takeControlBytes()
+        if control > 0 { deliver(.controlSent(control)) }
         for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
-        outgoing.handOver()
+        outgoing.flush()
         socket?.flush()
         guard !isStopping else { return checkIdle() }
         timer.set(core.deadline, on: home, clock: setup.clock, calling: self)
@@ -173,11 +174,11 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendDatagram(let bytes, let endpoint): socket?.send(bytes, to: endpoint)
         case .dial(let id, let endpoint, let key): dial(id, endpoint, key)
         case .send(let id, let messages):
-            if let link = links[id] { outgoing.send(messages, to: link.handler) }
+            if let state = connections[id] { outgoing.send(messages, to: state.handler) }
         case .disconnect(let id, let reason):
-            if let link = links[id] { outgoing.disconnect(link.handler, reason) }
+            if let state = connections[id] { outgoing.disconnect(state.handler, reason) }
         case .demandAnswer(let id):
-            if let handler = links[id]?.handler { handler.eventLoop.execute { handler.demandAnswer() } }
+            if let handler = connections[id]?.handler { handler.eventLoop.execute { handler.checkLiveness() } }
         case .pause(let id): pause(id, true)
         case .resume(let id): pause(id, false)
         case .resolve(let lookup): resolve(lookup)
@@ -185,23 +186,22 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendMulticast(let bytes): multicast?.send(bytes)
         case .run(let id, let job): run(id, job)
         case .reply(let reply): reply()
-        case .reach(let order): surroundings?.perform(order, on: loops.group.next(), core.configuration)
+        case .reach(let order): natTraversal?.perform(order, on: loops.group.next(), core.configuration)
         case .socket(let effect): socketDriver?.perform(effect)
         case .notice(let notice): events.emit(NodeEvent(notice))
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
-            if case .peerBook(let decision) = event { diagnostics.note(decision, in: core, now: now) }
+            if case .peerBook(let decision) = event { diagnostics.record(decision, in: core, now: now) }
             events.emit(event)
         }
     }
 
-    /// Looks a host name up, which may take long: nothing waits for it.
+    /// Resolves a host name in the background.
     private func resolve(_ lookup: NameLookup) {
         guard setup.proxy == nil else { return handle(.resolved(lookup, [proxiedNames.address(of: lookup.host)])) }
-        let resolver = resolver
         Task {
-            let addresses = await resolver.addresses(lookup.host)
+            let addresses = await self.resolver.addresses(lookup.host)
             self.home.execute {
                 guard !self.isStopping else { return }
                 self.setup.logger.debug(
@@ -212,8 +212,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     }
 
     /// Passes the addresses in a trusted node's URL to the node. With a proxy, host names are not resolved locally.
-    func expect(_ node: NodeReference) {
-        let id: NodeID = node.publicKey.nodeID
+    func reserveCapacity(for node: NodeReference) {
+        let id = node.publicKey.nodeID
         if let ip = node.contact?.ip { return handle(.kernel(.expect(id, at: [ip]))) }
         guard case .name(let host)? = node.name?.host, setup.proxy == nil else { return }
         Task {
@@ -223,24 +223,20 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     }
 
     private func resolve(_ lookup: TextLookup) {
-        let texts = texts
         Task {
-            let found = await texts.texts(lookup.name)
-            self.home.execute {
-                guard !self.isStopping else { return }
-                self.handle(.textsResolved(lookup, found))
-            }
+            let found = await self.textResolver.texts(lookup.name)
+            self.home.execute { if !self.isStopping { self.handle(.textsResolved(lookup, found)) } }
         }
     }
 
     /// Reports a dial that failed for lack of file descriptors or memory, which isn't a failure of the dialed node.
-    func postpone(_ id: ConnectionID) {
-        lackedDescriptors()
+    func postponeDial(_ id: ConnectionID) {
+        reportDescriptorShortage()
         handle(.dialPostponed(id))
     }
 
     /// Emits the event `descriptorsLacking`, at most once a minute. Called on any thread.
-    func lackedDescriptors() {
+    func reportDescriptorShortage() {
         home.execute {
             guard self.now >= self.nextShortageNotice else { return }
             self.nextShortageNotice = self.now + Self.shortageInterval
@@ -249,7 +245,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     }
 
     /// Emits the warnings about connection failures that are due.
-    func diagnose() {
+    func emitDiagnostics() {
         for text in diagnostics.warnings(for: core, now: now, hasRoute: { Route.to($0) != nil }) { warn(text) }
     }
 
@@ -259,46 +255,46 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         runningJobs += 1
         jobs.submit { state in
             // Jobs that were still waiting when the node stopped are cancelled.
-            let isDone = state == .active || job.outlivesStop
-            if isDone { ParallelLoop.onAllCores { self.recorder?.run(job, id) ?? job.work() } }
+            let shouldRun = state == .active || job.outlivesStop
+            if shouldRun { ParallelLoop.onAllCores { self.recorder?.run(job, id) ?? job.work() } }
             self.home.execute {
                 self.runningJobs -= 1
-                guard isDone else { return self.checkIdle() }
+                guard shouldRun else { return self.checkIdle() }
                 self.traffic.jobsCompleted += 1
                 self.handle(.jobCompleted(id))
             }
         }
     }
 
-    // MARK: The end
+    // MARK: Shutdown
 
     /// Disconnects all peers. The future succeeds when all connections are closed and all jobs are done, at the latest
-    /// after `patience`.
-    func stop(within patience: TimeAmount) -> EventLoopFuture<Void> {
+    /// after `timeout`.
+    func stop(within timeout: TimeAmount) -> EventLoopFuture<Void> {
         let idle = home.makePromise(of: Void.self)
         self.idle = idle
         isStopping = true
         multicast?.close()
         timer.cancel()
         clockTimer?.cancel()
-        pass(.stop)
+        deliver(.stop)
         flush()
-        for link in links.values { outgoing.disconnect(link.handler, .quitting) }
-        outgoing.handOver()
+        for state in connections.values { outgoing.disconnect(state.handler, .quitting) }
+        outgoing.flush()
         // Running jobs complete, waiting ones are cancelled.
         jobs.shutdownGracefully { _ in }
-        let alarm = home.scheduleTask(in: patience) {
-            for link in self.links.values { link.handler.eventLoop.execute { link.handler.abort() } }
+        let timeoutTask = home.scheduleTask(in: timeout) {
+            for state in self.connections.values { state.handler.eventLoop.execute { state.handler.abort() } }
             self.becomeIdle()
         }
-        idle.futureResult.whenComplete { _ in alarm.cancel() }
+        idle.futureResult.whenComplete { _ in timeoutTask.cancel() }
         checkIdle()
-        let unmapped: [EventLoopFuture<Void>] = surroundings?.mappers.map { $0.stop() } ?? []
+        let unmapped = natTraversal?.mappers.map { $0.stop() } ?? []
         return EventLoopFuture<Void>.andAllSucceed(unmapped + [idle.futureResult], on: home)
     }
 
-    func checkIdle() {
-        if isStopping, links.isEmpty, runningJobs == 0 { becomeIdle() }
+    private func checkIdle() {
+        if isStopping, connections.isEmpty, runningJobs == 0 { becomeIdle() }
     }
 
     private func becomeIdle() {

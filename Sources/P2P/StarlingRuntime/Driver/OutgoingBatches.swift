@@ -4,7 +4,7 @@ import NIOCore
 /// Messages and disconnects for connections, grouped by event loop. So a broadcast wakes each loop once and writes once
 /// to each socket, whatever the number of connections.
 struct OutgoingBatches {
-    private struct Order: Sendable {
+    private struct Output: Sendable {
         let connection: ConnectionHandler
         var messages: [OutboundMessage] = []
         var disconnect: DisconnectReason?
@@ -12,7 +12,7 @@ struct OutgoingBatches {
 
     private struct Batch {
         let eventLoop: any EventLoop
-        var orders: [Order] = []
+        var outputs: [Output] = []
         var indices: [ConnectionID: Int] = [:]
     }
 
@@ -21,39 +21,39 @@ struct OutgoingBatches {
 
     /// Appends messages, unless the connection is to be disconnected.
     mutating func send(_ messages: [OutboundMessage], to connection: ConnectionHandler) {
-        update(connection) { order in
-            if order.disconnect == nil { order.messages += messages }
+        update(connection) { output in
+            if output.disconnect == nil { output.messages += messages }
         }
     }
 
     mutating func disconnect(_ connection: ConnectionHandler, _ reason: DisconnectReason) {
-        update(connection) { order in
-            if order.disconnect == nil { order.disconnect = reason }
+        update(connection) { output in
+            if output.disconnect == nil { output.disconnect = reason }
         }
     }
 
-    private mutating func update(_ connection: ConnectionHandler, _ body: (inout Order) -> Void) {
+    private mutating func update(_ connection: ConnectionHandler, _ body: (inout Output) -> Void) {
         let loop = connection.eventLoop
-        let at = batches.firstIndex { $0.eventLoop === loop } ?? batches.endIndex
-        if at == batches.endIndex { batches.append(Batch(eventLoop: loop)) }
-        let index = batches[at].indices[connection.id] ?? batches[at].orders.endIndex
-        if index == batches[at].orders.endIndex {
-            batches[at].orders.append(Order(connection: connection))
-            batches[at].indices[connection.id] = index
+        let batch = batches.firstIndex { $0.eventLoop === loop } ?? batches.endIndex
+        if batch == batches.endIndex { batches.append(Batch(eventLoop: loop)) }
+        let index = batches[batch].indices[connection.id] ?? batches[batch].outputs.endIndex
+        if index == batches[batch].outputs.endIndex {
+            batches[batch].outputs.append(Output(connection: connection))
+            batches[batch].indices[connection.id] = index
         }
-        body(&batches[at].orders[index])
+        body(&batches[batch].outputs[index])
     }
 
     /// Passes the batches to their event loops.
-    mutating func handOver() {
-        for at in batches.indices where !batches[at].orders.isEmpty {
-            let orders = batches[at].orders
-            batches[at].orders.removeAll(keepingCapacity: false)
-            batches[at].indices.removeAll(keepingCapacity: true)
-            batches[at].eventLoop.execute {
-                for order in orders {
-                    if !order.messages.isEmpty { order.connection.send(order.messages) }
-                    if let reason = order.disconnect { order.connection.disconnect(reason) }
+    mutating func flush() {
+        for batch in batches.indices where !batches[batch].outputs.isEmpty {
+            let outputs = batches[batch].outputs
+            batches[batch].outputs.removeAll(keepingCapacity: false)
+            batches[batch].indices.removeAll(keepingCapacity: true)
+            batches[batch].eventLoop.execute {
+                for output in outputs {
+                    if !output.messages.isEmpty { output.connection.send(output.messages) }
+                    if let reason = output.disconnect { output.connection.disconnect(reason) }
                 }
             }
         }

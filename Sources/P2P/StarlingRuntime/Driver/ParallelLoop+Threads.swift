@@ -6,7 +6,7 @@ extension ParallelLoop {
     /// The calling thread occupies one core.
     private static let otherCores: Int = System.coreCount - 1
 
-    private static let threaded: ParallelLoop = ParallelLoop(
+    private static let threaded = ParallelLoop(
         { DispatchQueue.concurrentPerform(iterations: $0, execute: $1) },
         background: { maxThreads, work in
             for _ in 0..<min(maxThreads, otherCores) { DispatchQueue.global().async(execute: work) }

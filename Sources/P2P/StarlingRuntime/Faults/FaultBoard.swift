@@ -2,10 +2,10 @@ package import Faults
 package import Primitives
 import Synchronization
 
-/// The faults that a node of a cluster inflicts on its own sockets and clock. Any thread may change them.
+/// The faults that a node of a cluster injects into its own sockets and clock. Any thread may change them.
 ///
-/// A datagram suffers at its sender. A connection suffers in both directions at the end that has dialed, because only that one knows
-/// from the first byte on who is at the other end.
+/// Datagram faults apply at the sender. Connection faults apply to both directions at the dialer, because only the
+/// dialer knows the peer's identity from the first byte.
 package final class FaultBoard: Sendable {
     private struct State {
         var sheet = FaultSheet()
@@ -16,7 +16,7 @@ package final class FaultBoard: Sendable {
 
     private let state = Mutex(State())
 
-    /// The node's own address if each node of the cluster has another one; nil if all are on the loopback address.
+    /// The node's own address if each node of the cluster has a distinct one; nil if all are on the loopback address.
     let ownAddress: IPAddress?
 
     package init(ownAddress: IPAddress? = nil) { self.ownAddress = ownAddress }
@@ -36,7 +36,7 @@ package final class FaultBoard: Sendable {
     }
 
     func isCut(to endpoint: Endpoint) -> Bool {
-        let link: FaultSheet.Link = link(to: endpoint)
+        let link = link(to: endpoint)
         return link.outbound.isCut || link.inbound.isCut
     }
 
@@ -49,7 +49,7 @@ package final class FaultBoard: Sendable {
         }
     }
 
-    /// - Parameter changed: called after each change; nil ends that.
+    /// - Parameter changed: called after each change; nil removes the observer.
     func observe(for observer: AnyObject, _ changed: (@Sendable () -> Void)?) {
         let id = ObjectIdentifier(observer)
         state.withLock { $0.observers[id] = changed }

@@ -3,17 +3,17 @@ import NIOCore
 import Primitives
 import SansIO
 
-/// Loses and delays the datagrams that a socket sends, as the faults of their links say.
+/// Drops and delays outbound datagrams according to their links' faults.
 final class FaultyDatagrams: ChannelOutboundHandler {
     typealias OutboundIn = AddressedEnvelope<ByteBuffer>
 
     private let board: FaultBoard
     private let clock = NodeClock()
     private var random = NodeRandom.system()
-    /// By the ports that the board names, so there are no more of them than nodes.
+    /// Keyed by the ports on the board, so there is at most one entry per node.
     private var links: [UInt16: (bottleneck: Bottleneck, heldBytes: Int)] = [:]
 
-    /// For each link.
+    /// The limit per link.
     private static let maxHeldBytes = 256 << 10
 
     init(_ board: FaultBoard) { self.board = board }

@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 package import Primitives
 
-/// A TCP port on loopback that leads to a node over a faulty link, for clients that can't inflict faults on themselves.
+/// A loopback TCP proxy that reaches a node over a faulty link, for clients that can't inject faults themselves.
 package struct FaultyProxy: Sendable {
     package let port: UInt16
     private let listener: any Channel
@@ -15,7 +15,8 @@ package struct FaultyProxy: Sendable {
             .childChannelInitializer { client in
                 Dialer.connect(to: node, on: client.eventLoop, faults: board) { far in
                     let (near, other) = (Forwarder(), Forwarder())
-                    (near.partner, other.partner) = (other, near)
+                    near.partner = other
+                    other.partner = near
                     try client.pipeline.syncOperations.addHandler(near)
                     try far.pipeline.syncOperations.addHandler(other)
                 }.map { _ in }
@@ -32,7 +33,7 @@ package struct FaultyProxy: Sendable {
     package func close() { listener.close(promise: nil) }
 }
 
-/// Writes what its channel reads to that of its partner, and reads only as fast as that can be written.
+/// Forwards its channel's bytes to its partner's channel, with backpressure.
 private final class Forwarder: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -63,7 +64,7 @@ private final class Forwarder: ChannelDuplexHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        guard let backlog = event as? FaultyLine.Backlog else { return }
+        guard let backlog = event as? FaultyLink.Backlog else { return }
         isFull = backlog.isFull
         channelWritabilityChanged(context: context)
     }

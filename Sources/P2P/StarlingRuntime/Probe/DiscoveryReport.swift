@@ -10,15 +10,15 @@ public struct DiscoveryReport: Sendable {
     public let publicKey: PublicKey
     /// The time from ping to pong.
     public let latency: Duration
-    /// The probe's endpoint as the node sees it, which differs from the local one behind a NAT; nil if the pong doesn't
-    /// say it.
+    /// The probe's endpoint as the node sees it, which differs from the local one behind a NAT; nil if the pong omits
+    /// it.
     public let observed: Endpoint?
     /// The sequence number of the node's record in its pong (EIP-868).
     public let recordSeq: UInt64?
     /// The node's record, if it has sent it.
     public let record: NodeRecord?
 
-    /// Nil if the node hasn't answered.
+    /// Nil if the node didn't respond.
     init?(_ visit: NodeVisit) {
         guard let latency = visit.latency else { return nil }
         endpoint = visit.contact.udpEndpoint

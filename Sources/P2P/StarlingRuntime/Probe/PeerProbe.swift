@@ -21,7 +21,7 @@ package struct ProbeResult<Status: Sendable>: Sendable {
 
 /// Dials one node, exchanges Hello and the first subprotocol message, and disconnects.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `loop`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `loop`.
 package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sendable {
     /// Decodes the peer's first message, and returns it with the response to send. Returns nil if it is invalid.
     package typealias Handshake =
@@ -38,10 +38,13 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
     private var report: ProbeResult<Status>?
     private var latencies: [Duration] = []
     private var stepBegan: Instant
-    private var alarm: Scheduled<Void>?
+    private var timeoutTask: Scheduled<Void>?
 
     init(_ contact: NodeContact, setup: ConnectionSetup, on loop: any EventLoop, handshake: @escaping Handshake) {
-        (self.contact, self.setup, self.loop, self.handshake) = (contact, setup, loop, handshake)
+        self.contact = contact
+        self.setup = setup
+        self.loop = loop
+        self.handshake = handshake
         stepBegan = setup.clock.now
     }
 
@@ -56,7 +59,7 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
         self.continuation = continuation
         let handler = ConnectionHandler(
             id: ConnectionID(rawValue: 0), role: .initiator(to: contact.publicKey), on: loop, setup: setup, owner: self)
-        alarm = loop.scheduleTask(in: TimeAmount(timeout)) {
+        timeoutTask = loop.scheduleTask(in: TimeAmount(timeout)) {
             // A Hello without a further message is a result too.
             self.finish(self.report.map { .success($0) } ?? .failure(.noAnswer(self.contact.tcpEndpoint)))
             handler.disconnect(.requested)
@@ -70,7 +73,7 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
 
     func connectionOpened(_ connection: ConnectionHandler) { endStep() }
 
-    func connection(_ connection: ConnectionHandler, saw events: [ConnectionEvent], weight: Int) {
+    func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int) {
         for event in events {
             switch event {
             case .identified: endStep()
@@ -80,7 +83,7 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
             case .closed(let cause): closed(cause, connection)
             }
         }
-        connection.taken(weight)
+        connection.acknowledge(weight)
     }
 
     func connectionClosed(_ connection: ConnectionHandler) {
@@ -98,7 +101,8 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
         guard continuation != nil, var report else { return }
         if let (status, response) = handshake(capability, id, payload) {
             endStep()
-            (report.status, report.latencies) = (status, latencies)
+            report.status = status
+            report.latencies = latencies
             connection.send([response])
         }
         // The result first, because `disconnect` ends the connection at once.
@@ -121,7 +125,7 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
     }
 
     private func finish(_ result: Outcome) {
-        alarm?.cancel()
+        timeoutTask?.cancel()
         continuation?.resume(returning: result)
         continuation = nil
     }

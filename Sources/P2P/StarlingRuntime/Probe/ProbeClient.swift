@@ -36,21 +36,21 @@ public struct ProbeClient: Sendable {
     ) async throws(ProbeError) -> ProbeResult<Status> {
         let contact = try await resolve(enode)
         guard contact.tcpPort != 0 else { throw .invalidPort(0) }
-        let setup: ConnectionSetup = ConnectionSetup(
+        let setup = ConnectionSetup(
             identity: identity, hello: LocalHello(clientID: clientID, capabilities: capabilities), clock: NodeClock(),
             logger: logger)
-        let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
         return try await PeerProbe(contact, setup: setup, on: loop, handshake: handshake).run(timeout: timeout)
     }
 
     /// Pings a node over UDP and requests its record (discv4, EIP-868).
     ///
-    /// - Throws: if the node doesn't answer the ping.
+    /// - Throws: if the node doesn't respond to the ping.
     public func discv4(_ enode: EnodeURL) async throws(ProbeError) -> DiscoveryReport { try await ping(enode, by: .v4) }
 
     /// Pings a node over UDP and requests its record, in any version of discovery.
     ///
-    /// - Throws: if the node doesn't answer the ping.
+    /// - Throws: if the node doesn't respond to the ping.
     public func ping(_ enode: EnodeURL, by version: DiscoveryVersion) async throws(ProbeError) -> DiscoveryReport {
         let contact = try await resolve(enode)
         guard contact.udpPort != 0 else { throw .invalidPort(0) }
@@ -60,35 +60,38 @@ public struct ProbeClient: Sendable {
         throw .noAnswer(contact.udpEndpoint)
     }
 
-    /// Looks for a node by its key alone, beginning with other nodes, and requests its newest record.
+    /// Looks up a node by its key, starting from `bootnodes`, and requests its latest record.
     ///
-    /// - Throws: if none of the nodes answers; if the node isn't found, or doesn't answer.
+    /// - Throws: if no bootnode responds, or if the node isn't found or doesn't respond.
     public func find(
         _ key: PublicKey, from bootnodes: [EnodeURL], by version: DiscoveryVersion
     ) async throws(ProbeError) -> DiscoveryReport {
-        var start: [NodeContact] = []
-        for node in bootnodes { start.append(try await resolve(node)) }
-        let first = start
-        let driver = try await SurveyDriver.open(version, identity, reaching: first.map(\.ip), logger: logger)
-        let steps = driver.steps(within: timeout) { $0.find(key, from: first, now: $1) }
+        let seeds = try await resolve(all: bootnodes)
+        let driver = try await SurveyDriver.open(version, identity, reaching: seeds.map(\.ip), logger: logger)
+        let steps = driver.steps(within: timeout) { $0.find(key, from: seeds, now: $1) }
         for await step in steps { if let report = step.report { return report } }
         throw .notFound(key)
     }
 
-    /// Visits all nodes that can be found, beginning with some. The stream ends when no node is left, after `duration`,
+    /// Crawls the network, starting from `bootnodes`. The stream ends when no node is left, after `duration`,
     /// or when its reader stops.
     ///
     /// - Throws: if a host name has no address, or no socket can be opened.
     public func crawl(
         from bootnodes: [EnodeURL], by version: DiscoveryVersion, for duration: Duration
     ) async throws(ProbeError) -> AsyncStream<CrawlStep> {
-        var start: [NodeContact] = []
-        for node in bootnodes { start.append(try await resolve(node)) }
-        let first = start
+        let seeds = try await resolve(all: bootnodes)
         let driver = try await SurveyDriver.open(
-            version, identity, reaching: first.map(\.ip), isCrawling: true, logger: logger)
-        return driver.steps(within: duration) { survey, now in for contact in first { survey.visit(contact, now: now) }
+            version, identity, reaching: seeds.map(\.ip), isCrawling: true, logger: logger)
+        return driver.steps(within: duration) { survey, now in
+            for contact in seeds { survey.visit(contact, now: now) }
         }
+    }
+
+    private func resolve(all enodes: [EnodeURL]) async throws(ProbeError) -> [NodeContact] {
+        var contacts: [NodeContact] = []
+        for enode in enodes { contacts.append(try await resolve(enode)) }
+        return contacts
     }
 
     private func resolve(_ enode: EnodeURL) async throws(ProbeError) -> NodeContact {

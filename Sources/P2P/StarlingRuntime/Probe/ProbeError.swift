@@ -15,7 +15,7 @@ public enum ProbeError: Error, Sendable, CustomStringConvertible {
     case unreachable(Endpoint, reason: String)
     /// The connection ended before the peer's Hello.
     case closed(Endpoint, CloseCause)
-    /// The node didn't answer in time.
+    /// The node didn't respond in time.
     case noAnswer(Endpoint)
     /// The lookup didn't find the node with this key, or the node didn't respond.
     case notFound(PublicKey)

@@ -9,16 +9,16 @@ import SansIO
 
 /// Runs a `NodeSurvey` with a socket and the system's clock.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `loop`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `loop`.
 final class SurveyDriver: @unchecked Sendable {
     private var survey: NodeSurvey
     private let socket: DatagramSocket
     private let loop: any EventLoop
     private let clock: NodeClock
     private var timer: Scheduled<Void>?
-    private var alarm: Scheduled<Void>?
+    private var timeoutTask: Scheduled<Void>?
     private var steps: AsyncStream<CrawlStep>.Continuation?
-    /// The number of nodes left to visit when the time was over.
+    /// The number of nodes left to visit at the timeout.
     private var abandoned = 0
 
     private init(_ survey: NodeSurvey, _ socket: DatagramSocket, on loop: any EventLoop, _ clock: NodeClock) {
@@ -28,10 +28,9 @@ final class SurveyDriver: @unchecked Sendable {
         self.clock = clock
     }
 
-    /// A survey on a port of its own.
+    /// Creates a survey on an ephemeral port.
     ///
-    /// - Parameter addresses: those that the survey begins with, which decide between a socket of IPv4 and one of both
-    ///   families.
+    /// - Parameter addresses: the initial nodes' addresses. The socket is dual-stack unless all are IPv4.
     static func open(
         _ version: DiscoveryVersion, _ identity: PrivateKey, reaching addresses: [IPAddress], isCrawling: Bool = false,
         logger: Logger
@@ -59,25 +58,25 @@ final class SurveyDriver: @unchecked Sendable {
         continuation.onTermination = { _ in self.loop.execute { self.close() } }
         loop.execute {
             self.steps = continuation
-            self.alarm = self.loop.scheduleTask(in: TimeAmount(duration)) {
+            self.timeoutTask = self.loop.scheduleTask(in: TimeAmount(duration)) {
                 self.abandoned = self.survey.openCount
                 self.survey.stop()
-                self.perform()
+                self.drainEffects()
                 self.close()
             }
             self.socket.open { datagrams in
                 for datagram in datagrams {
                     self.survey.receive(datagram.bytes[...], from: datagram.from, now: self.clock.now)
                 }
-                self.perform()
+                self.drainEffects()
             }
             begin(&self.survey, self.clock.now)
-            self.perform()
+            self.drainEffects()
         }
         return stream
     }
 
-    private func perform() {
+    private func drainEffects() {
         guard steps != nil else { return }
         for effect in survey.takeEffects() {
             switch effect {
@@ -92,7 +91,7 @@ final class SurveyDriver: @unchecked Sendable {
         timer?.cancel()
         timer = loop.scheduleTask(in: TimeAmount(max(.zero, deadline - clock.now))) {
             self.survey.deadlineReached(now: self.clock.now)
-            self.perform()
+            self.drainEffects()
         }
     }
 
@@ -100,7 +99,7 @@ final class SurveyDriver: @unchecked Sendable {
         guard let steps else { return }
         self.steps = nil
         timer?.cancel()
-        alarm?.cancel()
+        timeoutTask?.cancel()
         steps.finish()
         socket.close().whenComplete { _ in }
     }

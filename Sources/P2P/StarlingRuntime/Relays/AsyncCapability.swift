@@ -52,40 +52,40 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
     // MARK: To the node
 
     /// Sends a message to one peer, and returns once the node has accepted it. It is dropped if the peer has left.
-    public func send(_ message: Message, to peer: Peer) async { await tell(.send(message, to: peer.connection)) }
+    public func send(_ message: Message, to peer: Peer) async { await submit(.send(message, to: peer.connection)) }
 
     /// Sends a message to all peers that share the capability.
-    public func broadcast(_ message: Message) async { await tell(.broadcast(message)) }
+    public func broadcast(_ message: Message) async { await submit(.broadcast(message)) }
 
     /// Reports an offence to the peer book, which may disconnect the peer.
     public func report(_ offence: Offence, by peer: Peer) async {
-        await tell(.report(offence, by: peer.connection))
+        await submit(.report(offence, by: peer.connection))
     }
 
     /// Credits a peer with a merit, which makes it less likely to be replaced.
-    public func credit(_ merit: Merit, to peer: Peer) async { await tell(.credit(merit, to: peer.connection)) }
+    public func credit(_ merit: Merit, to peer: Peer) async { await submit(.credit(merit, to: peer.connection)) }
 
     /// Closes the peer's connection, which affects all capabilities.
     public func disconnect(_ peer: Peer, _ reason: DisconnectReason) async {
-        await tell(.disconnect(peer.connection, reason))
+        await submit(.disconnect(peer.connection, reason))
     }
 
     /// Subscribes to a topic. Its messages, which may originate several hops away, are then delivered as events.
     /// Ignored if another capability on this node subscribes to the topic, or the node has too many topics.
-    public func subscribe(to topic: Topic) async { await tell(.subscribe(topic)) }
+    public func subscribe(to topic: Topic) async { await submit(.subscribe(topic)) }
 
     /// Unsubscribes from a topic.
-    public func unsubscribe(from topic: Topic) async { await tell(.unsubscribe(topic)) }
+    public func unsubscribe(from topic: Topic) async { await submit(.unsubscribe(topic)) }
 
     /// Publishes a message on a topic that this capability has subscribed to.
-    public func publish(_ bytes: [UInt8], on topic: Topic) async { await tell(.publish(bytes, on: topic)) }
+    public func publish(_ bytes: [UInt8], on topic: Topic) async { await submit(.publish(bytes, on: topic)) }
 
     /// Reports a topic message's validation result. Without a verdict in about ten seconds, it isn't forwarded.
     public func judge(_ message: TopicMessage, _ verdict: TopicVerdict) async {
-        await tell(.judge(message.id, verdict))
+        await submit(.judge(message.id, verdict))
     }
 
-    private func tell(_ command: RelayCommand<Message>) async {
+    private func submit(_ command: RelayCommand<Message>) async {
         guard let driver = state.withLock({ $0.driver }) else { return }
         let name = relay.descriptor.name
         try? await driver.home.submit { driver.handle(.command(name, command)) }.get()
@@ -121,14 +121,9 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
         }
     }
 
-    private func takeReader() -> CheckedContinuation<Event?, Never>? {
-        state.withLock { state in
-            defer { state.reader = nil }
-            return state.reader
-        }
-    }
+    private func takeReader() -> CheckedContinuation<Event?, Never>? { state.withLock { $0.reader.take() } }
 
-    private func take(_ event: RelayEvent<Message>) {
+    private func enqueue(_ event: RelayEvent<Message>) {
         let waiting: (CheckedContinuation<Event?, Never>, Event)? = state.withLock { state in
             state.queue.append(event)
             guard let reader = state.reader, let next = state.queue.popFirst() else { return nil }
@@ -139,12 +134,12 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
     }
 }
 
-extension AsyncCapability: RelayAttachment {
+extension AsyncCapability: ServiceAttachment {
     func open(on driver: NodeDriver) async throws(BindError) {
         state.withLock { $0.driver = driver }
         let name = relay.descriptor.name
         try? await driver.home.submit {
-            driver.relayEvents(of: name) { [weak self] (event: RelayEvent<Message>) in self?.take(event) }
+            driver.relayEvents(of: name) { [weak self] (event: RelayEvent<Message>) in self?.enqueue(event) }
         }.get()
     }
 

@@ -2,9 +2,9 @@ import DevP2P
 import NIOCore
 import Sidecar
 
-/// One program's connection to a capability's Unix socket, on the home loop.
+/// One external plugin's connection to a capability's Unix socket, on the home loop.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on the home loop.
+/// It is `@unchecked Sendable`: its mutable state is confined to the home loop.
 final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -13,10 +13,10 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
     private let socket: SidecarSocket
     private var context: ChannelHandlerContext?
     private var isWriteScheduled = false
-    private var alarm: Scheduled<Void>?
+    private var timeoutTask: Scheduled<Void>?
 
-    /// The time for a program to attach, and to receive its last frame.
-    private static let patience = TimeAmount.seconds(5)
+    /// The time limit for a plugin to attach, and to receive its last frame.
+    private static let timeout = TimeAmount.seconds(5)
 
     init(_ session: SidecarSession, socket: SidecarSocket) {
         self.session = session
@@ -35,7 +35,7 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
 
     func channelActive(context: ChannelHandlerContext) {
         self.context = context
-        alarm = context.eventLoop.scheduleTask(in: Self.patience) {
+        timeoutTask = context.eventLoop.scheduleTask(in: Self.timeout) {
             if self.session.attachment == nil { self.close() }
         }
     }
@@ -57,7 +57,7 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
     func channelWritabilityChanged(context: ChannelHandlerContext) { write() }
 
     func channelInactive(context: ChannelHandlerContext) {
-        alarm?.cancel()
+        timeoutTask?.cancel()
         if let number = session.attachment { socket.perform(.detach(number)) }
         socket.detach(self)
         socket.closed(self)
@@ -84,7 +84,7 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
         let written = context.eventLoop.makePromise(of: Void.self)
         written.futureResult.whenComplete { _ in self.close() }
         context.writeAndFlush(wrapOutboundOut(ByteBuffer()), promise: written)
-        alarm?.cancel()
-        alarm = context.eventLoop.scheduleTask(in: Self.patience) { self.close() }
+        timeoutTask?.cancel()
+        timeoutTask = context.eventLoop.scheduleTask(in: Self.timeout) { self.close() }
     }
 }

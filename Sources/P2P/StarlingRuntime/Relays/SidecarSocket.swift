@@ -14,21 +14,20 @@ import Sidecar
     import Darwin
 #endif
 
-/// The Unix socket of one capability: one program at a time serves it.
+/// The Unix socket of one capability, which one external plugin at a time serves.
 ///
-/// It is `@unchecked Sendable`: but for the constants, everything is touched on the home loop only, which `open` and
-/// `close` see to.
-final class SidecarSocket: RelayAttachment, @unchecked Sendable {
+/// It is `@unchecked Sendable`: its mutable state is confined to the home loop, to which `open` and `close` hop.
+final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
     let reservation: SidecarReservation
     private let logger: Logger
     private var driver: NodeDriver?
     private var channel: (any Channel)?
-    private var programs: [ObjectIdentifier: SidecarHandler] = [:]
+    private var plugins: [ObjectIdentifier: SidecarHandler] = [:]
     private var attached: SidecarHandler?
     private var attachments: UInt64 = 0
 
-    /// The maximum number of connected programs; all but the first are refused with a reason.
-    private static let maxPrograms = 4
+    /// The maximum number of connected plugins; all but the first are refused with a reason.
+    private static let maxPlugins = 4
 
     init(_ reservation: SidecarReservation, logger: Logger) {
         self.reservation = reservation
@@ -48,7 +47,7 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
             let bound = ServerBootstrap(group: driver.home)
                 .serverChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
-                        let pause = AcceptPause { driver.lackedDescriptors() }
+                        let pause = AcceptPause { driver.reportDescriptorShortage() }
                         try channel.pipeline.syncOperations.addHandler(pause)
                     }
                 }
@@ -69,14 +68,14 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
                 }
             }.get()
         } catch {
-            throw .pathFailed(path, reason: SocketFailure.words(error))
+            throw .pathFailed(path, reason: SocketFailure.describe(error))
         }
     }
 
     func close() async {
         guard let home = driver?.home else { return }
         let closed = home.flatSubmit { () -> EventLoopFuture<Void> in
-            for program in self.programs.values { program.close() }
+            for plugin in self.plugins.values { plugin.close() }
             self.driver = nil
             guard let channel = self.channel else { return home.makeSucceededVoidFuture() }
             self.channel = nil
@@ -89,18 +88,17 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
     // MARK: From the handlers, on the home loop
 
     private func accept(_ driver: NodeDriver) -> SidecarHandler? {
-        guard self.driver != nil, programs.count < Self.maxPrograms else { return nil }
-        let session = SidecarSession(
-            reservation.descriptor, own: driver.core.configuration.key.publicKey)
+        guard self.driver != nil, plugins.count < Self.maxPlugins else { return nil }
+        let session = SidecarSession(reservation.descriptor, own: driver.core.configuration.key.publicKey)
         let handler = SidecarHandler(session, socket: self)
-        programs[ObjectIdentifier(handler)] = handler
+        plugins[ObjectIdentifier(handler)] = handler
         return handler
     }
 
-    /// The number of a new attachment; nil while another program is attached.
-    func attach(_ program: SidecarHandler) -> UInt64? {
+    /// The number of a new attachment; nil while another plugin is attached.
+    func attach(_ plugin: SidecarHandler) -> UInt64? {
         guard attached == nil else { return nil }
-        attached = program
+        attached = plugin
         attachments += 1
         logger.debug("a plugin has attached", metadata: ["capability": "\(name)"])
         driver?.events.emit(.sidecar(name, isAttached: true))
@@ -109,13 +107,13 @@ final class SidecarSocket: RelayAttachment, @unchecked Sendable {
 
     func perform(_ command: RelayCommand<RawMessage>) { driver?.handle(.command(name, command)) }
 
-    /// Reports that a program has disconnected, or is being disconnected.
-    func detach(_ program: SidecarHandler) {
-        guard attached === program else { return }
+    /// Reports that a plugin has disconnected, or is being disconnected.
+    func detach(_ plugin: SidecarHandler) {
+        guard attached === plugin else { return }
         attached = nil
         logger.debug("the plugin has disconnected", metadata: ["capability": "\(name)"])
         driver?.events.emit(.sidecar(name, isAttached: false))
     }
 
-    func closed(_ program: SidecarHandler) { programs[ObjectIdentifier(program)] = nil }
+    func closed(_ plugin: SidecarHandler) { plugins[ObjectIdentifier(plugin)] = nil }
 }

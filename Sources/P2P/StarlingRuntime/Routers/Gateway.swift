@@ -31,11 +31,11 @@ struct Gateway: Hashable, Sendable {
     /// first host of a private subnet, as in go-ethereum. A /32, which WireGuard clients have, counts as a /24.
     static func on(_ route: Route, interfaces: [Interface]) -> Gateway {
         if let gateway = route.gateway { return Gateway(address: gateway, source: route.source) }
-        let interface: Interface? = interfaces.first { $0.address == route.source }
+        let interface = interfaces.first { $0.address == route.source }
         var guess: IPAddress? = interface?.peer.flatMap { $0 == route.source || $0.isUnspecified ? nil : $0 }
         if guess == nil, route.source.isLAN, case .v4(let own) = route.source, case .v4(let mask)? = interface?.netmask
         {
-            let first: UInt32 = own & (mask.nonzeroBitCount > 30 ? 0xffff_ff00 : mask) | 1
+            let first = own & (mask.nonzeroBitCount > 30 ? 0xffff_ff00 : mask) | 1
             guess = first == own ? nil : .v4(first)
         }
         return Gateway(address: guess, isGuessed: true, source: route.source)

@@ -15,24 +15,24 @@ struct MappingFailure: CustomStringConvertible {
     let attempts: [Attempt]
 
     var description: String {
-        let name: String = family == .v4 ? "IPv4" : "IPv6"
+        let name = family == .v4 ? "IPv4" : "IPv6"
         guard !mapping.methods(for: family).isEmpty else {
             return "NAT-PMP doesn't support IPv6; use --nat any to open the port for it too"
         }
-        let reasons: String =
+        let reasons =
             attempts.isEmpty
             ? "the lease has expired"
-            : attempts.map { "\($0.method.rawValue): \($0.error.words)" }.joined(separator: "; ")
+            : attempts.map { "\($0.method.rawValue): \($0.error.reason)" }.joined(separator: "; ")
         if case .stun(let host, _) = mapping {
             return "the STUN server \(host) reports no public \(name) address for this node (\(reasons)); check --nat. "
                 + "Until then the node learns its address from other nodes"
         }
-        let router: String = gateway?.address.map { "the router at \($0)" } ?? "the router"
+        let router = gateway?.address.map { "the router at \($0)" } ?? "the router"
         return "\(router) doesn't forward port \(port) for \(name) (\(reasons)); \(remedy)"
     }
 
     private var remedy: String {
-        let errors: [RouterError] = attempts.map(\.error).filter { if case .lacks = $0 { false } else { true } }
+        let errors = attempts.map(\.error).filter { if case .missingLibrary = $0 { false } else { true } }
         if errors.isEmpty, !attempts.isEmpty {
             return "install that package, or forward the port in the router by hand"
         }
@@ -42,8 +42,8 @@ struct MappingFailure: CustomStringConvertible {
         if gateway == nil {
             return "check this machine's network configuration, and the address in --nat if it has one"
         }
-        if gateway?.isGuessed == true, errors.allSatisfy({ $0 == .silent || $0 == .noGateway }) {
-            let option: String = family == .v4 ? "--nat pmp:ADDRESS or --nat pcp:ADDRESS" : "--nat pcp:ADDRESS"
+        if gateway?.isGuessed == true, errors.allSatisfy({ $0 == .noResponse || $0 == .noGateway }) {
+            let option = family == .v4 ? "--nat pmp:ADDRESS or --nat pcp:ADDRESS" : "--nat pcp:ADDRESS"
             return "the default route names no gateway, so give the router's address with \(option)"
         }
         return "enable port mapping in the router, or forward the port there by hand"

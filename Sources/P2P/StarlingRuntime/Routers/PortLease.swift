@@ -20,20 +20,20 @@ struct PortLease {
         /// The state of the mapping; nil if there is nothing to report.
         let report: ReachInput?
         /// The time until the next `refresh`.
-        let pause: Duration
+        let delay: Duration
     }
 
-    private struct Held {
+    private struct ActiveLease {
         let router: any Router
         let gateway: Gateway?
         let expiry: Duration
     }
 
     /// The longest time until the next renewal or attempt: a router that restarts forgets its mappings.
-    private static let maxPause: Duration = .seconds(300)
-    private static let minPause: Duration = .milliseconds(250)
+    private static let maxDelay: Duration = .seconds(300)
+    private static let minDelay: Duration = .milliseconds(250)
     /// The longest time between two attempts to renew a lease.
-    private static let maxRetryPause: Duration = .seconds(15)
+    private static let maxRetryDelay: Duration = .seconds(15)
     /// Trying all protocols takes some seconds. With less of the lease left, only its own router is retried.
     private static let searchMargin: Duration = .seconds(30)
 
@@ -41,20 +41,23 @@ struct PortLease {
     private let family: AddressFamilies
     private let ports: Ports
     private let environment: Environment
-    private var held: Held?
+    private var active: ActiveLease?
     /// The number of consecutive failed attempts without a lease.
     private var failureCount: Int = 0
 
     init(_ mapping: PortMapping, family: AddressFamilies, ports: Ports, environment: Environment) {
-        (self.mapping, self.family, self.ports, self.environment) = (mapping, family, ports, environment)
+        self.mapping = mapping
+        self.family = family
+        self.ports = ports
+        self.environment = environment
     }
 
     /// Renews the mapping, or tries to obtain one.
     mutating func refresh() -> Outcome {
-        guard held != nil || environment.isApplicable() else { return Outcome(report: nil, pause: Self.maxPause) }
-        let gateway: Gateway? = environment.gateway()
-        if held?.gateway != gateway { held = nil }
-        if let router = held?.router, let outcome = try? request(from: router, at: gateway) { return outcome }
+        guard active != nil || environment.isApplicable() else { return Outcome(report: nil, delay: Self.maxDelay) }
+        let gateway = environment.gateway()
+        if active?.gateway != gateway { active = nil }
+        if let router = active?.router, let outcome = try? request(from: router, at: gateway) { return outcome }
         var failures: [MappingFailure.Attempt] = []
         if remaining.map({ $0 > Self.searchMargin }) ?? true {
             for method in mapping.methods(for: family) {
@@ -66,46 +69,46 @@ struct PortLease {
             }
         }
         if let remaining {
-            return Outcome(report: nil, pause: max(min(remaining / 4, Self.maxRetryPause), Self.minPause))
+            return Outcome(report: nil, delay: max(min(remaining / 4, Self.maxRetryDelay), Self.minDelay))
         }
-        held = nil
+        active = nil
         failureCount += 1
-        let failure: MappingFailure = MappingFailure(
+        let failure = MappingFailure(
             mapping: mapping, family: family, port: ports.tcp, gateway: gateway, attempts: failures)
         return Outcome(
             report: .notForwarded(family, failure.description),
-            pause: min(.seconds(1 << min(failureCount, 9)), Self.maxPause))
+            delay: min(.seconds(1 << min(failureCount, 9)), Self.maxDelay))
     }
 
     /// Removes the mapping from the router.
     mutating func release() {
-        held?.router.unmap(ports)
-        held = nil
+        active?.router.unmap(ports)
+        active = nil
     }
 
     /// The rest of the lease; nil if there is none.
     private var remaining: Duration? {
-        held.map { $0.expiry - environment.now() }.flatMap { $0 > .zero ? $0 : nil }
+        active.map { $0.expiry - environment.now() }.flatMap { $0 > .zero ? $0 : nil }
     }
 
     /// Keeps the router if it forwards from the internet. An unusable or incomplete mapping is removed.
     private mutating func request(from router: any Router, at gateway: Gateway?) throws(RouterError) -> Outcome {
-        let began: Duration = environment.now()
+        let began = environment.now()
         do throws(RouterError) {
-            let lease: Lease = try router.map(ports)
-            let ip: IPAddress = lease.forwarding.endpoint.ip
-            guard family.contains(ip), !ip.isUnspecified, lease.forwarding.endpoint.port != 0 else { throw .silent }
+            let lease = try router.map(ports)
+            let ip = lease.forwarding.endpoint.ip
+            guard family.contains(ip), !ip.isUnspecified, lease.forwarding.endpoint.port != 0 else { throw .noResponse }
             guard !ip.isLAN else {
-                held = nil
+                active = nil
                 throw .behindNAT(ip)
             }
-            let lifetime: Duration = .seconds(max(1, lease.seconds))
-            held = Held(router: router, gateway: gateway, expiry: began + lifetime)
+            let lifetime = Duration.seconds(max(1, lease.seconds))
+            active = ActiveLease(router: router, gateway: gateway, expiry: began + lifetime)
             failureCount = 0
-            let pause: Duration = began + min(lifetime / 2, Self.maxPause) - environment.now()
-            return Outcome(report: .forwarded(lease.forwarding), pause: max(pause, Self.minPause))
+            let delay = began + min(lifetime / 2, Self.maxDelay) - environment.now()
+            return Outcome(report: .forwarded(lease.forwarding), delay: max(delay, Self.minDelay))
         } catch {
-            if error != .silent, remaining == nil { router.unmap(ports) }
+            if error != .noResponse, remaining == nil { router.unmap(ports) }
             throw error
         }
     }

@@ -26,11 +26,12 @@ final class PortMapper: @unchecked Sendable {
         _ mapping: PortMapping, ports: Ports, family: AddressFamilies, key: PrivateKey, home: any EventLoop,
         report: @escaping (ReachInput) -> Void
     ) {
-        (self.home, self.report) = (home, report)
-        let nonce: [UInt8] = Array(Keccak256.hash(Array("PCP nonce".utf8) + key.bytes).bytes.prefix(12))
-        let start: ContinuousClock.Instant = .now
-        let environment: PortLease.Environment = PortLease.Environment(
-            now: { ContinuousClock.now - start }, isApplicable: { family == .v4 || Datagrams.globalIPv6 != nil },
+        self.home = home
+        self.report = report
+        let nonce = Array(Keccak256.hash(Array("PCP nonce".utf8) + key.bytes).bytes.prefix(12))
+        let start = ContinuousClock.now
+        let environment = PortLease.Environment(
+            now: { ContinuousClock.now - start }, isApplicable: { family == .v4 || UDPClient.globalIPv6 != nil },
             gateway: { Gateway.find(family, named: mapping.gateway) },
             router: { (method: Forwarding.Method, gateway: Gateway?) throws(RouterError) -> any Router in
                 try mapping.router(method, family, at: gateway, nonce: nonce)
@@ -39,12 +40,13 @@ final class PortMapper: @unchecked Sendable {
         thread.start()
     }
 
-    /// Asks the router after a moment, and again and again from then on.
+    /// Refreshes the mapping after `delay`, and periodically from then on.
     func renew(in delay: TimeAmount = .zero) {
         timer?.cancel()
         timer = home.scheduleTask(in: delay) { [self] in
             guard !isRenewing else { return renew(in: .seconds(1)) }
-            (isRenewing, timer) = (true, nil)
+            isRenewing = true
+            timer = nil
             thread.runIfActive(eventLoop: home) { [self] in lease.refresh() }.whenSuccess { self.renewed($0) }
         }
     }
@@ -54,11 +56,11 @@ final class PortMapper: @unchecked Sendable {
         isStopping = true
         timer?.cancel()
         let done = home.makePromise(of: Void.self)
-        let alarm = home.scheduleTask(in: Self.stopTimeout) { done.succeed() }
+        let timeoutTask = home.scheduleTask(in: Self.stopTimeout) { done.succeed() }
         thread.runIfActive(eventLoop: home) { [self] in lease.release() }
             .whenComplete { _ in
                 self.thread.shutdownGracefully { _ in }
-                alarm.cancel()
+                timeoutTask.cancel()
                 done.succeed()
             }
         return done.futureResult
@@ -71,6 +73,6 @@ final class PortMapper: @unchecked Sendable {
             reported = input
             report(input)
         }
-        if timer == nil { renew(in: TimeAmount(outcome.pause)) }
+        if timer == nil { renew(in: TimeAmount(outcome.delay)) }
     }
 }

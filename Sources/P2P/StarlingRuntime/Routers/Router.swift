@@ -2,11 +2,11 @@ import CRouters
 import Primitives
 import Reach
 
-/// A way to have ports forwarded. Its calls block for some seconds at most.
+/// A client of a port mapping protocol. Its calls block for at most a few seconds.
 protocol Router: AnyObject {
-    /// Has the ports forwarded, or renews that.
+    /// Creates or renews the mappings.
     func map(_ ports: Ports) throws(RouterError) -> Lease
-    /// Undoes `map`, as far as the router answers.
+    /// Removes the mappings, on a best-effort basis.
     func unmap(_ ports: Ports)
 }
 
@@ -20,14 +20,14 @@ struct Ports: Sendable {
 }
 
 struct Lease {
-    /// What is asked for: a mapping outlives a killed node by no more than this.
-    static let wantedSeconds: UInt32 = 1200
+    /// The requested lifetime: a mapping outlives a killed node by no more than this.
+    static let requestedSeconds: UInt32 = 1200
 
     let forwarding: Forwarding
-    var seconds = wantedSeconds
+    var seconds = requestedSeconds
 
-    /// - Parameter ports: the outer ones, in the order of `Ports.all`.
-    init(_ method: Forwarding.Method, ip: IPAddress, ports: [UInt16], seconds: UInt32 = wantedSeconds) {
+    /// - Parameter ports: the external ports, in the order of `Ports.all`.
+    init(_ method: Forwarding.Method, ip: IPAddress, ports: [UInt16], seconds: UInt32 = requestedSeconds) {
         forwarding = Forwarding(
             method, endpoint: Endpoint(ip: ip, port: ports[0]), udpPort: ports.dropFirst().first ?? 0)
         self.seconds = seconds
@@ -35,38 +35,38 @@ struct Lease {
 }
 
 enum RouterError: Error, Hashable {
-    case silent
+    case noResponse
     case noRoute
     /// The route has no gateway, and none can be guessed.
     case noGateway
     /// A socket can't be connected to the host.
     case unreachableHost
     /// The Debian package with the library.
-    case lacks(String)
+    case missingLibrary(String)
     case refused(code: Int32)
-    /// The router's outer address isn't one of the internet.
+    /// The router's external address isn't public.
     case behindNAT(IPAddress)
 
-    /// Throws what a result of `CRouters` means, unless it is 0.
+    /// Throws the error for a nonzero `CRouters` result code.
     static func check(_ code: Int32, package: String) throws(RouterError) {
-        if code == ROUTER_NO_LIBRARY { throw .lacks(package) }
-        if code != 0 { throw code > 0 ? .refused(code: code) : .silent }
+        if code == ROUTER_NO_LIBRARY { throw .missingLibrary(package) }
+        if code != 0 { throw code > 0 ? .refused(code: code) : .noResponse }
     }
 
-    var words: String {
+    var reason: String {
         switch self {
-        case .silent: "no response"
+        case .noResponse: "no response"
         case .noRoute: "this machine has no route"
         case .noGateway: "the router's address is unknown"
         case .unreachableHost: "the host has no address, or this machine has no route to it"
-        case .lacks(let package): "install \(package)"
+        case .missingLibrary(let package): "install \(package)"
         case .refused(let code): "refused with code \(code)"
         case .behindNAT(let ip): "the external address \(ip) is private, so it is behind another NAT"
         }
     }
 }
 
-/// The text that a function of `CRouters` writes.
+/// Returns the address string that a `CRouters` function writes to a buffer.
 func addressText<Failure: Error>(_ write: (UnsafeMutablePointer<CChar>) throws(Failure) -> Void) throws(Failure)
     -> String
 {
@@ -77,10 +77,9 @@ func addressText<Failure: Error>(_ write: (UnsafeMutablePointer<CChar>) throws(F
     return String(cString: buffer)
 }
 
-/// A UDP socket to one server.
-final class Datagrams {
+/// A blocking UDP socket, connected to one server.
+final class UDPClient {
     private let socket: Int32
-    /// This end's address.
     let local: IPAddress
 
     init(_ family: AddressFamilies, host: String, port: UInt16, from source: IPAddress? = nil) throws(RouterError) {
@@ -91,21 +90,22 @@ final class Datagrams {
                 ?? starling_datagram_open(family == .v6, host, port, nil, local)
         }
         guard socket >= 0 else { throw .unreachableHost }
-        (self.socket, local) = (socket, IPAddress(text) ?? .unspecified)
+        self.socket = socket
+        local = IPAddress(text) ?? .unspecified
     }
 
     deinit { starling_datagram_close(socket) }
 
-    func ask(_ request: [UInt8]) throws(RouterError) -> [UInt8] {
+    func request(_ request: [UInt8]) throws(RouterError) -> [UInt8] {
         var response = [UInt8](repeating: 0, count: 1100)
         let count = starling_datagram_ask(socket, request, request.count, &response, 1100)
-        guard count >= 0 else { throw .silent }
+        guard count >= 0 else { throw .noResponse }
         return Array(response.prefix(count))
     }
 
-    /// The IPv6 address from which this machine goes to the internet; nil if it can't. Nothing is sent to find that out.
+    /// This machine's IPv6 source address for the internet; nil if it has none. No packet is sent.
     static var globalIPv6: IPAddress? {
-        (try? Datagrams(.v6, host: "2001:db8::1", port: 9).local).flatMap { $0.isLAN || $0.isUnspecified ? nil : $0 }
+        (try? UDPClient(.v6, host: "2001:db8::1", port: 9).local).flatMap { $0.isLAN || $0.isUnspecified ? nil : $0 }
     }
 }
 

@@ -1,7 +1,7 @@
 import Primitives
 import Reach
 
-/// Tells the address that it sees (RFC 8489). It forwards nothing: the ports are announced as they are.
+/// Learns the external address with STUN (RFC 8489). It maps no ports, so the local ones are advertised.
 final class STUNServer: Router {
     private static let cookie: [UInt8] = [0x21, 0x12, 0xa4, 0x42]
     private static let xorMappedAddress: UInt16 = 0x20
@@ -11,13 +11,15 @@ final class STUNServer: Router {
     private let port: UInt16
 
     init(_ family: AddressFamilies, host: String, port: UInt16) {
-        (self.family, self.host, self.port) = (family, host, port)
+        self.family = family
+        self.host = host
+        self.port = port
     }
 
     func map(_ ports: Ports) throws(RouterError) -> Lease {
         let id = (0..<12).map { _ in UInt8.random(in: 0...255) }
-        let response = try Datagrams(family, host: host, port: port).ask([0, 1, 0, 0] + Self.cookie + id)
-        guard let ip = Self.address(in: response, id: id), family.contains(ip) else { throw .silent }
+        let response = try UDPClient(family, host: host, port: port).request([0, 1, 0, 0] + Self.cookie + id)
+        guard let ip = Self.address(in: response, id: id), family.contains(ip) else { throw .noResponse }
         return Lease(.stun, ip: ip, ports: ports.all.map(\.port))
     }
 

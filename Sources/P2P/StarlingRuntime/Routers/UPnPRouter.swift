@@ -2,17 +2,17 @@ import CRouters
 import Primitives
 import Reach
 
-/// An internet gateway device of UPnP, by libminiupnpc: port mappings for IPv4, pinholes for IPv6.
+/// A UPnP Internet Gateway Device client that uses libminiupnpc: port mappings for IPv4, pinholes for IPv6.
 final class UPnPRouter: Router {
     private static let package = "libminiupnpc17"
-    /// ConflictInMappingEntry, and the two refusals of routers that hide it.
-    private static let portIsTaken: [Int32] = [718, 606, 501]
+    /// ConflictInMappingEntry, and the two generic errors that some routers return instead.
+    private static let portConflictCodes: [Int32] = [718, 606, 501]
     private static let onlyPermanentLeases: Int32 = 725
 
     private let device: OpaquePointer
     private let isIPv6: Bool
     private let local: String
-    /// The outer ports or the pinholes, in the order of `Ports.all`.
+    /// The external ports or the pinholes, in the order of `Ports.all`.
     private var granted: [UInt16] = []
 
     init(_ family: AddressFamilies) throws(RouterError) {
@@ -20,20 +20,22 @@ final class UPnPRouter: Router {
         local = try addressText { (local) throws(RouterError) in
             try RouterError.check(starling_upnp_find(family == .v6, &found, local), package: Self.package)
         }
-        guard let found else { throw .silent }
-        (device, isIPv6) = (found, family == .v6)
+        guard let found else { throw .noResponse }
+        device = found
+        isIPv6 = family == .v6
     }
 
     deinit { starling_upnp_free(device) }
 
     func map(_ ports: Ports) throws(RouterError) -> Lease {
-        let outer =
+        let external =
             isIPv6
             ? local : try addressText { (text) throws(RouterError) in try check(starling_upnp_address(device, text)) }
-        guard let ip = IPAddress(outer) else { throw .silent }
+        guard let ip = IPAddress(external) else { throw .noResponse }
         for (index, (isTCP, port)) in ports.all.enumerated() {
             let former = granted.dropFirst(index).first
-            let number = isIPv6 ? try open(port, isTCP: isTCP) : try map(port, isTCP: isTCP, wish: former ?? port)
+            let number =
+                isIPv6 ? try openPinhole(port, isTCP: isTCP) : try map(port, isTCP: isTCP, suggested: former ?? port)
             if former == nil { granted.append(number) } else { granted[index] = number }
         }
         return Lease(.upnp, ip: ip, ports: isIPv6 ? ports.all.map(\.port) : granted)
@@ -46,22 +48,22 @@ final class UPnPRouter: Router {
         granted = []
     }
 
-    /// Another machine behind the router may have the port: then one of the next ones is taken.
-    private func map(_ port: UInt16, isTCP: Bool, wish: UInt16) throws(RouterError) -> UInt16 {
-        var (outer, code) = (wish, Int32(0))
+    /// Tries the following ports if another host behind the router has mapped the suggested one.
+    private func map(_ port: UInt16, isTCP: Bool, suggested: UInt16) throws(RouterError) -> UInt16 {
+        var (external, code) = (suggested, Int32(0))
         for step in UInt16(0)..<8 {
-            outer = max(1025, wish &+ step)
-            code = starling_upnp_map(device, isTCP, local, port, outer, Lease.wantedSeconds)
-            if code == Self.onlyPermanentLeases { code = starling_upnp_map(device, isTCP, local, port, outer, 0) }
-            guard Self.portIsTaken.contains(code) else { break }
+            external = max(1025, suggested &+ step)
+            code = starling_upnp_map(device, isTCP, local, port, external, Lease.requestedSeconds)
+            if code == Self.onlyPermanentLeases { code = starling_upnp_map(device, isTCP, local, port, external, 0) }
+            guard Self.portConflictCodes.contains(code) else { break }
         }
         try check(code)
-        return outer
+        return external
     }
 
-    private func open(_ port: UInt16, isTCP: Bool) throws(RouterError) -> UInt16 {
+    private func openPinhole(_ port: UInt16, isTCP: Bool) throws(RouterError) -> UInt16 {
         var pinhole: UInt16 = 0
-        try check(starling_upnp_open(device, isTCP, local, port, Lease.wantedSeconds, &pinhole))
+        try check(starling_upnp_open(device, isTCP, local, port, Lease.requestedSeconds, &pinhole))
         return pinhole
     }
 

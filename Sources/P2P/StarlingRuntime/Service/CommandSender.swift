@@ -2,7 +2,7 @@ package import DevP2P
 import NIOCore
 import NodeCore
 
-/// Sends commands to a running node with one thread change each way.
+/// Sends commands to a running node with one thread hop each way.
 ///
 /// `NodeService.ask` takes two more: it is isolated, so a reply resumes its caller on the node's event loop first.
 package struct CommandSender: Sendable {
@@ -16,14 +16,14 @@ package struct CommandSender: Sendable {
     package func ask<Command: Sendable, Answer: Sendable>(
         _ name: CapabilityName, _ command: (ReplyTo<Answer>) -> Command
     ) async throws(NodeServiceError) -> Answer {
-        let result: Result<Answer, NodeServiceError> = await withCheckedContinuation { waiting in
-            let command: Command = command(ReplyTo { waiting.resume(returning: .success($0)) })
+        let result: Result<Answer, NodeServiceError> = await withCheckedContinuation { continuation in
+            let command = command(ReplyTo { continuation.resume(returning: .success($0)) })
             service.home.execute { [service] in
                 service.assumeIsolated { service in
                     do throws(NodeServiceError) {
                         try service.running(name).handle(.command(name, command))
                     } catch {
-                        waiting.resume(returning: .failure(error))
+                        continuation.resume(returning: .failure(error))
                     }
                 }
             }

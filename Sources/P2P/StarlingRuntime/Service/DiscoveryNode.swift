@@ -9,7 +9,7 @@ import SansIO
 
 /// A discovery-only node, such as a bootnode. It has a UDP port but no TCP port, and many can run in one process.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `loop`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `loop`.
 public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// The node record (ENR), with the port that was bound.
     public let record: NodeRecord
@@ -23,8 +23,8 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
     /// Starts a node.
     ///
     /// - Parameters:
-    ///   - host: the address to listen on, which the record has too. If it is unspecified, the node learns its address from
-    ///     others.
+    ///   - host: the address to listen on, and to advertise. If it is unspecified, the node learns its address from
+    ///     other nodes.
     ///   - port: the UDP port, 0 for any free one.
     /// - Throws: if the port can't be bound.
     public static func start(
@@ -61,9 +61,9 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
             for datagram in datagrams {
                 self.discovery.receive(datagram.bytes[...], from: datagram.from, now: self.clock.now)
             }
-            self.perform()
+            self.drainEffects()
         }
-        perform()
+        drainEffects()
     }
 
     /// Called by the event loop at the deadline.
@@ -71,21 +71,19 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
         timer.fired()
         discovery.wall = WallClock(offset: clock.wallOffset)
         discovery.deadlineReached(now: clock.now)
-        perform()
+        drainEffects()
     }
 
-    private func perform() {
-        var effects = discovery.takeEffects()
-        while !effects.isEmpty {
+    private func drainEffects() {
+        while case let effects = discovery.takeEffects(), !effects.isEmpty {
             for effect in effects {
                 switch effect {
                 case .send(let bytes, let endpoint): socket.send(bytes, to: endpoint)
-                // It speaks no protocol over discv5.
+                // This node serves no TALK protocol.
                 case .talkRequested(let request): discovery.respond(to: request, with: [], now: clock.now)
                 case .found, .returned, .talkEnded: break
                 }
             }
-            effects = discovery.takeEffects()
         }
         socket.flush()
         timer.set(discovery.deadline, on: loop, clock: clock, calling: self)

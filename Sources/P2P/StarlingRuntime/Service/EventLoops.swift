@@ -12,6 +12,6 @@ final class EventLoops: Sendable {
         areOwned = count != nil
     }
 
-    // Not at the end of `stop`: calls of a stopped service are still answered on its loop.
+    // Not at the end of `stop`: a stopped service still handles calls on its loop.
     deinit { if areOwned { group.shutdownGracefully { _ in } } }
 }

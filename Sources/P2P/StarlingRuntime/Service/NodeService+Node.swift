@@ -4,7 +4,7 @@ public import NodeCore
 public import NodeRecord
 public import Primitives
 
-// What a program reads of a running node: one value, taken in one call of the home loop.
+// Reading the node's state.
 extension NodeService {
     /// A snapshot of the node's current state.
     ///
@@ -17,9 +17,9 @@ extension NodeService {
             guard let driver else { throw .notRunning }
             var sockets = SocketSnapshot()
             sockets.listening = listening
-            sockets.localEndpoints = driver.links.compactMapValues { $0.opened?.local }
-            sockets.streamRemotes = driver.links.compactMapValues { $0.opened?.streamRemote }
-            sockets.transports = driver.links.compactMapValues { $0.opened?.transport }
+            sockets.localEndpoints = driver.connections.compactMapValues { $0.opened?.local }
+            sockets.streamRemotes = driver.connections.compactMapValues { $0.opened?.streamRemote }
+            sockets.transports = driver.connections.compactMapValues { $0.opened?.transport }
             sockets.failedTransportDials = driver.transports?.failedDialCount ?? 0
             sockets.traffic = driver.measuredTraffic
             sockets.localCauses = driver.diagnostics.localCauses
@@ -30,10 +30,10 @@ extension NodeService {
         }
     }
 
-    /// Reads of the node what is too large for a snapshot. Nothing else runs on the home loop meanwhile, so `body` may
-    /// take some milliseconds at most.
+    /// Reads state that is too large for a snapshot. `body` blocks the home loop, so it must return within
+    /// milliseconds.
     ///
-    /// - Throws: `notRunning` before `start`. After `stop` the node is as it was at its end.
+    /// - Throws: `notRunning` before `start`. After `stop` it reads the node's final state.
     package func read<R: Sendable>(_ body: @Sendable (NodeCore) -> R) throws(NodeServiceError) -> R {
         guard let driver else { throw .notRunning }
         return body(driver.core)
@@ -43,7 +43,7 @@ extension NodeService {
     package func obstacle(for id: NodeID) -> Obstacle? { driver?.diagnostics.obstacle(for: id) }
 }
 
-// What a program tells a running node.
+// Controlling a running node.
 extension NodeService {
     /// Adds a static peer, which the node stays connected to even if that exceeds the peer limit.
     ///
@@ -57,7 +57,7 @@ extension NodeService {
     /// - Throws: `notRunning`; `tooManyNames`.
     public func addPeer(_ node: NodeReference) throws(NodeServiceError) {
         let driver = try running()
-        guard driver.core.hasRoom(for: node) else { throw .tooManyNames(limit: NodeConfiguration.maxNames) }
+        guard driver.core.hasCapacity(for: node) else { throw .tooManyNames(limit: NodeConfiguration.maxNames) }
         if let text = ConnectionDiagnostics.ownIDWarning(for: node, in: driver.core) { driver.warn(text) }
         driver.handle(.addPeer(node))
     }
@@ -69,13 +69,13 @@ extension NodeService {
         try running().handle(.removePeer(id))
     }
 
-    /// Begins or ceases to trust a node, which may connect then even if all slots are taken.
+    /// Grants or revokes trust. A trusted node may connect even if all slots are occupied.
     ///
     /// - Throws: `notRunning`.
     package func trust(_ node: NodeReference, _ isTrusted: Bool) throws(NodeServiceError) {
-        let driver: NodeDriver = try running()
+        let driver = try running()
         driver.handle(.trust(node.publicKey.nodeID, isTrusted))
-        if isTrusted { driver.expect(node) }
+        if isTrusted { driver.reserveCapacity(for: node) }
         acceptor.setTrustedCount(driver.core.trustedCount)
     }
 
@@ -84,7 +84,7 @@ extension NodeService {
     ///
     /// Call this from other listeners in the process, such as an RPC server.
     public nonisolated func lackedDescriptors() {
-        Task { await driver?.lackedDescriptors() }
+        Task { await driver?.reportDescriptorShortage() }
     }
 
     /// Sends a command to a capability's `commandReceived`. Does nothing if the capability isn't registered.
@@ -110,13 +110,13 @@ extension NodeService {
         try await ask(C.name, command)
     }
 
-    /// As for one capability, for a host of several, by the name of any of them.
+    /// Sends a command to the host of the named capability, and waits for the reply.
     package func ask<Command: Sendable, Answer: Sendable>(
         _ name: CapabilityName, _ command: (ReplyTo<Answer>) -> Command
     ) async throws(NodeServiceError) -> Answer {
-        let driver: NodeDriver = try running(name)
-        return await withCheckedContinuation { waiting in
-            driver.handle(.command(name, command(ReplyTo { waiting.resume(returning: $0) })))
+        let driver = try running(name)
+        return await withCheckedContinuation { continuation in
+            driver.handle(.command(name, command(ReplyTo { continuation.resume(returning: $0) })))
         }
     }
 
@@ -124,7 +124,7 @@ extension NodeService {
     ///
     /// - Throws: `notRunning`; `noSuchCapability`.
     func running(_ name: CapabilityName) throws(NodeServiceError) -> NodeDriver {
-        let driver: NodeDriver = try running()
+        let driver = try running()
         guard names.contains(name) else { throw .noSuchCapability(name) }
         return driver
     }

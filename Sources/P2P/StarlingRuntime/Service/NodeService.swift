@@ -34,7 +34,7 @@ public actor NodeService {
     private var hosts: [any HostConfiguration]
     /// The names of all capabilities, built-in ones included.
     private(set) var names: Set<CapabilityName>
-    private var attachments: [any RelayAttachment] = []
+    private var attachments: [any ServiceAttachment] = []
     private var state = State.idle
     let acceptor: Acceptor
     /// The transports besides TCP, once they have started.
@@ -93,7 +93,7 @@ public actor NodeService {
     /// - Throws: `alreadyStarted`; `capabilityExists`.
     public func register(_ host: some HostConfiguration) throws(NodeServiceError) {
         guard case .idle = state else { throw .alreadyStarted }
-        if let taken = host.capabilities.first(where: names.contains) { throw .capabilityExists(taken) }
+        if let duplicate = host.capabilities.first(where: names.contains) { throw .capabilityExists(duplicate) }
         names.formUnion(host.capabilities)
         hosts.append(host)
     }
@@ -159,8 +159,7 @@ public actor NodeService {
             }
         } catch {
             state = .stopped
-            await closeAttachments()
-            await closeStore()
+            await closeAttachmentsAndStore()
             feed.finish()
             throw error
         }
@@ -174,12 +173,9 @@ public actor NodeService {
         }
     }
 
-    private func closeAttachments() async {
+    private func closeAttachmentsAndStore() async {
         for attachment in attachments { await attachment.close() }
-    }
-
-    /// On another thread, because `close` waits for calls that others are making.
-    private func closeStore() async {
+        // Off the event loop, because `close` blocks until concurrent calls have returned.
         let store = store
         try? await NIOThreadPool.singleton.runIfActive { store.close() }
     }
@@ -195,7 +191,7 @@ public actor NodeService {
     }
 
     private func makeDriver(_ listener: Listener, udpPort: UInt16?) throws(NodeServiceError) -> NodeDriver {
-        let node: NodeConfiguration = configuration.node(boundTo: listener, udpPort: udpPort)
+        let node = configuration.node(boundTo: listener, udpPort: udpPort)
         let jobThreads = max(1, configuration.jobThreads) + node.maxServing
         let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
         let core: NodeCore
@@ -211,11 +207,12 @@ public actor NodeService {
         var setup = ConnectionSetup(
             identity: node.key, hello: core.localHello, clock: clock, logger: configuration.logger)
         setup.limits = configuration.connectionLimits.scaled(by: node.timeoutScale)
-        (setup.faults, setup.proxy) = (configuration.faults, configuration.proxy)
+        setup.faults = configuration.faults
+        setup.proxy = configuration.proxy
         return NodeDriver(
             core: core, home: home, loops: loops, setup: setup,
             jobs: NIOThreadPool(numberOfThreads: jobThreads),
-            resolver: configuration.resolver, texts: configuration.textResolver, events: feed,
+            resolver: configuration.resolver, textResolver: configuration.textResolver, events: feed,
             recorder: configuration.recorder)
     }
 
@@ -223,14 +220,14 @@ public actor NodeService {
         driver = running.driver
         running.driver.diagnostics = ConnectionDiagnostics(bound: running.listener.endpoint?.ip)
         running.socket?.faults = configuration.faults
-        running.driver.surroundings = Surroundings(
+        running.driver.natTraversal = NATTraversal(
             running.driver, configuration, running.listener, udpPort: running.socket?.port, acceptor)
-        running.listener.sharesPort = running.driver.surroundings != nil
-        acceptor.hand(to: running.driver)
+        running.listener.sharesPort = running.driver.natTraversal != nil
+        acceptor.setDriver(running.driver)
         running.listener.open()
         running.driver.start(socket: running.socket, multicast: running.multicast)
         transports?.attach(to: running.driver)
-        for node in configuration.trustedNodes { running.driver.expect(node) }
+        for node in configuration.trustedNodes { running.driver.reserveCapacity(for: node) }
         if let text = ConnectionDiagnostics.ownIDWarning(in: running.driver.core) { running.driver.warn(text) }
         acceptor.setTrustedCount(running.driver.core.trustedCount)
         state = .running(running)
@@ -248,19 +245,17 @@ public actor NodeService {
         switch state {
         case .idle, .starting:
             state = .stopped
-            await closeAttachments()
-            await closeStore()
+            await closeAttachmentsAndStore()
             feed.finish()
         case .running(let running):
             let stopped = home.makePromise(of: Void.self)
             state = .stopping(stopped.futureResult)
-            acceptor.hand(to: nil)
+            acceptor.setDriver(nil)
             try? await running.listener.close().get()
             try? await running.driver.stop(within: TimeAmount(configuration.stopTimeout)).get()
             try? await running.socket?.close().get()
             await transports?.stop()
-            await closeAttachments()
-            await closeStore()
+            await closeAttachmentsAndStore()
             state = .stopped
             feed.finish()
             stopped.succeed()
@@ -289,7 +284,7 @@ public actor NodeService {
         feed.stream(buffering: count) { $0.event(of: source) }
     }
 
-    /// Where peers connect to; nil unless the node is running.
+    /// The TCP listener's endpoint; nil unless the node is running.
     var listening: Endpoint? {
         guard case .running(let running) = state else { return nil }
         return running.listener.endpoint

@@ -5,7 +5,7 @@ import Primitives
 import Reach
 import StarlingAdmission
 
-// The parts of a service's start that follow from its configuration.
+// The startup steps that depend only on the configuration.
 extension NodeServiceConfiguration {
     /// The capabilities that the node has without registering them.
     var builtInCapabilities: [CapabilityName] {
@@ -17,12 +17,12 @@ extension NodeServiceConfiguration {
     func bindPorts(
         on host: String, home: any EventLoop, children: any EventLoopGroup, _ acceptor: Acceptor
     ) async throws(BindError) -> (Listener, DatagramSocket?) {
-        let listener: Listener = try await Listener.bind(
+        let listener = try await Listener.bind(
             host: host, port: tcpPort ?? node.tcpPort, on: home, children: children, logger: logger,
-            onPause: { acceptor.paused() }, accept: { acceptor.accept($0) })
+            onPause: { acceptor.listenerPaused() }, accept: { acceptor.accept($0) })
         guard node.discoveryEnabled else { return (listener, nil) }
         do throws(BindError) {
-            let port: UInt16 = udpPort ?? node.udpPort
+            let port = udpPort ?? node.udpPort
             return (listener, try await DatagramSocket.bind(host: host, port: port, on: home, logger: logger))
         } catch {
             try? await listener.close().get()
@@ -41,8 +41,8 @@ extension NodeServiceConfiguration {
 
     /// Returns the node's configuration, completed with the bound sockets and this machine's resources.
     func node(boundTo listener: Listener, udpPort: UInt16?) -> NodeConfiguration {
-        var node: NodeConfiguration = node
-        // A node that takes no peers announces no port for them.
+        var node = node
+        // A node that accepts no peers advertises no TCP port.
         if node.tcpPort == 0, node.maxPeers > 0 { node.tcpPort = listener.port }
         node.addresses.reachable.formIntersection(AddressFamilies(reachableFrom: listener.endpoint?.ip))
         if node.udpPort == 0 { node.udpPort = udpPort ?? 0 }

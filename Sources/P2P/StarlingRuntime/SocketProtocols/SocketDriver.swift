@@ -7,8 +7,8 @@ import StarlingSockets
 
 /// Performs the effects of a node's `SocketProtocol` on real sockets, and passes its events to the application.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
-final class SocketDriver: RelayAttachment, @unchecked Sendable {
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
+final class SocketDriver: ServiceAttachment, @unchecked Sendable {
     private let home: any EventLoop
     private let host: String
     /// Whether streams and datagrams may come from an address, and go to it.
@@ -115,12 +115,12 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private func dial(_ id: StreamID, _ endpoint: Endpoint, _ driver: NodeDriver) {
         guard allows(endpoint.ip) else { return handle(.closed(id)) }
         guard FileDescriptors.areSpare else {
-            driver.lackedDescriptors()
+            driver.reportDescriptorShortage()
             return handle(.closed(id))
         }
-        let stream: StreamHandler = StreamHandler(id, owner: self)
+        let stream = StreamHandler(id, owner: self)
         streams[id] = stream
-        var limits: ConnectionLimits = .standard
+        var limits = ConnectionLimits.standard
         limits.connect = .seconds(10)
         Dialer.connect(to: endpoint, on: home, limits: limits, faults: driver.setup.faults) {
             try $0.pipeline.syncOperations.addHandler(stream)
@@ -130,11 +130,11 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     private func accept() -> StreamHandler? {
         guard let driver else { return nil }
         guard FileDescriptors.areSpare else {
-            driver.lackedDescriptors()
+            driver.reportDescriptorShortage()
             return nil
         }
         acceptedCount += 1
-        let stream: StreamHandler = StreamHandler(.accepted(acceptedCount), owner: self)
+        let stream = StreamHandler(.accepted(acceptedCount), owner: self)
         streams[.accepted(acceptedCount)] = stream
         return stream
     }
@@ -159,7 +159,8 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
             try await DatagramSocket.bind(host: host, port: port, on: home, logger: setup.logger)
         } then: { bound in
             guard self.driver != nil else { return bound.close().whenComplete { _ in } }
-            (self.datagrams, bound.faults) = (bound, setup.faults)
+            self.datagrams = bound
+            bound.faults = setup.faults
             bound.open { batch in
                 for datagram in batch where self.allows(datagram.from.ip) {
                     self.handle(.datagram(datagram.bytes, from: datagram.from))
@@ -176,7 +177,7 @@ final class SocketDriver: RelayAttachment, @unchecked Sendable {
     ) {
         Task {
             do throws(BindError) {
-                let socket: Socket = try await BindError.withIPv4Fallback(host, bind)
+                let socket = try await BindError.withIPv4Fallback(host, bind)
                 home.execute { opened(socket) }
             } catch {
                 home.execute { self.handle(.bindFailed("\(error)")) }

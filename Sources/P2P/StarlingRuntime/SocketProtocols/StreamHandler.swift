@@ -4,7 +4,7 @@ import StarlingSockets
 
 /// One TCP connection of a `SocketProtocol`. It runs on the home loop, so the protocol handles each read before the next.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on the home loop.
+/// It is `@unchecked Sendable`: its mutable state is confined to the home loop.
 final class StreamHandler: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
 
@@ -38,7 +38,7 @@ final class StreamHandler: ChannelInboundHandler, @unchecked Sendable {
 
     /// Ends the stream, and notifies the protocol.
     func fail() {
-        let notified: SocketDriver? = owner
+        let notified = owner
         close()
         notified?.streamEnded(id)
     }

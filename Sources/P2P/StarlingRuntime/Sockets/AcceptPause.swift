@@ -15,14 +15,13 @@ package import NIOCore
 /// After a failed `accept` the socket stays readable, and NIO would call `accept` in a loop that uses a whole core; so
 /// reading is turned off. NIO's own `AcceptBackoffHandler` doesn't do that.
 package final class AcceptPause: ChannelInboundHandler {
-    /// The accepted connections.
     package typealias InboundIn = any Channel
 
     private let areSpare: () -> Bool
     private let onPause: () -> Void
     private(set) var isPaused = false
 
-    private static let length = TimeAmount.seconds(1)
+    private static let duration = TimeAmount.seconds(1)
 
     /// - Parameter onPause: called at the beginning of each pause, on the listener's event loop.
     package convenience init(onPause: @escaping () -> Void) {
@@ -46,7 +45,7 @@ package final class AcceptPause: ChannelInboundHandler {
 
     /// Pauses if the error says that file descriptors or memory are exhausted, and passes other errors on.
     package func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard isScarcity(error) else { return context.fireErrorCaught(error) }
+        guard isResourceExhaustion(error) else { return context.fireErrorCaught(error) }
         pause(context)
     }
 
@@ -55,7 +54,7 @@ package final class AcceptPause: ChannelInboundHandler {
         isPaused = true
         setReading(false, context)
         onPause()
-        context.eventLoop.assumeIsolated().scheduleTask(in: Self.length) {
+        context.eventLoop.assumeIsolated().scheduleTask(in: Self.duration) {
             self.isPaused = false
             self.setReading(true, context)
         }
@@ -68,7 +67,7 @@ package final class AcceptPause: ChannelInboundHandler {
 }
 
 /// Whether an error says that this machine lacks file descriptors or memory, as opposed to an error of the other end.
-func isScarcity(_ error: any Error) -> Bool {
+func isResourceExhaustion(_ error: any Error) -> Bool {
     guard let number = (error as? IOError)?.errnoCode else { return false }
     return [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(number)
 }

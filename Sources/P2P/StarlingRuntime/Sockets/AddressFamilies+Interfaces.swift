@@ -2,9 +2,9 @@ import NIOCore
 import Primitives
 
 extension AddressFamilies {
-    /// The families of addresses that a socket can reach which is bound to `ip`.
+    /// The address families that a socket bound to `ip` can reach.
     ///
-    /// A socket on all addresses of IPv6 serves IPv4 too; then it depends on the addresses of the machine.
+    /// A socket bound to `::` is dual-stack, so the result then depends on the machine's addresses.
     init(reachableFrom ip: IPAddress?) {
         switch ip {
         case nil: self = .all

@@ -37,12 +37,8 @@ public enum BindError: Error, Sendable, Hashable, CustomStringConvertible {
         case EADDRINUSE: self = .portInUse(transport, host: host, port: port)
         case EACCES, EPERM: self = .notPermitted(transport, host: host, port: port)
         case EADDRNOTAVAIL, EAFNOSUPPORT: self = .addressNotAvailable(transport, host: host, port: port)
-        default:
-            if SocketFailure.isUnknownHost(error) {
-                self = .addressNotAvailable(transport, host: host, port: port)
-            } else {
-                self = .failed(transport, host: host, port: port, reason: SocketFailure.words(error))
-            }
+        case _ where SocketFailure.isUnknownHost(error): self = .addressNotAvailable(transport, host: host, port: port)
+        default: self = .failed(transport, host: host, port: port, reason: SocketFailure.describe(error))
         }
     }
 

@@ -12,7 +12,7 @@ import Primitives
 /// cause datagrams to any address. So datagrams to unusable addresses are dropped here, and a socket that was closed
 /// nevertheless is bound again.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class DatagramSocket: @unchecked Sendable {
     private let home: any EventLoop
     private let host: String
@@ -35,11 +35,11 @@ final class DatagramSocket: @unchecked Sendable {
     }
 
     /// The maximum number of datagrams read with one system call.
-    private static let vector = 32
-    /// The buffer of one datagram, in bytes. Packets of discovery have at most 1280 bytes; a longer datagram is
+    private static let maxBatchSize = 32
+    /// The buffer of one datagram, in bytes. Discovery packets have at most 1280 bytes; a longer datagram is
     /// truncated, and then isn't valid.
-    private static let slot = 2048
-    private static let kernelBuffer: ChannelOptions.Types.SocketOption.Value = 1 << 20
+    private static let datagramBufferBytes = 2048
+    private static let receiveBufferBytes: ChannelOptions.Types.SocketOption.Value = 1 << 20
     private static let rebindDelay = TimeAmount.milliseconds(100)
 
     static func bind(
@@ -55,9 +55,11 @@ final class DatagramSocket: @unchecked Sendable {
 
     private static func bind(_ host: String, _ port: UInt16, _ home: any EventLoop) -> EventLoopFuture<any Channel> {
         DatagramBootstrap(group: home)
-            .channelOption(.datagramVectorReadMessageCount, value: vector)
-            .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: vector * slot))
-            .channelOption(.socketOption(.so_rcvbuf), value: kernelBuffer)
+            .channelOption(.datagramVectorReadMessageCount, value: maxBatchSize)
+            .channelOption(
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: maxBatchSize * datagramBufferBytes)
+            )
+            .channelOption(.socketOption(.so_rcvbuf), value: receiveBufferBytes)
             .channelOption(.autoRead, value: false)
             .bind(addressOrName: host, port: Int(port))
     }
@@ -114,13 +116,13 @@ final class DatagramSocket: @unchecked Sendable {
             if let faults { try channel.pipeline.syncOperations.addHandler(FaultyDatagrams(faults)) }
             try channel.pipeline.syncOperations.addHandler(DatagramHandler(self))
         } catch {
-            return lost(error)
+            return handleClose(error)
         }
-        channel.closeFuture.whenComplete { _ in self.lost(ChannelError.alreadyClosed) }
-        channel.setOption(.autoRead, value: true).whenFailure { self.lost($0) }
+        channel.closeFuture.whenComplete { _ in self.handleClose(ChannelError.alreadyClosed) }
+        channel.setOption(.autoRead, value: true).whenFailure { self.handleClose($0) }
     }
 
-    private func lost(_ error: any Error) {
+    private func handleClose(_ error: any Error) {
         guard !isClosing else { return }
         logger.debug("the UDP socket was closed; rebinding it", metadata: ["error": "\(error)"])
         home.scheduleTask(in: Self.rebindDelay) { self.rebind() }
@@ -134,7 +136,7 @@ final class DatagramSocket: @unchecked Sendable {
                 guard !self.isClosing else { return channel.close(promise: nil) }
                 self.channel = channel
                 self.attach()
-            case .failure(let error): self.lost(error)
+            case .failure(let error): self.handleClose(error)
             }
         }
     }

@@ -9,7 +9,7 @@ public import Primitives
     import Musl
 #endif
 
-/// Finds the addresses of host names.
+/// Resolves host names to IP addresses.
 public struct HostResolver: Sendable {
     /// Returns all addresses of a host, or an empty array if it has none. It may take as long as it needs.
     public var addresses: @Sendable (_ host: String) async -> [IPAddress]
@@ -17,13 +17,13 @@ public struct HostResolver: Sendable {
     /// A resolver with another source of addresses, such as a table.
     public init(_ addresses: @escaping @Sendable (_ host: String) async -> [IPAddress]) { self.addresses = addresses }
 
-    /// The operating system's resolver (`getaddrinfo`). Each call blocks a thread, so it has threads of its own.
+    /// The operating system's resolver (`getaddrinfo`). Each call blocks a thread, so it has a dedicated pool.
     public static let system = HostResolver { host in
         (try? await threads.runIfActive { systemAddresses(of: host) }) ?? []
     }
 
     /// The operating system's resolver with a thread for each call, so that no slow name delays another.
-    package static let unqueued: HostResolver = HostResolver { host in
+    package static let unqueued = HostResolver { host in
         let thread = NIOThreadPool(numberOfThreads: 1)
         thread.start()
         defer { thread.shutdownGracefully { _ in } }
@@ -57,8 +57,7 @@ public struct HostResolver: Sendable {
 }
 
 extension IPAddress {
-    /// The address in one of the system's socket addresses: after family and port there is the IPv4 address, or four
-    /// bytes of flow information and the IPv6 address.
+    /// Parses a `sockaddr`. Family and port precede the address, and for IPv6 so do four bytes of flow information.
     fileprivate init?(_ socketAddress: UnsafeRawBufferPointer, family: Int32) {
         let bytes: Range<Int>
         switch family {

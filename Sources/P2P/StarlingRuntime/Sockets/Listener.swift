@@ -8,7 +8,7 @@ import Primitives
 /// `accept` also reports errors of the accepted connection, and NIO closes the listener after those it doesn't know. So
 /// a closed listener is bound again; otherwise the node would not accept connections any more.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class Listener: @unchecked Sendable {
     let port: UInt16
     /// The address and port that it is bound to.
@@ -73,9 +73,9 @@ final class Listener: @unchecked Sendable {
 
     /// Starts accepting connections. Called on the home loop.
     func open() {
-        channel.closeFuture.whenComplete { _ in self.lost() }
-        // Only after the bind, so that a second node is still told that the port is taken.
-        if sharesPort { channel.setOption(.socketOption(.sharedPort), value: 1).whenFailure { _ in } }
+        channel.closeFuture.whenComplete { _ in self.handleClose() }
+        // Only after the bind, so that a second node on this port still fails with EADDRINUSE.
+        if sharesPort { channel.setOption(.socketOption(.reusePort), value: 1).whenFailure { _ in } }
         channel.setOption(.autoRead, value: true).whenFailure { _ in }
     }
 
@@ -85,7 +85,7 @@ final class Listener: @unchecked Sendable {
         return channel.close().flatMapError { _ in self.home.makeSucceededVoidFuture() }
     }
 
-    private func lost() {
+    private func handleClose() {
         guard !isClosing else { return }
         logger.debug("the TCP listener was closed; rebinding it", metadata: ["port": "\(port)"])
         home.scheduleTask(in: Self.rebindDelay) { self.rebind() }
@@ -94,7 +94,7 @@ final class Listener: @unchecked Sendable {
     private func rebind() {
         guard !isClosing else { return }
         bootstrap.bind(addressOrName: host, port: Int(port)).whenComplete { result in
-            guard case .success(let channel) = result else { return self.lost() }
+            guard case .success(let channel) = result else { return self.handleClose() }
             guard !self.isClosing else { return channel.close(promise: nil) }
             self.channel = channel
             self.open()

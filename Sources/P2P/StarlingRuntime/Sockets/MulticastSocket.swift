@@ -12,43 +12,45 @@ import Primitives
     import Darwin
 #endif
 
-/// The UDP port of multicast DNS on this machine's interfaces, with a channel for each interface and family of addresses.
+/// The multicast DNS socket, with one channel per interface and address family.
 ///
-/// Other programs may use the port at the same time. The channels are bound to the groups, so unicast datagrams still reach
-/// those. NIO closes a channel when its interface goes down, or can't send. Then it is bound again, as is each new interface: a
-/// laptop finds its network after the start.
+/// Other processes may share the port. The channels are bound to the group addresses, so those processes still receive
+/// unicast datagrams. NIO closes a channel when its interface goes down or can't send. Such channels are rebound, and
+/// new interfaces are added, because a laptop may join its network after the node has started.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class MulticastSocket: @unchecked Sendable {
     private static let rebindDelay = TimeAmount.seconds(5)
-    /// How many of the last messages a new interface gets: a question and an announcement.
+    /// The number of recent messages that are resent on a new interface: a query and an announcement.
     private static let maxRecent = 2
 
     private let host: String
     private let home: any EventLoop
     private let logger: Logger
-    private var channels: [Place: any Channel]
+    private var channels: [Membership: any Channel]
     private var recent: [[UInt8]] = []
     private var receive: ((_ datagram: DatagramSocket.Datagram) -> Void)?
 
-    /// One family of addresses of an interface.
-    private struct Place: Hashable, Sendable {
-        /// Where messages are sent to. For IPv6, its zone is the interface.
+    /// A multicast group membership: one address family on one interface.
+    private struct Membership: Hashable, Sendable {
+        /// The group's address. For IPv6, its zone is the interface.
         let group: Endpoint
-        /// The interface's address for IPv4, by which the system knows the interface; nil for IPv6.
+        /// The IPv4 address that identifies the interface; nil for IPv6.
         let ip: IPAddress?
     }
 
-    private init(_ channels: [Place: any Channel], host: String, on home: any EventLoop, logger: Logger) {
-        (self.channels, self.host, self.home, self.logger) = (channels, host, home, logger)
+    private init(_ channels: [Membership: any Channel], host: String, on home: any EventLoop, logger: Logger) {
+        self.channels = channels
+        self.host = host
+        self.home = home
+        self.logger = logger
     }
 
     /// - Parameter host: the address that the node listens on. With a single address, only its interface and its family are
     ///   used. The loopback interface has multicast for IPv4 only.
-    /// - Throws: if no interface can be used, with the reason of the last one. If there is none yet, and any would do, that is a
-    ///   warning only.
+    /// - Throws: the last error, if no interface is usable. If none is up yet and any would do, it only logs a warning.
     static func bind(host: String, on home: any EventLoop, logger: Logger) async throws(BindError) -> MulticastSocket {
-        let (channels, failure) = await open(places(of: host), on: home, logger: logger)
+        let (channels, failure) = await open(memberships(of: host), on: home, logger: logger)
         if channels.isEmpty, failure == nil, IPAddress(host)?.isUnspecified ?? true {
             logger.warning("no network interface for local discovery (--lan); it will start when one is up")
         } else if channels.isEmpty {
@@ -60,14 +62,14 @@ final class MulticastSocket: @unchecked Sendable {
         return MulticastSocket(channels, host: host, on: home, logger: logger)
     }
 
-    /// The places for a node that listens on `host`.
-    private static func places(of host: String) -> Set<Place> {
+    /// The memberships for a node that listens on `host`.
+    private static func memberships(of host: String) -> Set<Membership> {
         let address = IPAddress(host)
-        var places: Set<Place> = []
+        var memberships: Set<Membership> = []
         for device in (try? System.enumerateDevices()) ?? [] {
             guard let ip = device.address.flatMap({ Endpoint($0)?.ip }) else { continue }
             if let address, !address.isUnspecified {
-                // The zone is needless for the address of one interface.
+                // The address alone identifies the interface, so the zone is ignored.
                 guard ip.withZone(0) == address.withZone(0), ip.isV4 || !ip.isLoopback else { continue }
             } else {
                 // A node that listens on 0.0.0.0 can't be reached over IPv6.
@@ -75,45 +77,45 @@ final class MulticastSocket: @unchecked Sendable {
             }
             var group = ip.isV4 ? LocalSearch.groupV4 : LocalSearch.groupV6
             group.ip = group.ip.withZone(UInt32(truncatingIfNeeded: device.interfaceIndex))
-            places.insert(Place(group: group, ip: ip.isV4 ? ip : nil))
+            memberships.insert(Membership(group: group, ip: ip.isV4 ? ip : nil))
         }
-        return places
+        return memberships
     }
 
-    /// Opens what can be opened of these places. The failure is the last one.
+    /// Opens as many of the channels as possible, and returns them with the last error.
     private static func open(
-        _ places: Set<Place>, on home: any EventLoop, logger: Logger
-    ) async -> (channels: [Place: any Channel], failure: BindError?) {
-        var channels: [Place: any Channel] = [:]
+        _ memberships: Set<Membership>, on home: any EventLoop, logger: Logger
+    ) async -> (channels: [Membership: any Channel], failure: BindError?) {
+        var channels: [Membership: any Channel] = [:]
         var failure: BindError?
-        for place in places {
+        for membership in memberships {
             do {
-                channels[place] = try await open(place, on: home).get()
+                channels[membership] = try await open(membership, on: home).get()
             } catch {
-                failure = BindError(error, .udp, host: "\(place.group.ip)", port: place.group.port)
-                logger.debug("no multicast", metadata: ["group": "\(place.group)", "error": "\(error)"])
+                failure = BindError(error, .udp, host: "\(membership.group.ip)", port: membership.group.port)
+                logger.debug("no multicast", metadata: ["group": "\(membership.group)", "error": "\(error)"])
             }
         }
         return (channels, failure)
     }
 
-    private static func open(_ place: Place, on home: any EventLoop) -> EventLoopFuture<any Channel> {
+    private static func open(_ membership: Membership, on home: any EventLoop) -> EventLoopFuture<any Channel> {
         DatagramBootstrap(group: home)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 9_000))
             .channelOption(.autoRead, value: false)
-            .bind(to: SocketAddress(place.group))
+            .bind(to: SocketAddress(membership.group))
             .flatMap { channel in
                 guard let options = channel as? any SocketOptionProvider else {
                     return home.makeFailedFuture(ChannelError.operationUnsupported)
                 }
-                let joined = place.ip.map { join($0, options) } ?? join(zone: place.group.ip.zone, options)
+                let joined = membership.ip.map { join($0, options) } ?? join(zone: membership.group.ip.zone, options)
                 return joined.map { channel }
                     .flatMapError { error in channel.close().flatMapThrowing { throw error } }
             }
     }
 
-    /// Sends to and receives from the group of IPv4 on the interface with this address.
+    /// Joins the IPv4 group, for sending and receiving, on the interface with this address.
     private static func join(_ ip: IPAddress, _ options: any SocketOptionProvider) -> EventLoopFuture<Void> {
         // The system's structures have addresses in network byte order: `in_addr`, and `ip_mreq`, which is the group and the
         // interface. NIO's `joinGroup` refuses the loopback interface.
@@ -125,7 +127,7 @@ final class MulticastSocket: @unchecked Sendable {
             .flatMap { options.unsafeSetSocketOption(level: .ip, name: .ip_add_membership, value: membership) }
     }
 
-    /// The same for the group of IPv6 on the interface with this index.
+    /// Joins the IPv6 group on the interface with this index.
     private static func join(zone: UInt32, _ options: any SocketOptionProvider) -> EventLoopFuture<Void> {
         var membership = ipv6_mreq()
         withUnsafeMutableBytes(of: &membership.ipv6mr_multiaddr) {
@@ -144,29 +146,29 @@ final class MulticastSocket: @unchecked Sendable {
         scheduleBinding()
     }
 
-    private func attach(_ added: [Place: any Channel]) {
+    private func attach(_ added: [Membership: any Channel]) {
         guard let receive else { return }
-        for (place, channel) in added {
+        for (membership, channel) in added {
             try? channel.pipeline.syncOperations.addHandler(MulticastHandler(receive))
             channel.setOption(.autoRead, value: true).whenFailure { _ in }
-            channel.closeFuture.whenComplete { _ in self.lost(place) }
+            channel.closeFuture.whenComplete { _ in self.handleClose(membership) }
         }
     }
 
-    private func lost(_ place: Place) {
+    private func handleClose(_ membership: Membership) {
         guard receive != nil else { return }
-        channels[place] = nil
-        logger.debug("the multicast socket was closed; rebinding it", metadata: ["group": "\(place.group)"])
+        channels[membership] = nil
+        logger.debug("the multicast socket was closed; rebinding it", metadata: ["group": "\(membership.group)"])
     }
 
     private func scheduleBinding() {
         home.scheduleTask(in: Self.rebindDelay) { [weak self] in self?.bindMissing() }
     }
 
-    /// Binds the port on the interfaces where it isn't, and sends there what the others have got.
+    /// Binds the interfaces that have no channel, and resends the recent messages on them.
     private func bindMissing() {
         guard receive != nil else { return }
-        let missing = Self.places(of: host).subtracting(channels.keys)
+        let missing = Self.memberships(of: host).subtracting(channels.keys)
         guard !missing.isEmpty else { return scheduleBinding() }
         Task {
             let opened = await Self.open(missing, on: self.home, logger: self.logger).channels
@@ -187,11 +189,11 @@ final class MulticastSocket: @unchecked Sendable {
         Self.send(bytes, to: channels)
     }
 
-    private static func send(_ bytes: [UInt8], to channels: [Place: any Channel]) {
-        for (place, channel) in channels {
+    private static func send(_ bytes: [UInt8], to channels: [Membership: any Channel]) {
+        for (membership, channel) in channels {
             let data = channel.allocator.buffer(bytes: bytes)
             channel.writeAndFlush(
-                AddressedEnvelope(remoteAddress: SocketAddress(place.group), data: data), promise: nil)
+                AddressedEnvelope(remoteAddress: SocketAddress(membership.group), data: data), promise: nil)
         }
     }
 
@@ -202,7 +204,7 @@ final class MulticastSocket: @unchecked Sendable {
         channels = [:]
     }
 
-    private static func close(_ channels: [Place: any Channel]) {
+    private static func close(_ channels: [Membership: any Channel]) {
         for channel in channels.values { channel.close(promise: nil) }
     }
 }

@@ -34,7 +34,6 @@ package struct NodeClock: Sendable {
     /// How far the system clock is ahead of this one, because it was set or the machine slept.
     var wallOffset: Duration { .nanoseconds(wall() - now.nanoseconds) }
 
-    /// The current time.
     package var now: Instant { instant(.now()) }
 
     func now(on loop: any EventLoop) -> Instant { instant(loop.now) }
@@ -44,7 +43,7 @@ package struct NodeClock: Sendable {
     }
 
     func deadline(_ instant: Instant) -> NIODeadline {
-        // Machines use the earliest instant for "now" and the latest for "never".
+        // State machines use the earliest instant for "now" and the latest for "never".
         let (uptime, overflow) = instant.nanoseconds.subtractingReportingOverflow(offset)
         return .uptimeNanoseconds(overflow ? (instant.nanoseconds < 0 ? 0 : .max) : UInt64(max(0, uptime)))
     }

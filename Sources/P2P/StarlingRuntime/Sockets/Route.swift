@@ -10,9 +10,9 @@ package struct Route: Hashable, Sendable {
 
     /// Looks up the route to an address; nil if there is none. No packet is sent.
     static func to(_ destination: IPAddress) -> Route? {
-        let target: [UInt8] = destination.bytes
-        var gateway: [UInt8] = Array(repeating: 0, count: target.count)
-        var source: [UInt8] = gateway
+        let target = destination.bytes
+        var gateway = [UInt8](repeating: 0, count: target.count)
+        var source = gateway
         var interface: UInt32 = 0
         guard starling_route(target, target.count, &gateway, &source, &interface) else { return nil }
         return Route(

@@ -12,11 +12,11 @@ import NIOPosix
 /// Describes errors of SwiftNIO for users.
 package enum SocketFailure {
     /// A short description, from the operating system if it gave one.
-    package static func words(_ error: any Error) -> String {
+    package static func describe(_ error: any Error) -> String {
         switch error {
         case let error as IOError: String(cString: strerror(error.errnoCode))
         case let error as NIOConnectionError:
-            error.connectionErrors.first.map { words($0.error) } ?? "no address found for '\(error.host)'"
+            error.connectionErrors.first.map { describe($0.error) } ?? "no address found for '\(error.host)'"
         case let error as SocketAddressError.UnknownHost: "no address found for '\(error.host)'"
         case is ChannelError: "the connection was closed"
         default: "the socket failed"
@@ -29,11 +29,11 @@ package enum SocketFailure {
     }
 }
 
-/// Whether a connection can't come from the port that was asked for, or not go to the family of its address.
-func isPortTaken(_ error: any Error) -> Bool {
+/// Whether a dial failed because its source port is unavailable, or its source address has the wrong family.
+func isSourcePortUnusable(_ error: any Error) -> Bool {
     (error as? IOError).map { [EADDRINUSE, EADDRNOTAVAIL, EINVAL, EAFNOSUPPORT].contains($0.errnoCode) } ?? false
 }
 
 extension NIOBSDSocket.Option {
-    static var sharedPort: Self { Self(rawValue: SO_REUSEPORT) }
+    static var reusePort: Self { Self(rawValue: SO_REUSEPORT) }
 }

@@ -2,25 +2,25 @@ import CResolver
 import NIOPosix
 public import Primitives
 
-/// Looks up TXT records in DNS, by the operating system's resolver or at one name server.
+/// Looks up TXT records in DNS, through the operating system's resolver or at one name server.
 public struct TextResolver: Sendable {
     /// Returns a domain's TXT records, each with its strings concatenated: empty if there are none, nil if no server
     /// responded. It needs no timeout.
     public var texts: @Sendable (_ name: String) async -> [String]?
 
-    /// A resolver with another source of texts, such as a table.
+    /// A resolver with another source of records, such as a table.
     public init(_ texts: @escaping @Sendable (_ name: String) async -> [String]?) { self.texts = texts }
 
     /// The name servers of the operating system.
     public static let system = TextResolver { name in await lookUp(name, at: nil) }
 
-    /// One name server. Its address must be an IPv4 address, because the system's resolver takes no other here.
+    /// One name server. Its address must be an IPv4 address, because the system's resolver supports no other here.
     public static func server(_ endpoint: Endpoint) -> TextResolver? {
         guard endpoint.ip.isV4, endpoint.port != 0 else { return nil }
         return TextResolver { name in await lookUp(name, at: endpoint) }
     }
 
-    // Each lookup blocks a thread, so it has threads of its own.
+    // Each lookup blocks a thread, so lookups have a dedicated pool.
     private static let threads: NIOThreadPool = {
         let threads = NIOThreadPool(numberOfThreads: 4)
         threads.start()
@@ -32,7 +32,7 @@ public struct TextResolver: Sendable {
     }
 
     private static func systemTexts(_ name: String, at server: Endpoint?) -> [String]? {
-        // The address in network byte order, whatever that of the machine is.
+        // The address in network byte order.
         let address = server.map { $0.ip.bytes.withUnsafeBytes { $0.loadUnaligned(as: UInt32.self) } }
         var records = [UInt8](repeating: 0, count: 16_384)
         let count = Int(starling_resolver_texts(name, address ?? 0, server?.port ?? 0, &records, records.count))

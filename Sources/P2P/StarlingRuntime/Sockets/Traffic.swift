@@ -29,7 +29,7 @@ public struct Traffic: Sendable, Hashable {
 final class ByteCounters: Sendable {
     private let received = Atomic<UInt64>(0)
     private let sent = Atomic<UInt64>(0)
-    /// Bytes sent that are not messages of a capability, and that the node hasn't been told of yet.
+    /// Bytes sent that are not messages of a capability, and that haven't been reported to the node yet.
     private let control = Atomic<Int>(0)
 
     func addReceived(_ bytes: Int) { received.wrappingAdd(UInt64(bytes), ordering: .relaxed) }
@@ -38,7 +38,7 @@ final class ByteCounters: Sendable {
 
     func addControl(_ bytes: Int) { control.add(bytes, ordering: .relaxed) }
 
-    func takeControl() -> Int { control.exchange(0, ordering: .relaxed) }
+    func takeControlBytes() -> Int { control.exchange(0, ordering: .relaxed) }
 
     var receivedBytes: UInt64 { received.load(ordering: .relaxed) }
 

@@ -11,15 +11,14 @@ import Synchronization
 
 /// Catches SIGINT (Ctrl-C) and SIGTERM for a graceful shutdown. A second signal terminates the process immediately.
 public final class SignalTrap: @unchecked Sendable {
-    // `isOver` and `signals` are accessed only under `lock`; the sources are created once, and live as long as the
-    // process.
-    private let lock: Mutex<Void> = Mutex(())
-    private var isOver = false
+    // `lock` protects the mutable state, except for the sources, which are created once and never released.
+    private let lock = Mutex<Void>(())
+    private var isShutdownRequested = false
     private var signals = 0
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var sources: [any DispatchSourceSignal] = []
 
-    private static let trapped: Mutex<Set<Int32>> = Mutex([])
+    private static let trapped = Mutex<Set<Int32>>([])
 
     /// Catches the signals from now on.
     public convenience init() { self.init(alsoWhenStandardInputCloses: false) }
@@ -32,16 +31,16 @@ public final class SignalTrap: @unchecked Sendable {
             Self.trapped.withLock { if $0.insert(number).inserted { signal(number, SIG_IGN) } }
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             // The handler keeps the trap alive. Otherwise the signal would stay ignored after the trap is released.
-            source.setEventHandler { self.caught() }
+            source.setEventHandler { self.handleSignal() }
             source.resume()
             sources.append(source)
         }
         guard alsoWhenStandardInputCloses else { return }
         DispatchQueue(label: "starling.stdin").async { [weak self] in
-            var buffer: [UInt8] = Array(repeating: 0, count: 256)
-            var count: Int = 0
+            var buffer = [UInt8](repeating: 0, count: 256)
+            var count = 0
             repeat { count = read(STDIN_FILENO, &buffer, 256) } while count > 0 || count < 0 && errno == EINTR
-            self?.end()
+            self?.requestShutdown()
         }
     }
 
@@ -53,36 +52,36 @@ public final class SignalTrap: @unchecked Sendable {
     }
 
     /// Whether shutdown was requested.
-    public var wasCaught: Bool { lock.withLock { _ in isOver } }
+    public var wasCaught: Bool { lock.withLock { _ in isShutdownRequested } }
 
     /// Waits until shutdown is requested.
     public func wait() async {
         await withCheckedContinuation { continuation in
-            let mayGo = lock.withLock { _ in
-                if !isOver { waiting.append(continuation) }
-                return isOver
+            let isRequested = lock.withLock { _ in
+                if !isShutdownRequested { waiting.append(continuation) }
+                return isShutdownRequested
             }
-            if mayGo { continuation.resume() }
+            if isRequested { continuation.resume() }
         }
     }
 
-    /// Like the first signal: the program should shut down in order.
-    package func end() {
+    /// Requests a graceful shutdown, as the first signal does.
+    package func requestShutdown() {
         let resumed: [CheckedContinuation<Void, Never>] = lock.withLock { _ in
             defer { waiting = [] }
-            isOver = true
+            isShutdownRequested = true
             return waiting
         }
         for continuation in resumed { continuation.resume() }
     }
 
-    private func caught() {
+    private func handleSignal() {
         let isFirst: Bool = lock.withLock { _ in
             signals += 1
             return signals == 1
         }
         // `exit` would destroy global objects that running threads still use.
         guard isFirst else { _exit(130) }
-        end()
+        requestShutdown()
     }
 }

@@ -23,7 +23,7 @@ public enum Terminal {
     ///
     /// An error of `handle` is shown, and the next line is read. Call this once per process, instead of `lines()`.
     public static func interact(_ greeting: String, _ handle: (String) async throws -> Void) async {
-        let signals: SignalTrap = SignalTrap()
+        let signals = SignalTrap()
         show(greeting)
         for await line in lines(until: signals) {
             do { try await handle(line) } catch { show("error: \(error)") }

@@ -85,7 +85,12 @@ public struct TransportContext: Sendable {
         logger: Logger, accept: @escaping @Sendable (TransportStream) -> Void,
         advertise: @escaping @Sendable ([String: [UInt8]?]) -> Void
     ) {
-        (self.eventLoop, self.group, self.bindAddress) = (eventLoop, group, bindAddress)
-        (self.dialTimeout, self.logger, self.accept, self.advertise) = (dialTimeout, logger, accept, advertise)
+        self.eventLoop = eventLoop
+        self.group = group
+        self.bindAddress = bindAddress
+        self.dialTimeout = dialTimeout
+        self.logger = logger
+        self.accept = accept
+        self.advertise = advertise
     }
 }

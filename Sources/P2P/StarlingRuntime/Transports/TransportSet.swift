@@ -9,7 +9,7 @@ import StarlingAdmission
 
 /// The transports of one node besides TCP: starts and stops them, and dials through them.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on `home`.
+/// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class TransportSet: @unchecked Sendable {
     /// The timeout of one transport's dial. It is short, because TCP is tried only afterwards.
     private static let dialTimeout: Duration = .seconds(3)
@@ -19,13 +19,15 @@ final class TransportSet: @unchecked Sendable {
     /// The event loop of dialed streams.
     private let eventLoop: any EventLoop
     private weak var driver: NodeDriver?
-    /// Entries that wait for the node to start.
+    /// ENR entries, buffered until the node starts.
     private var entries: [String: [UInt8]?] = [:]
     /// The number of dials that failed on a transport, and continued on the next one or on TCP.
     private(set) var failedDialCount: Int = 0
 
     private init(_ transports: [any Transport], home: any EventLoop, eventLoop: any EventLoop) {
-        (self.transports, self.home, self.eventLoop) = (transports, home, eventLoop)
+        self.transports = transports
+        self.home = home
+        self.eventLoop = eventLoop
     }
 
     // MARK: Lifetime
@@ -36,8 +38,8 @@ final class TransportSet: @unchecked Sendable {
         _ acceptor: Acceptor
     ) async throws(NodeServiceError) -> TransportSet? {
         guard !configuration.transports.isEmpty else { return nil }
-        let group: any EventLoopGroup = driver.loops.group
-        let set: TransportSet = TransportSet(configuration.transports, home: driver.home, eventLoop: group.next())
+        let group = driver.loops.group
+        let set = TransportSet(configuration.transports, home: driver.home, eventLoop: group.next())
         try await set.start(configuration, on: listener.endpoint?.ip ?? .loopback, group: group, acceptor: acceptor)
         return set
     }
@@ -47,7 +49,7 @@ final class TransportSet: @unchecked Sendable {
         _ configuration: NodeServiceConfiguration, on address: IPAddress, group: any EventLoopGroup, acceptor: Acceptor
     ) async throws(NodeServiceError) {
         for (index, transport) in transports.enumerated() {
-            var context: TransportContext = TransportContext(
+            var context = TransportContext(
                 eventLoop: eventLoop, group: group, bindAddress: address,
                 dialTimeout: Self.dialTimeout * configuration.node.timeoutScale, logger: configuration.logger,
                 accept: { [name = transport.name] in acceptor.accept($0, of: name) },
@@ -66,7 +68,8 @@ final class TransportSet: @unchecked Sendable {
 
     /// Call this right after the driver's `start`, before it performs the first dials.
     func attach(to driver: NodeDriver) {
-        (self.driver, driver.transports) = (driver, self)
+        self.driver = driver
+        driver.transports = self
         advertise([:])
     }
 
@@ -110,7 +113,7 @@ final class TransportSet: @unchecked Sendable {
 extension TransportStream {
     /// Returns the stream with its transport's name, unless it already has a name.
     func named(_ name: String) -> TransportStream {
-        var stream: TransportStream = self
+        var stream = self
         stream.protocolName = protocolName ?? name
         return stream
     }

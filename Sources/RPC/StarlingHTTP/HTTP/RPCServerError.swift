@@ -31,7 +31,7 @@ public enum RPCServerError: Error, Hashable, Sendable, CustomStringConvertible {
             if SocketFailure.isUnknownHost(error) {
                 self = .addressNotAvailable(host: host, port: port)
             } else {
-                self = .failed(host: host, port: port, reason: SocketFailure.words(error))
+                self = .failed(host: host, port: port, reason: SocketFailure.describe(error))
             }
         }
     }

@@ -50,7 +50,7 @@ package struct SocketListener: Sendable {
             chmod(path, 0o600)
             return SocketListener(channel: channel, path: path)
         } catch {
-            throw SocketPathError(description: "can't listen at \(path): \(SocketFailure.words(error))")
+            throw SocketPathError(description: "can't listen at \(path): \(SocketFailure.describe(error))")
         }
     }
 

@@ -3,16 +3,16 @@ import NIOCore
 import Primitives
 import SansIO
 
-/// Lies between a dialed socket and its handler, and holds bytes back as the link's faults say. On a sound link all passes at once.
+/// Delays the bytes between a dialed socket and its handler according to the link's faults, if it has any.
 ///
-/// It is `@unchecked Sendable`: all variables are only used on the channel's event loop.
-final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unchecked Sendable {
+/// It is `@unchecked Sendable`: its mutable state is confined to the channel's event loop.
+final class FaultyLink: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// Tells the next handler to stop writing, or to go on. The channel's own writability doesn't count what is held here.
+    /// Signals the next handler to pause or resume writing. The channel's writability ignores the bytes held here.
     struct Backlog {
         let isFull: Bool
     }
@@ -31,11 +31,11 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
 
     private init(_ board: FaultBoard, to remote: Endpoint) { (self.board, self.remote) = (board, remote) }
 
-    /// Adds a line to a channel that has delivered no bytes yet, on its event loop.
+    /// Adds the handler to a channel that has delivered no bytes yet, on its event loop.
     static func add(to channel: any Channel, _ board: FaultBoard, remote: Endpoint) throws {
         // The peer's FIN must not overtake its bytes.
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
-        try channel.pipeline.syncOperations.addHandler(FaultyLine(board, to: remote))
+        try channel.pipeline.syncOperations.addHandler(FaultyLink(board, to: remote))
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -90,7 +90,7 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
             outbound.append((piece, nil), bytes: piece.readableBytes, now: now)
         }
         outbound.append((rest, promise), bytes: rest.readableBytes, now: now)
-        settle(context)
+        updateTimerAndBacklog(context)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -101,7 +101,7 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
             // A slice would keep the socket's whole buffer.
             inbound.append(ByteBuffer(bytes: piece.readableBytesView), bytes: piece.readableBytes, now: now)
         }
-        settle(context)
+        updateTimerAndBacklog(context)
     }
 
     func read(context: ChannelHandlerContext) {
@@ -128,7 +128,7 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
         deliver()
     }
 
-    /// Passes on what is due.
+    /// Forwards the bytes whose delay has elapsed.
     private func deliver() {
         guard let context, context.channel.isActive, !isDelivering else { return }
         isDelivering = true
@@ -145,10 +145,10 @@ final class FaultyLine: ChannelDuplexHandler, NIOScheduledCallbackHandler, @unch
         context.fireChannelReadComplete()
         guard !hasEnded else { return context.close(promise: nil) }
         if isReadWanted { read(context: context) }
-        settle(context)
+        updateTimerAndBacklog(context)
     }
 
-    private func settle(_ context: ChannelHandlerContext) {
+    private func updateTimerAndBacklog(_ context: ChannelHandlerContext) {
         let deadline = [outbound.deadline, inbound.deadline].compactMap(\.self).min()
         timer.set(deadline, on: context.eventLoop, clock: clock, calling: self)
         guard isFull != outbound.isFull else { return }

@@ -1,21 +1,20 @@
 package import Primitives
 package import SansIO
 
-/// Limits the log lines that other nodes can cause: per peer and cause, and per cause over all peers.
+/// Rate-limits the log lines that other nodes can trigger: per peer and cause, and per cause over all peers.
 ///
-/// A cause is a word of a closed list. One peer gets a few lines of a cause at once, then one a minute. The limit per
-/// cause holds whatever the number of peers, because identities and connections cost an attacker nothing. So the log
-/// grows by some megabytes a day and cause at most, causes don't compete for lines, and one peer can't use up a cause.
-/// The number of suppressed lines is reported once a minute.
-package struct LineLimit: Sendable {
+/// A cause is a label from a fixed list. Each peer gets a small burst per cause, then one line a minute. The per-cause
+/// limit is independent of the number of peers, because identities and connections cost an attacker nothing. Each cause
+/// therefore adds at most a few megabytes a day, causes don't compete for lines, and one peer can't exhaust a cause's
+/// limit. The number of suppressed lines is reported once a minute.
+package struct LogRateLimiter: Sendable {
     /// Lines of one cause about one peer: burst, and refill per second.
-    static let ofPeer = (burst: 5.0, perSecond: 1.0 / 60)
+    static let peerRate = (burst: 5.0, perSecond: 1.0 / 60)
     /// Lines of one cause over all peers.
-    static let ofCause = (burst: 50.0, perSecond: 0.25)
-    /// Lines of one cause that only signers of the chain and this node can cause.
-    static let ofChain = (burst: 50.0, perSecond: 2.0)
-    /// Maximum number of pairs of peer and cause with a limit of their own. When there are more, all are forgotten; the
-    /// limits per cause still hold.
+    static let causeRate = (burst: 50.0, perSecond: 0.25)
+    /// Lines of one cause that only validators and this node can trigger.
+    static let chainRate = (burst: 50.0, perSecond: 2.0)
+    /// The maximum number of per-peer buckets. Beyond it they are all reset; the per-cause limits still apply.
     static let maxPeers = 1024
     /// Maximum number of causes with a limit of their own; the others share one.
     static let maxCauses = 64
@@ -46,14 +45,14 @@ package struct LineLimit: Sendable {
     /// Whether a line may be written now.
     ///
     /// - Parameters:
-    ///   - peer: the peer that has caused the line; nil for none, when only the limit per cause holds.
-    ///   - isOfChain: whether only signers of the chain can cause such lines. The same for all lines of a cause.
+    ///   - peer: the peer that triggered the line. With nil, only the per-cause limit applies.
+    ///   - isOfChain: whether only validators can trigger such lines. The same for all lines of a cause.
     package mutating func admits(
         _ cause: String, of peer: NodeID? = nil, isOfChain: Bool = false, now: Instant
     ) -> Bool {
         let name = causes[cause] != nil || causes.count < Self.maxCauses ? cause : "other"
-        var entry = causes[name] ?? Cause(bucket: bucket(isOfChain ? Self.ofChain : Self.ofCause, now))
-        let isAdmitted = peer.map { takePeer(PeerCause(peer: $0, cause: name), now) } ?? true
+        var entry = causes[name] ?? Cause(bucket: bucket(isOfChain ? Self.chainRate : Self.causeRate, now))
+        let isAdmitted = peer.map { consumePeerToken(PeerCause(peer: $0, cause: name), now) } ?? true
         if isAdmitted, entry.bucket.take(now: now) {
             causes[name] = entry
             return true
@@ -76,7 +75,8 @@ package struct LineLimit: Sendable {
             guard var entry = causes[name], entry.suppressed > 0 else { continue }
             if entry.reportAt <= now {
                 reports.append((name, entry.suppressed))
-                (entry.suppressed, entry.reportAt) = (0, .distantFuture)
+                entry.suppressed = 0
+                entry.reportAt = .distantFuture
                 causes[name] = entry
             }
             nextReport = min(nextReport, entry.reportAt)
@@ -84,9 +84,9 @@ package struct LineLimit: Sendable {
         return reports
     }
 
-    private mutating func takePeer(_ key: PeerCause, _ now: Instant) -> Bool {
+    private mutating func consumePeerToken(_ key: PeerCause, _ now: Instant) -> Bool {
         if peers[key] == nil, peers.count >= Self.maxPeers { peers = [:] }
-        var bucket = peers[key] ?? bucket(Self.ofPeer, now)
+        var bucket = peers[key] ?? bucket(Self.peerRate, now)
         defer { peers[key] = bucket }
         return bucket.take(now: now)
     }

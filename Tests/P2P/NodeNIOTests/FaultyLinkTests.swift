@@ -7,7 +7,7 @@ import Testing
 @testable import StarlingRuntime
 
 @Suite("Faults inside sockets, in virtual time")
-struct FaultyLineTests {
+struct FaultyLinkTests {
     let board = FaultBoard()
     let channel = EmbeddedChannel()
     let remote = Endpoint(ip: .loopback, port: 7)
@@ -22,7 +22,7 @@ struct FaultyLineTests {
     func wait(milliseconds: Int64) { channel.embeddedEventLoop.advanceTime(by: .milliseconds(milliseconds)) }
 
     func dial() throws {
-        try FaultyLine.add(to: channel, board, remote: remote)
+        try FaultyLink.add(to: channel, board, remote: remote)
         channel.connect(to: SocketAddress(remote), promise: nil)
     }
 

@@ -6,7 +6,7 @@ import Testing
 @testable import StarlingRuntime
 
 @Suite("How many lines of the log others can cause")
-struct LineLimitTests {
+struct LogRateLimiterTests {
     static let start = Instant(unixSeconds: 1000)
 
     static func peer(_ index: Int) -> NodeID {
@@ -15,7 +15,7 @@ struct LineLimitTests {
 
     /// A flood of one peer for an hour is a few lines at first, and one a minute.
     @Test func onePeer() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         var lines = 0
         for step in 0..<36_000 {
             if limit.admits("spam", of: Self.peer(1), now: Self.start + .milliseconds(100 * step)) { lines += 1 }
@@ -25,7 +25,7 @@ struct LineLimitTests {
 
     /// Other peers and other causes keep their lines.
     @Test func othersAreHeard() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         for _ in 0..<1000 { _ = limit.admits("spam", of: Self.peer(1), now: Self.start) }
         let same = limit.admits("spam", of: Self.peer(1), now: Self.start)
         let otherPeer = limit.admits("spam", of: Self.peer(2), now: Self.start)
@@ -36,7 +36,7 @@ struct LineLimitTests {
 
     /// An attacker with a new identity for each line is bounded by the cause, and so is what is remembered of it.
     @Test func manyPeers() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         var lines = 0
         for step in 0..<36_000 {
             let now = Self.start + .milliseconds(100 * step)
@@ -48,7 +48,7 @@ struct LineLimitTests {
     /// The chain's own progress has more lines, so that a block a second is told, and a flood of strangers takes none of
     /// them.
     @Test func theChainIsHeard() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         var (heads, spam) = (0, 0)
         for second in 0..<3600 {
             let now = Self.start + .seconds(second)
@@ -61,7 +61,7 @@ struct LineLimitTests {
 
     /// Who debugs sees more, but not without end.
     @Test func debuggingIsBoundedToo() {
-        var limit = LineLimit(factor: 10)
+        var limit = LogRateLimiter(factor: 10)
         var lines = 0
         for step in 0..<36_000 {
             let now = Self.start + .milliseconds(100 * step)
@@ -71,7 +71,7 @@ struct LineLimitTests {
     }
 
     @Test func linesThatNobodyIsBlamedFor() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         var lines = 0
         for _ in 0..<1000 where limit.admits("block refused", now: Self.start) { lines += 1 }
         #expect(lines == 50)
@@ -79,7 +79,7 @@ struct LineLimitTests {
 
     /// What was left out is told once a minute, also when it was one peer's.
     @Test func whatWasLeftOutIsTold() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         for _ in 0..<25 { _ = limit.admits("spam", of: Self.peer(1), now: Self.start) }
         for _ in 0..<53 { _ = limit.admits("block refused", now: Self.start + .seconds(30)) }
         let early = limit.suppressed(now: Self.start + .seconds(59))
@@ -93,7 +93,7 @@ struct LineLimitTests {
     }
 
     @Test func causesAreBounded() {
-        var limit = LineLimit()
+        var limit = LogRateLimiter()
         var lines = 0
         for index in 0..<10_000 where limit.admits("cause \(index)", now: Self.start) { lines += 1 }
         #expect(lines == 64 + 50)

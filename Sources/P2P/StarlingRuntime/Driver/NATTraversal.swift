@@ -5,19 +5,19 @@ import NodeCore
 import Primitives
 import Reach
 
-/// The listener, network watch and port mappers of a node with `Reach`.
-struct Surroundings {
-    /// Where the listener is bound.
+/// The listener, network monitor and port mappers of a node with `Reach`.
+struct NATTraversal {
+    /// The TCP listener's endpoint.
     let listening: Endpoint
     let acceptor: Acceptor
-    var watch: NetworkWatch
+    var monitor: NetworkMonitor
     /// One for each address family; empty without port mapping.
     let mappers: [PortMapper]
 
     /// Opens the connection of a hole punch or a dial-back.
     func perform(_ order: ReachOrder, on loop: any EventLoop, _ node: NodeConfiguration) {
         guard FileDescriptors.areSpare else { return }
-        let timeout: Duration = Reach.punchTime * node.timeoutScale
+        let timeout = Reach.punchTime * node.timeoutScale
         switch order {
         case .dialBack(let endpoint):
             Dialer.bootstrap(on: loop, from: Endpoint(ip: listening.ip, port: 0), to: endpoint, timeout: timeout)
@@ -36,7 +36,7 @@ struct Surroundings {
     }
 }
 
-extension Surroundings {
+extension NATTraversal {
     /// Returns nil for a node without `Reach`.
     init?(
         _ driver: NodeDriver, _ configuration: NodeServiceConfiguration, _ listener: Listener, udpPort: UInt16?,
@@ -44,13 +44,14 @@ extension Surroundings {
     ) {
         guard configuration.node.reach != nil, let listening = listener.endpoint else { return nil }
         let families: [AddressFamilies] = listening.ip == .v6(0, 0) ? [.v4, .v6] : [AddressFamilies(of: listening.ip)]
-        let ports: Ports = Ports(tcp: listening.port, udp: udpPort ?? 0)
+        let ports = Ports(tcp: listening.port, udp: udpPort ?? 0)
         let mappers: [PortMapper] = families.compactMap { family in
             guard let mapping = configuration.portMapping else { return nil }
             return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: driver.home) {
                 [weak driver] in driver?.handle(.kernel(.reach($0)))
             }
         }
-        self.init(listening: listening, acceptor: acceptor, watch: NetworkWatch(bound: listening.ip), mappers: mappers)
+        self.init(
+            listening: listening, acceptor: acceptor, monitor: NetworkMonitor(bound: listening.ip), mappers: mappers)
     }
 }

@@ -1,5 +1,5 @@
-/// Connects a relay with its program while a node runs.
-protocol RelayAttachment: Sendable {
+/// Connects a relayed capability or a socket protocol to its I/O while the node runs.
+protocol ServiceAttachment: Sendable {
     /// Called before the node starts. The driver's variables may only be used on its home loop.
     func open(on driver: NodeDriver) async throws(BindError)
 
