@@ -243,14 +243,14 @@ class RuleTests(unittest.TestCase):
         self.expect(files, "Package.swift:2", "Sources/Low/C:1", "Sources/x:1")
 
     def test_architecture_table(self):
-        def table(names):
-            rows = "".join(f"| Low | `{name}` |\n" for name in names)
-            return manifest(Low='module("A"), module("B")') | {"ARCHITECTURE.md": rows}
+        def table(**layers):
+            rows = "".join(f"| {layer} | {names} |\n" for layer, names in layers.items())
+            return manifest(Low='module("A"), module("B")', High='module("C")') | {"ARCHITECTURE.md": rows}
 
-        self.expect(table("AB"))
-        self.expect(table("BA"), "ARCHITECTURE.md:1")
-        self.expect(table("A"), "ARCHITECTURE.md:1")
-        self.expect(table("ABC"), "ARCHITECTURE.md:3")
+        self.expect(table(Low="Basics (`B`, `A`)", High="`C`"))
+        self.expect(table(High="`C`", Low="`A`, `B`"), "ARCHITECTURE.md:1")
+        self.expect(table(Low="`A`, `B`"), "ARCHITECTURE.md:1")
+        self.expect(table(Low="`A`", High="`B`, `C`"), "ARCHITECTURE.md:1", "ARCHITECTURE.md:2")
 
     def test_declared_imports(self):
         files = manifest(Low='module("A", "B C")') | {FILE: "import B\nimport D\nimport Glibc"}

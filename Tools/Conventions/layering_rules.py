@@ -41,17 +41,17 @@ def module_directories(project: Project) -> Iterator[Finding]:
 
 
 def architecture_table(project: Project) -> Iterator[Finding]:
-    """ARCHITECTURE.md lists every module in the order of Package.swift."""
-    rows = re.finditer(r"(?m)^\| (\w+) \| `(\w+)` \|", project.text("ARCHITECTURE.md"))
+    """ARCHITECTURE.md lists the layers in the order of Package.swift, each with exactly its modules."""
+    rows = re.finditer(r"(?m)^\| (\w+) \| (.*`.*) \|$", project.text("ARCHITECTURE.md"))
     line = 1
-    for row, module in zip_longest(rows, project.modules.values()):
+    for row, layer in zip_longest(rows, project.layers):
         line = line_of(row) if row else line
-        actual = f"{row[1]}/{row[2]}" if row else "the end of the table"
-        expected = f"{module.layer}/{module.name}" if module else "the end of the table"
-        if actual != expected:
-            message = f"expected {expected}, found {actual}; list the modules in the order of Package.swift"
-            yield Finding("ARCHITECTURE.md", line, message)
+        if not row or row[1] != layer:
+            yield Finding("ARCHITECTURE.md", line, f"expected {layer or 'the end of the table'}; list the layers of Package.swift")
             return
+        declared = {module.name for module in project.modules.values() if module.layer == layer}
+        if different := declared ^ set(re.findall(r"`(\w+)`", row[2])):
+            yield Finding("ARCHITECTURE.md", line, f"this row and Package.swift disagree about {', '.join(sorted(different))}")
 
 
 def declared_imports(project: Project) -> Iterator[Finding]:
