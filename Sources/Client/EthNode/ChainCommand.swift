@@ -24,6 +24,6 @@ package enum ChainEvent: Sendable {
     case pluginFailed(ProgramFault)
     /// An event of any other consensus engine, of a type that only the engine knows.
     case engine(any Sendable)
-    /// A command was ignored, because neither the chain nor its engine takes this type.
+    /// A command was ignored, because neither the chain nor its engine accepts its type.
     case unknownCommand(type: String)
 }

@@ -8,7 +8,7 @@ import SansIO
 public import Storage
 public import Sync
 
-/// The facts about a chain that are fast to read, for programs that poll many nodes, such as simulations.
+/// A summary of a chain that is cheap to read, for callers that poll many nodes, such as simulations.
 public struct ChainStatus: Sendable {
     /// The newest block of the canonical chain.
     public let head: ChainHead
@@ -27,7 +27,7 @@ public struct ChainStatus: Sendable {
     }
 }
 
-/// The known facts about a peer's chain.
+/// The status of a peer's chain.
 public struct ChainPeerStatus: Sendable {
     /// The newest block that the peer has announced.
     public let head: PeerHead?
@@ -48,7 +48,7 @@ public struct ChainSnapshot: Sendable {
     package var finalized: ChainHead?
     /// Imports and reorganizations since the node started.
     public package(set) var activity = ChainActivity()
-    /// The arrivals of the latest blocks, the newest last. A block without a source was made by this node.
+    /// The arrivals of the latest blocks, the newest last. A block without a source was produced by this node.
     public package(set) var arrivals: [BlockArrival] = []
     /// A fork of this chain that other nodes know and this node's configuration doesn't; nil if there is none.
     public package(set) var unknownFork: UnknownFork?
@@ -57,15 +57,15 @@ public struct ChainSnapshot: Sendable {
     /// The progress of history backfill; nil if it is complete, as far as peers offer the blocks.
     public package(set) var bodies: DownloadProgress?
     /// The current stage of the sync, and what it waits for.
-    package var sync: SyncStatus = SyncStatus()
-    /// How far the chain seems to be behind although nothing is being downloaded; nil if it doesn't. The target is what peers say.
+    package var sync = SyncStatus()
+    /// The estimated sync progress, even if no download is running; nil if the node appears synced. The target may be a peer's claim.
     package var behind: DownloadProgress?
-    /// What is being downloaded, one entry for each kind of data.
+    /// The running downloads, one for each kind of data.
     public package(set) var phases: [SyncPhase] = []
     /// The parked, deferred, stalled and dropped transactions.
-    package var transactions: TransactionActivity = TransactionActivity()
-    /// The facts of the chain for `Standstill`. `StandstillWatch` adds those of the rest of the node.
-    package var standstill = Standstill.Facts()
+    package var transactions = TransactionActivity()
+    /// The chain's inputs to stall diagnosis. `StandstillWatch` adds those of the rest of the node.
+    package var stallFacts = Standstill.Facts()
 
     package init(status: ChainStatus) { self.status = status }
 }
@@ -87,7 +87,7 @@ extension EthNode: EventSource {
     public static var eventName: CapabilityName { name }
 }
 
-// The state of a running chain, for other rooms. `snapshot` has all of it.
+// Read access to a running chain, for other modules.
 extension EthNode {
     /// The head, the size of the pool, and the download.
     ///
@@ -96,7 +96,7 @@ extension EthNode {
         ChainStatus(
             head: chain.head, pendingCount: transactions.pool.readyCount,
             queuedCount: transactions.pool.queuedCount + transactions.pool.uncheckedCount,
-            sync: following.plan.status.progress)
+            sync: sync.plan.status.progress)
     }
 
     /// The state of the chain.
@@ -108,19 +108,19 @@ extension EthNode {
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
-        snapshot.bodies = following.plan.status.history
-        snapshot.sync = following.plan.status
-        snapshot.behind = seemingProgress
-        snapshot.phases = following.report.phases(now: node.now)
+        snapshot.bodies = sync.plan.status.history
+        snapshot.sync = sync.plan.status
+        snapshot.behind = estimatedProgress
+        snapshot.phases = sync.report.phases(now: node.now)
         snapshot.unknownFork = node.unknownFork
         snapshot.transactions = TransactionActivity(transactions)
-        snapshot.standstill = standstillFacts(unixTime: node.unixTime.unixSeconds)
+        snapshot.stallFacts = standstillFacts(unixTime: node.unixTime.unixSeconds)
         return snapshot
     }
 
     public var snapshotPart: (any Sendable)? { snapshot }
 
-    /// The known facts about a peer's chain; empty if it has no open session.
+    /// Returns the status of a peer's chain, which is empty if the peer has no open session.
     public func status(of peer: Peer) -> ChainPeerStatus {
         ChainPeerStatus(head: downloads.blocks.head(of: peer), responses: downloads.blocks.responses(of: peer))
     }
@@ -128,7 +128,7 @@ extension EthNode {
     /// The chain on disk. Don't read it on the node's home loop.
     public var chainStore: ChainStore { chain.store }
 
-    /// The newest blocks that were refused because they break the rules; the newest is last.
+    /// The most recent invalid blocks, the newest last.
     package var badBlocks: [Block] { chain.badBlocks.blocks }
 
     /// The newest trusted chains with an invalid block.
@@ -139,12 +139,12 @@ extension EthNode {
     /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
     public var transactionPool: TransactionPool { transactions.pool }
 
-    /// The transactions of the pool that the next block may have, and more, because some may fail.
+    /// The pool's candidates for the next block. They exceed its gas limit, because some may fail.
     package var candidates: [PoolEntry] {
         transactions.pool.candidates(baseFee: transactions.pool.head.baseFee, gasLimit: chain.head.header.gasLimit)
     }
 
-    /// The arrivals of the latest blocks, the newest last. A block without a source was made by this node.
+    /// The arrivals of the latest blocks, the newest last. A block without a source was produced by this node.
     public var blockArrivals: [BlockArrival] { node.blockArrivals }
 
     /// Imports and reorganizations since the node started.

@@ -18,27 +18,26 @@ public struct EthConfiguration: HostConfiguration {
     public var genesis: Genesis
     /// The network id in Status, usually the same as the chain id.
     public var networkID: UInt64
-    /// The consensus of the chain, with its rules.
+    /// The consensus engine, which also supplies the header rules.
     public var consensus: any ConsensusDriver
     /// The executor of transactions; nil to keep the chain without executing it.
     public var executor: (any BlockExecutor)?
-    /// How to read the accounts of transactions' senders. Where the state isn't known, transactions are passed on without a check
-    /// of nonce and balance.
+    /// The source of senders' accounts. Without a state, transactions are relayed without a nonce or balance check.
     public var accounts: AccountSource = WorldState.accounts
-    /// Verifies the blobs of transactions, by itself unless another one is set; nil to take none. With a verifier, the node offers
-    /// the versions of `eth` that have cells.
+    /// The blob verifier, by default the built-in one; nil to reject blob transactions. With a verifier, the node
+    /// offers the versions of `eth` that have cells.
     public var blobVerifier: (any BlobVerifier)? = KZGVerifier()
     /// How to find the latest block of a chain whose seals this node can't check (`FollowRules`); nil for other chains.
     public var trust: TrustSource?
-    /// How to get the chain, and what to keep of blocks that aren't executed.
+    /// The sync mode, which also determines the data that is kept for unexecuted blocks.
     public var sync = SyncMode.full
-    /// The number of the newest blocks that keep their bodies, receipts and access lists. A reorganization that is deeper
-    /// gives no transactions back to the pool. With nil nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't
+    /// The number of recent blocks that keep their bodies, receipts and access lists. A deeper reorganization returns
+    /// no transactions to the pool. With nil nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't
     /// downloaded; `.max` includes it.
     public var history: UInt64?
     /// The number of the newest blocks whose states stay readable; `.max` for all. At least `StateHead.rowsKept`.
     package var stateHistory = StateHead.rowsKept
-    /// The newest version of `eth` to offer to peers, such as 69; nil for the newest that there is.
+    /// The highest version of `eth` to offer to peers, such as 69; nil for the highest supported version.
     public var newestEth: UInt64?
     /// The gas limit that this node's blocks approach, as far as the rules allow. Until it is set, it reads as 30 million,
     /// and a higher limit of the network is kept.
@@ -50,10 +49,10 @@ public struct EthConfiguration: HostConfiguration {
     package var chosenGasLimit: UInt64?
     /// The limits of the transaction pool.
     public var pool = PoolLimits()
-    /// Whether the transactions of the node's user go to one dialed peer first, so that others don't learn where they come from.
+    /// Whether local transactions are first sent to a single outbound peer, to hide their origin.
     package var hasPrivateTransactions = false
-    /// Whether the blocks that the consensus builds may have blob transactions. Nobody keeps their blobs, so this is for
-    /// development chains and test networks. All nodes of a network must agree on it.
+    /// Whether blocks built for the consensus engine may include blob transactions. Their blobs aren't stored, so this
+    /// is for development chains and test networks. All nodes of a network must agree on it.
     package var buildsWithBlobs: Bool = false
 
     public init(
@@ -65,13 +64,13 @@ public struct EthConfiguration: HostConfiguration {
         self.executor = executor
     }
 
-    /// Whether the chain can include blob transactions at all: otherwise only a consensus client has such blocks built.
+    /// Whether the chain can include blob transactions. Without `buildsWithBlobs`, that requires an external consensus client.
     var includesBlobs: Bool { buildsWithBlobs || trust != nil || consensus is Follow }
 
     /// The rules for headers.
     public var rules: any ConsensusRules { consensus.rules }
 
-    /// The account by which this node makes blocks; nil if it makes none.
+    /// The account with which this node produces blocks; nil if it produces none.
     public var producer: Address? { consensus.producer }
 
     public var capabilities: [CapabilityName] {

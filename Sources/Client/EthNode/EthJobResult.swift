@@ -16,6 +16,6 @@ indirect enum EthJobResult: Sendable {
     case pivot(StatePivot?)
     /// The number of the first block that keeps its history.
     case history(Result<UInt64, StorageError>)
-    /// Blocks that a consensus client has handed over are stored.
-    case kept
+    /// A consensus client's payloads have been stored.
+    case payloadsStored
 }

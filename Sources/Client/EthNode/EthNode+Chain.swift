@@ -9,9 +9,9 @@ import SansIO
 import Storage
 import Sync
 
-// Changes of the chain. All of them go through `ChainQueue`, one job at a time; then the other parts learn of them.
+// Every change of the chain runs as a job of `ChainQueue`, one at a time. Its result is then passed to the other components.
 extension EthNode {
-    /// Whether blocks are being downloaded, or their execution is behind. The node neither makes nor announces blocks meanwhile.
+    /// Whether blocks are being downloaded, or their execution is behind. The node neither produces nor announces blocks meanwhile.
     ///
     /// It doesn't come from the plan, which is updated only after the current input has been handled.
     var isSyncing: Bool {
@@ -19,13 +19,13 @@ extension EthNode {
             || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
-    /// How far the chain is behind as far as the operator can know; nil if nothing says that it is.
+    /// The sync progress to show to the operator; nil if nothing indicates that the chain is behind.
     ///
-    /// It has no effect on the node: a peer that only says that it has more must not keep a signer from sealing.
-    var seemingProgress: DownloadProgress? {
-        if let progress = following.plan.status.progress { return progress }
+    /// It has no effect on the node: a peer's unverified claim must not stop a validator from producing blocks.
+    var estimatedProgress: DownloadProgress? {
+        if let progress = sync.plan.status.progress { return progress }
         let head = chain.head
-        if downloads.headers.unknownBlock(now: node.now) != nil || following.plan.status.isBehind {
+        if downloads.headers.unknownBlock(now: node.now) != nil || sync.plan.status.isBehind {
             let latest = node.members.compactMap { downloads.blocks.head(of: $0)?.number }.max() ?? 0
             return DownloadProgress(current: head.number, target: max(head.number + 1, latest))
         }
@@ -40,11 +40,12 @@ extension EthNode {
     mutating func beginChainWork() {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
-        let isExecuted: Bool = work.isExecuted(postponesDownloads: postponed.downloads)
+        let isExecuted = work.isExecuted(postponesDownloads: postponed.downloads)
         let executor: (any BlockExecutor)? = chain.state.isFetched || !isExecuted ? nil : configuration.executor
-        var importer: ChainImporter = node.importer(executor: executor)
+        var importer = node.importer(executor: executor)
         importer.mayLeaveState = configuration.trust != nil
-        var updater: ChainUpdater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)
+        importer.stateRecovery = chain.state.recovery(configuration, node.store)
+        var updater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)
         updater.transactions = transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool)
         (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
         let job = ChainJob(
@@ -54,7 +55,7 @@ extension EthNode {
         node.run(work.name) { .chain(job.run(work)) }
     }
 
-    /// Whether blocks that are downloaded aren't executed for now, because peers may have the state of a recent one.
+    /// Whether the execution of downloaded blocks is postponed, because peers may serve a recent state.
     mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
         let head = chain.head.number
         let mayPostpone =
@@ -66,10 +67,10 @@ extension EthNode {
 
     mutating func chainJobCompleted(_ result: ChainJobResult) {
         guard let work = chain.finish() else { return }
-        chain.activity.note(work, result, node)
-        chain.badBlocks.note(work, result)
-        if let gaps = result.gaps { following.gaps = gaps }
-        let former: UInt64 = chain.head.number
+        chain.activity.record(work, result, node)
+        chain.badBlocks.record(work, result)
+        if let gaps = result.gaps { sync.gaps = gaps }
+        let former = chain.head.number
         chain.tip.apply(result.update, invalidatesState: work.invalidatesState)
         let newHead = result.outcome.newHead
         if let end = result.stateEnd, let why = chain.state.ended(end) { node.emit(.stateStopped(why)) }
@@ -83,19 +84,19 @@ extension EthNode {
             downloads.blocks.importCompleted(id, result.outcome, now: node.now)
             relayDownloaded(blocks, head: result.outcome.newHead)
         case .headers(let id, _): downloads.blocks.importCompleted(id, result.outcome, now: node.now)
-        case .closeGap: following.indexed(result, &downloads, chain, &node)
+        case .closeGap: sync.indexed(result, &downloads, chain, &node)
         case .trusted(let stretch, _):
             if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
-            following.entered(stretch, result, &node)
+            sync.importCompleted(stretch, result, &node)
         case .pushed(let checked):
             if let head = intake.imported(checked, result, &chain, &downloads.blocks, &node) {
                 publish(checked.block, head, from: checked.source.peer)
             }
         case .request(let request, let requester):
             if case .insert = request { chain.state.recordsStored() }
-            if let response = result.update.response { completed(response, for: requester, result) }
-        case .change(_, let receiver): changed(result, for: receiver)
-        case .state: stateMoved(result)
+            if let response = result.update.response { requestCompleted(response, for: requester, result) }
+        case .change(_, let receiver): changeCompleted(result, for: receiver)
+        case .state: stateAdvanced(result)
         case .openState:
             if let opened = result.opened { downloads.states.downloader.taskCompleted(opened, now: node.now) }
         }
@@ -108,8 +109,9 @@ extension EthNode {
         beginChainWork()
     }
 
-    private mutating func stateMoved(_ result: ChainJobResult) {
-        if !result.lacking.isEmpty { downloads.bodies.fetch(result.lacking, now: node.now) }
+    private mutating func stateAdvanced(_ result: ChainJobResult) {
+        if result.hasRestartedState { node.emit(.stateStopped(StateCatchUp.restartNotice)) }
+        if !result.missingBodies.isEmpty { downloads.bodies.fetch(result.missingBodies, now: node.now) }
         if let error = result.outcome.failure?.error {
             node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         } else if result.stateEnd == .atHead {
@@ -131,20 +133,19 @@ extension EthNode {
         let isTrusted = if case .trusted = work { true } else { false }
         recordsChanged(from: undone > 0 && !isTrusted ? min(head.number, former - undone) : nil)
         relay.headMoved(&node)
-        // `importCompleted` tells the downloader about its own imports.
+        // `importCompleted` notifies the downloader of its own imports.
         if case .download = work { return }
         downloads.blocks.localHeadChanged(head, now: node.now)
     }
 
     // MARK: Blocks of peers
 
-    /// The header and the body of a pushed block were checked.
     mutating func blockChecked(_ result: BlockCheckResult) {
         if let checked = intake.checked(result, &chain, &node) { enqueue(checked) }
         intake.beginChecks(chain, &node)
     }
 
-    /// Blocks whose timestamps were in the future may be due.
+    /// Queues the blocks with future timestamps that are now due.
     mutating func retryDelayedBlocks() {
         for checked in chain.takeDue(node.unixTime) { enqueue(checked) }
     }
@@ -154,7 +155,7 @@ extension EthNode {
         beginChainWork()
     }
 
-    /// Tells peers of a block that was imported.
+    /// Propagates an imported block to peers.
     mutating func publish(_ block: Block, _ head: ChainHead, from peer: Peer? = nil, isOwn: Bool = false) {
         if isOwn { pieces?.publish(block, totalDifficulty: head.totalDifficulty, &node) }
         relay.publish(

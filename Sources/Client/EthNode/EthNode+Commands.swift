@@ -24,7 +24,7 @@ extension EthNode {
         switch command {
         case .submit(let submission): transactions.submit(submission, &node)
         case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
-        case .request(let request, let receiver): handle(request, from: .user(receiver))
+        case .request(let request, let receiver): handle(request, from: .external(receiver))
         case .call(let call): node.notifyConsensus(.called(call), transactions.pool)
         case .follow(let hash, let blocks, let receiver):
             follow(hash, blocks)

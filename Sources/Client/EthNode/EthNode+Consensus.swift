@@ -8,21 +8,21 @@ import SansIO
 import Storage
 import Sync
 
-// Exchanges notifications and requests with the consensus driver.
+// Exchanges notifications and requests with the consensus engine.
 extension EthNode {
     /// Updates the engine's view of the chain, and queues its requests.
     ///
     /// - Returns: whether there were changes or requests.
     mutating func drainConsensus() -> Bool {
-        let hasChanged: Bool = node.updateConsensusView(to: chain.tip, isSyncing: isSyncing, transactions.pool)
-        let requests: [ChainRequest] = node.takeConsensusRequests()
-        for request in requests { handle(request, from: .driver) }
+        let hasChanged = node.updateConsensusView(to: chain.tip, isSyncing: isSyncing, transactions.pool)
+        let requests = node.takeConsensusRequests()
+        for request in requests { handle(request, from: .engine) }
         return hasChanged || !requests.isEmpty
     }
 
     mutating func handle(_ request: ChainRequest, from requester: ChainQueue.Requester) {
         if case .reportFailure(let why) = request {
-            if case .user(let receiver) = requester { node.reply(nil, to: receiver) }
+            if case .external(let receiver) = requester { node.reply(nil, to: receiver) }
             return node.emit(.sealingFailed(why))
         }
         guard chain.enqueue(request, from: requester) else {
@@ -32,8 +32,10 @@ extension EthNode {
         beginChainWork()
     }
 
-    /// Called when a request is done. If the request has changed the head, `headMoved` was called before.
-    mutating func completed(_ response: ChainResponse, for requester: ChainQueue.Requester, _ result: ChainJobResult) {
+    /// Completes a request. If it has changed the head, `headMoved` has already been called.
+    mutating func requestCompleted(
+        _ response: ChainResponse, for requester: ChainQueue.Requester, _ result: ChainJobResult
+    ) {
         switch response {
         case .committed(let block, nil):
             if let head = result.outcome.imported.last, result.outcome.knownCount == 0 { committed(block, head) }
@@ -50,12 +52,12 @@ extension EthNode {
         respond(response, to: requester)
     }
 
-    /// A request has set the head. If it came from outside of the node, no other block is searched for any more.
+    /// Abandons the current sync target if an external request has set the head.
     private mutating func headSet(by requester: ChainQueue.Requester) {
-        guard configuration.trust != nil, case .user = requester else { return }
+        guard configuration.trust != nil, case .external = requester else { return }
         transactions.headConfirmed(&node)
         downloads.headers.stop()
-        following.entry.stop()
+        sync.trustedImport.stop()
     }
 
     /// Relays a block that was committed by a request. When validators agree on a block, all of them have it, and its
@@ -71,8 +73,8 @@ extension EthNode {
 
     private mutating func respond(_ response: ChainResponse, to requester: ChainQueue.Requester) {
         switch requester {
-        case .driver: node.notifyConsensus(.responded(response), transactions.pool)
-        case .user(let receiver): node.reply(response, to: receiver)
+        case .engine: node.notifyConsensus(.responded(response), transactions.pool)
+        case .external(let receiver): node.reply(response, to: receiver)
         }
     }
 }

@@ -7,23 +7,23 @@ import SansIO
 import Storage
 import Sync
 
-// Downloads of the chain and its state: the plan of `following` selects the data, and `downloads` fetch it.
+// Downloads of the chain and its state: the plan of `sync` selects the data, and `downloads` fetch it.
 extension EthNode {
-    /// Begins to search for the block that the operator trusts.
-    mutating func startFollowing() {
+    /// Starts the downloads, and the search for the trusted checkpoint if there is one.
+    mutating func startSync() {
         recordsChanged()
         guard let trust = configuration.trust else { return }
-        // The blocks come by `downloads.headers` and `downloads.bodies`.
+        // `downloads.headers` and `downloads.bodies` fetch the blocks instead.
         downloads.blocks.setLastBlock(0, now: node.now)
-        if trust != .nobody { following.entry.found() }
+        if trust != .nobody { sync.trustedImport.start() }
         if case .block(let hash) = trust { downloads.headers.trust(hash, now: node.now) }
     }
 
     /// Decides which records to keep and to download, after a change of the local or the trusted chain.
     ///
-    /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
+    /// - Parameter changed: the number of the first block replaced by a reorganization; nil if there was none.
     mutating func recordsChanged(from changed: UInt64? = nil) {
-        following.recordsChanged(from: changed, &downloads, chain, &node)
+        sync.recordsChanged(from: changed, &downloads, chain, &node)
     }
 
     /// Performs the downloaders' pending actions.
@@ -36,10 +36,10 @@ extension EthNode {
             for action in actions { perform(action) }
             hadWork = hadWork || !actions.isEmpty
             guard source == .headers else { continue }
-            if following.replan(&downloads, chain, &node) { hadWork = true }
-            enterTrusted()
+            if sync.replan(&downloads, chain, &node) { hadWork = true }
+            importTrustedBlocks()
             fetchState()
-            if following.index(downloads.backfill, &chain, now: node.now) { beginChainWork() }
+            if sync.index(downloads.backfill, &chain, now: node.now) { beginChainWork() }
         }
         return hadWork
     }
@@ -66,7 +66,7 @@ extension EthNode {
         case .trusted(let head, let changed):
             node.emit(.trustedHead(number: head.number, hash: head.hash))
             recordsChanged(from: changed)
-            following.entry.found()
+            sync.trustedImport.start()
         case .trustFailed(let why): node.emit(.trustFailed(why))
         case .openState(let task):
             chain.enqueue(openState: task)
@@ -74,13 +74,12 @@ extension EthNode {
         case .stateFetched(let block):
             node.emit(.stateFetched(number: block.number))
             node.withSnap { $0.announce(&$1) }
-            stateArrived(after: block)
+            adoptState(after: block)
         case .stateRestarted(let why): node.emit(.stateStopped("restarting the state download: \(why)"))
         }
     }
 
-    /// A job of a downloader has ended.
-    mutating func downloaded(_ result: DownloadJob.Result) {
+    mutating func downloadJobCompleted(_ result: DownloadJob.Result) {
         downloads.jobCompleted(result, now: node.now)
         switch result {
         // The state may have waited for them.
@@ -89,7 +88,7 @@ extension EthNode {
         }
     }
 
-    /// Bodies or access lists were stored, which the state may have waited for.
+    /// Resumes a state that may be waiting for newly stored bodies or access lists.
     mutating func recordsStored() {
         chain.state.recordsStored()
         beginChainWork()
@@ -97,60 +96,59 @@ extension EthNode {
 
     // MARK: The trusted chain
 
-    /// Takes blocks of the trusted chain into the local one, as far as they are complete.
-    private mutating func enterTrusted() {
-        guard let stretch = following.nextStretch(downloads, now: node.now) else { return }
+    /// Queues the import of the trusted blocks that are complete.
+    private mutating func importTrustedBlocks() {
+        guard let stretch = sync.nextStretch(downloads, now: node.now) else { return }
         chain.enqueue(trusted: stretch, top: downloads.headers.chain.head)
         beginChainWork()
     }
 
-    /// Follows the chain that leads to a block which isn't in the store.
+    /// Syncs to a block that isn't in the store.
     ///
-    /// - Parameter handed: that block and its ancestors, ascending, as far as the consensus client has handed them over. What
-    ///   is there of them isn't downloaded.
-    mutating func follow(_ hash: Hash32, _ handed: [HandedBlock]) {
+    /// - Parameter payloads: the consensus client's payloads for that block and its ancestors, in ascending order. They
+    ///   aren't downloaded again.
+    mutating func follow(_ hash: Hash32, _ payloads: [HandedBlock]) {
         guard configuration.trust != nil else { return }
         let store = node.store
         node.run("keep handed blocks") {
             var batch = WriteBatch()
-            for item in handed {
+            for item in payloads {
                 let block = item.block
                 batch.put(body: block.body, number: block.number, hash: block.hash)
                 if let list = item.accessList { batch.put(accessList: list, number: block.number, hash: block.hash) }
             }
             // If this fails, they are downloaded.
             try? store.store.write(batch, durable: false)
-            return .kept
+            return .payloadsStored
         }
-        downloads.headers.trust(hash, headers: handed.map(\.block.header), now: node.now)
+        downloads.headers.trust(hash, headers: payloads.map(\.block.header), now: node.now)
     }
 
     // MARK: The state
 
-    /// Tells others that this node serves states, if it has that of its head. Nobody asks for that of the genesis block.
+    /// Announces that this node serves state, if it has the head state. No peer requests the genesis state.
     mutating func announceState() {
         guard !chain.state.isBehind(chain.head), configuration.executor != nil || chain.head.number > 0 else { return }
         node.withSnap { $0.announce(&$1) }
     }
 
-    /// Call this when the tables of the state hold one that didn't come by a job of the chain: from peers, for example. It is moved
-    /// to the head of the chain, between imports.
-    mutating func stateArrived(after block: BlockID) {
+    /// Adopts a state that no chain job has written, such as a downloaded one. It advances to the head between imports.
+    mutating func adoptState(after block: BlockID) {
         chain.state.replaced(block, isBusy: chain.running != nil)
         beginChainWork()
     }
 
-    /// Begins to fetch a state if one is needed, and chooses the block.
+    /// Starts a state download if one is needed, and chooses the pivot block.
     private mutating func fetchState() {
         let head = chain.head.number
         let trusted = downloads.trustedTarget(above: head) ?? 0
-        if case .download(let keepsOld) = following.plan.state {
+        if case .download(let keepsOld) = sync.plan.state {
             downloads.states.downloader.begin(keepsState: keepsOld, now: node.now)
             chain.state.fetched()
         }
         let target = max(head, downloads.blocks.progress?.target ?? 0, trusted)
         let number = downloads.states.nextBlock(
-            inquires: following.plan.state == .inquire, head: head, target: target, age: relay.age(now: node.now))
+            inquires: sync.plan.state == .inquire, head: head, target: target, age: relay.age(now: node.now))
         guard let number else { return }
         downloads.states.choosePivot()
         let store = node.store

@@ -9,7 +9,7 @@ import Storage
 import Sync
 import Topics
 
-// What peers bring: each thing goes to the part that it is for.
+// Dispatches the capabilities' events to the components that handle them.
 extension EthNode {
     mutating func handle(_ event: ChainHosts.Event) {
         if case .eth(.message(let peer, let message)) = event { return handle(message, from: peer) }
@@ -17,25 +17,25 @@ extension EthNode {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
         case .snap(let event): handle(event)
-        case .earlier(let event): handle(event)
+        case .legacyGossip(let event): handle(event)
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
-        // These are for the program that runs the node.
+        // Engine events go to the application.
         case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
     }
 
     private mutating func handle(_ event: SessionEvent) {
         switch event {
-        case .joined(let peer, let status, let said):
+        case .joined(let peer, let status, let sentHead):
             intake.join(peer.connection, now: node.now)
             downloads.peerJoined(peer, status, snap: node.hosts.snap.peer(peer.connection), now: node.now)
-            let hasBlockGossip: Bool = peer.takesPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil
+            let hasBlockGossip = peer.acceptsPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil
             if node.configuration.trust == nil, !hasBlockGossip { downloads.blocks.poll(peer) }
-            let head: ChainPosition? = downloads.blocks.head(of: peer).map(ChainPosition.init)
+            let head = downloads.blocks.head(of: peer).map(ChainPosition.init)
             transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
             // The peer assumes that the head is still the block in our Status, and hasn't been sent any newer one.
-            if said != chain.head.hash { relay.announceHead(to: [peer], &node) }
+            if sentHead != chain.head.hash { relay.announceHead(to: [peer], &node) }
         case .left(let peer):
             downloads.peerLeft(peer, now: node.now)
             transactions.peerLeft(peer, &node)
@@ -95,7 +95,7 @@ extension EthNode {
         transactions.gossip.headChanged(of: peer, to: ChainPosition(head), now: node.now)
     }
 
-    /// The entrance for blocks that peers push, over any protocol.
+    /// The entry point for blocks that peers push, over any protocol.
     mutating func receive(_ block: PushedBlock, totalDifficulty: UInt256? = nil) {
         let peer = block.source.peer
         let number = block.header.number
@@ -106,7 +106,7 @@ extension EthNode {
             node.emit(.blockArrived(hash: block.hash, number: number, at: node.now, sealedHere: false))
         }
         if block.source.hasBlock {
-            noteTimestamp(of: block.header, from: peer)
+            reportClockDifference(of: block.header, from: peer)
             headChanged(of: peer, to: PeerHead(hash: block.hash, number: number, totalDifficulty: totalDifficulty))
         }
         intake.received(block, chain, &node)
@@ -114,7 +114,7 @@ extension EthNode {
 
     /// Compares the clock with the timestamp of a new block. If both clocks are right, the difference is the block's
     /// propagation time.
-    private mutating func noteTimestamp(of header: Header, from peer: Peer) {
+    private mutating func reportClockDifference(of header: Header, from peer: Peer) {
         guard header.number > chain.head.number, header.number <= chain.head.number &+ 64 else { return }
         node.emit(.clockDifference(peer.connection, Instant(unixSeconds: header.timestamp) - node.unixTime))
     }
@@ -131,13 +131,13 @@ extension EthNode {
     private mutating func handle(_ event: EarlierGossip.Event) {
         switch event {
         case .announced(let block, let totalDifficulty, let peer):
-            // If it doesn't come, the downloader gets it.
+            // If the request fails, the downloader fetches the block.
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
             headChanged(of: peer, to: head, isOnlyHash: true)
             guard BlockIntake.isNear(block.number, head: chain.head.number), block.hash != chain.head.hash,
                 !node.hasReceived(block.hash)
             else { return }
-            node.withEarlier { $0.request(block.hash, from: peer, &$1) }
+            node.withLegacyGossip { $0.request(block.hash, from: peer, &$1) }
         case .block(let whole, let peer):
             handle(.newBlock(whole.block, totalDifficulty: whole.totalDifficulty), from: peer)
         }

@@ -23,7 +23,7 @@ import Sync
 /// Each part has its own type and rules, and this type routes inputs between them. The kernel calls it like any other host, and it
 /// returns effects.
 public struct EthNode: CapabilityHosting {
-    /// What all parts share.
+    /// The context that all components share.
     var node: ChainContext
 
     var chain: ChainQueue
@@ -33,8 +33,8 @@ public struct EthNode: CapabilityHosting {
     var pieces: PieceRelay?
     var transactions: Transactions
     var downloads: Downloads
-    /// Decides what is downloaded and kept of blocks that aren't executed.
-    var following: Following
+    /// Plans the downloads, and prunes history.
+    var sync: SyncCoordinator
 
     /// When `take` must be called with `deadlineReached`; nil for never.
     public private(set) var deadline: Instant?
@@ -49,13 +49,13 @@ public struct EthNode: CapabilityHosting {
         var store = ChainStore(store)
         let (genesis, head) = try ChainOpening.open(configuration, store)
         do throws(StorageError) {
-            let requested: UInt64 = max(configuration.stateHistory, StateHead.rowsKept)
+            let requested = max(configuration.stateHistory, StateHead.rowsKept)
             store.statesKept = max(requested, try StateRetention(store).required(requested: requested))
             var trusted = TrustedHeaders(
                 try store.trustedChain(), localHead: head.number, followsPeers: configuration.trust == .peers,
                 random: random.fork())
             trusted.stallPatience *= timeoutScale
-            following = try Following(configuration, store, genesis: genesis.hash, head: head)
+            sync = try SyncCoordinator(configuration, store, genesis: genesis.hash, head: head)
             let blocks = BlockDownloader(
                 genesis: genesis.hash, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
             downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
@@ -115,19 +115,19 @@ public struct EthNode: CapabilityHosting {
             (node.kernel.now, node.kernel.wall) = (kernel.now, kernel.wall)
         }
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
-        let isClockSet: Bool = downloads.blocks.wall != node.wall
+        let isClockSet = downloads.blocks.wall != node.wall
         if isClockSet { downloads.blocks.clockSet(node.wall, now: node.now) }
         node.polling.record(call, now: node.now, isClockSet: isClockSet)
-        // Gossip announces what doesn't fit.
+        // Gossip only announces data that exceeds the upload capacity.
         node.updateUploadCapacity()
         transactions.gossip.availableUploadBytes = node.kernel.availableUploadBytes
         transactions.gossip.setCongested(node.kernel.congested)
         handle(call)
-        let isDrained: Bool = drainEffects()
+        let isDrained = drainEffects()
         if node.polling.isNeeded {
             reportProgress()
             transactions.setSyncing(isSyncing, node)
-            following.measure(downloads, chain, &node)
+            sync.measure(downloads, chain, &node)
             node.polling.finish(deadline: nextBlocksDeadline, isDrained: isDrained)
         }
         deadline =
@@ -139,9 +139,9 @@ public struct EthNode: CapabilityHosting {
         switch call {
         case .started: started()
         case .joined(let peer, let index):
-            // Other peers have something better than `gossip/1`, or no chain.
-            let isEarlier = descriptors[index - self.index].name == EarlierGossip.name
-            if !isEarlier || node.isEarlier(peer) { node.call(node.hosts.roster.owner(of: index), call) }
+            // `gossip/1` is only for `eth` peers without `blocks/1`.
+            let isLegacyGossip = descriptors[index - self.index].name == EarlierGossip.name
+            if !isLegacyGossip || node.needsLegacyGossip(peer) { node.call(node.hosts.roster.owner(of: index), call) }
         case .received(_, let index, _, _), .left(_, let index): node.call(node.hosts.roster.owner(of: index), call)
         case .sessionOpened: node.call(.eth, call)
         case .deadlineReached: deadlineReached()
@@ -160,7 +160,7 @@ public struct EthNode: CapabilityHosting {
         }
     }
 
-    /// Discovery finds nodes often, and no other capability than the consensus can have something to do for that.
+    /// A fast path: discovery finds nodes often, and the consensus engine is the only capability that can react.
     private mutating func nodeFound(_ contact: NodeContact) {
         node.checkForkID(of: contact)
         node.call(.consensus, .nodeFound(contact))
@@ -173,7 +173,7 @@ public struct EthNode: CapabilityHosting {
         node.callAll(.started)
         pieces?.subscribe(&node)
         announceState()
-        startFollowing()
+        startSync()
         beginChainWork()
     }
 
@@ -193,7 +193,7 @@ public struct EthNode: CapabilityHosting {
     private var nextBlocksDeadline: Instant? {
         let postponed = chain.state.isDue ? downloads.states.postponedUntil : nil
         return .earliest(
-            .earliest(downloads.deadline, postponed, following.deadline), chain.deadline.map(node.wall.moment),
+            .earliest(downloads.deadline, postponed, sync.deadline), chain.deadline.map(node.wall.moment),
             relay.deadline)
     }
 
@@ -205,10 +205,10 @@ public struct EthNode: CapabilityHosting {
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
         case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)
-        case .download(let result): downloaded(result)
+        case .download(let result): downloadJobCompleted(result)
         case .pivot(let pivot): downloads.states.pivotChosen(pivot, now: node.now)
-        case .history(let result): following.historyDropped(result, downloads, chain, &node)
-        case .kept: recordsStored()
+        case .history(let result): sync.historyPruned(result, downloads, chain, &node)
+        case .payloadsStored: recordsStored()
         }
     }
 
@@ -224,9 +224,9 @@ public struct EthNode: CapabilityHosting {
     private mutating func drainEffects() -> Bool {
         var budget = Self.maxHostEffects
         for _ in 0..<Self.maxRounds {
-            let previousBudget: Int = budget
+            let previousBudget = budget
             while let event = node.nextEvent(budget: &budget) { handle(event) }
-            var hadWork: Bool = budget < previousBudget
+            var hadWork = budget < previousBudget
             if node.polling.isNeeded, drainDownloads() { hadWork = true }
             if transactions.drainEffects(&node) { hadWork = true }
             if node.polling.isNeeded, drainConsensus() { hadWork = true }
@@ -235,12 +235,12 @@ public struct EthNode: CapabilityHosting {
         return false
     }
 
-    /// Reports the values to the kernel that have changed since the last report.
+    /// Reports the sync status to the kernel if it has changed.
     private mutating func reportProgress() {
         var progress = HostProgress(
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
-        if progress != following.report.reported { node.emit(.progress(progress)) }
-        following.report.reported = progress
+        if progress != sync.report.reported { node.emit(.progress(progress)) }
+        sync.report.reported = progress
     }
 }

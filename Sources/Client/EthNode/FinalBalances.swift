@@ -16,10 +16,10 @@ public enum FinalBalances {
 
     private static func balances(of accounts: [Address], _ chain: ChainStore) throws -> [Address: UInt256]? {
         guard let executed = try chain.stateHead()?.block.number else { return nil }
-        let confirmed: UInt64 = executed - min(executed, confirmations)
-        let number: UInt64 = min(executed, try chain.newest(.finalized)?.number ?? confirmed)
+        let confirmed = executed - min(executed, confirmations)
+        let number = min(executed, try chain.newest(.finalized)?.number ?? confirmed)
         guard let block = try chain.canonicalHash(number) else { return nil }
-        var state: WorldState = try WorldState(after: block, in: chain)
+        var state = try WorldState(after: block, in: chain)
         var balances: [Address: UInt256] = [:]
         for account in accounts { balances[account] = try state.account(account)?.balance ?? 0 }
         return balances

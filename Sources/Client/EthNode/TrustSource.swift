@@ -1,8 +1,8 @@
 public import Primitives
 
-/// Where a node learns which blocks of a chain to trust, if it can't check seals.
+/// The fork choice source of a node that can't verify seals.
 public enum TrustSource: Hashable, Sendable {
-    /// The chain stays at the block where it is.
+    /// The chain stays at its current head.
     case nobody
     /// The chain that leads to this block is downloaded.
     case block(Hash32)

@@ -6,7 +6,7 @@ package import NodeNIO
 package import Primitives
 
 extension CommandSender {
-    /// Adds transactions to the pool, with the results that they would have one after the other. They are checked together.
+    /// Submits transactions as one batch. The results equal those of submitting them in sequence.
     package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, SubmissionError>] {
         if transactions.count > 1,
             let results = try? await ask(EthNode.name, { ChainCommand.submit(Submission(batch: transactions, $0)) })

@@ -1,7 +1,7 @@
 package import Execution
 
 extension EVMExecutor {
-    /// The EVM of a node in real time: it looks at the clock while it makes a block, so that the block comes in time.
+    /// An executor that enforces real-time limits during block building, so that blocks are produced on time.
     package static let timed = {
         var executor = EVMExecutor()
         executor.timer = { time in

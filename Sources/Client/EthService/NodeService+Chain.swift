@@ -15,7 +15,7 @@ extension NodeService {
         try await submit(PooledTransaction(transaction))
     }
 
-    /// Adds a transaction to the pool, which sends it to the peers. Blobs come with it.
+    /// Adds a transaction, including any blobs, to the pool, which sends it to the peers.
     ///
     /// - Returns: the hash of the transaction.
     /// - Throws: `rejected` with the reason of the pool; `service` if the node isn't running or has no chain.
@@ -23,10 +23,10 @@ extension NodeService {
         try await CommandSender(self).submit { Submission(transaction, $0) }.get()
     }
 
-    /// Hands the node the local transactions that it had accepted before a restart. It returns when all are checked.
+    /// Resubmits the local transactions from before a restart. Returns once all have been validated.
     package func restore(_ transactions: [PooledTransaction]) async throws(NodeServiceError) {
         for part in Submission.parts(of: transactions) {
-            // The queue of checks may be busy with a reorganization.
+            // The validation queue may be full after a reorganization.
             while try await ask(EthNode.name, { ChainCommand.submit(Submission(batch: part, isRestored: true, $0)) })
                 == nil
             {

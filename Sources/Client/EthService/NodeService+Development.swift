@@ -4,7 +4,7 @@ package import EthNode
 package import NodeNIO
 package import Primitives
 
-// What the user of a development chain can do. On any other chain, all of it throws `notRunning`.
+// The commands of a development chain. On any other chain, they throw `notRunning`.
 extension NodeService {
     /// Adds a transaction to the pool whose sender needn't have signed it.
     ///
@@ -15,13 +15,13 @@ extension NodeService {
         try await CommandSender(self).submit { Submission(transaction, impersonating: sender, $0) }.get()
     }
 
-    /// Sends another command, and waits for the answer.
-    package func develop<Answer: Sendable>(
-        _ command: (ReplyTo<Answer?>) -> DevelopmentCommand
-    ) async throws(NodeServiceError) -> Answer {
-        guard let answer = try await ask(EthNode.name, { ChainCommand.development(command($0)) }) else {
+    /// Sends a development command, and waits for the response.
+    package func develop<Response: Sendable>(
+        _ command: (ReplyTo<Response?>) -> DevelopmentCommand
+    ) async throws(NodeServiceError) -> Response {
+        guard let response = try await ask(EthNode.name, { ChainCommand.development(command($0)) }) else {
             throw .notRunning
         }
-        return answer
+        return response
     }
 }

@@ -7,11 +7,11 @@ import Primitives
 public import SansIO
 import Storage
 
-/// Checks regularly whether a node makes progress, and gives a warning for each cause, repeated every five minutes.
+/// Periodically checks whether a node has stalled, and returns a warning for each cause, repeated every five minutes.
 public struct StandstillWatch: Sendable {
     private static let interval = Duration.seconds(5)
 
-    private var judge = Standstill()
+    private var diagnosis = Standstill()
     /// The chain on disk, and its configuration, which has the consensus rules.
     private var rules: (store: ChainStore, configuration: EthConfiguration)?
     /// The signers after the block with this hash.
@@ -47,7 +47,7 @@ public struct StandstillWatch: Sendable {
         let node = try await service.snapshot
         guard node.sockets.listening != nil else { throw .notRunning }
         guard let chain = node.chain else { return [] }
-        var facts = chain.standstill
+        var facts = chain.stallFacts
         facts.unixTime = node.unixTime.unixSeconds
         facts.peerCount = node.status.peerCount
         facts.givenNodes = max(service.configuration.givenNodes, node.staticCount)
@@ -70,18 +70,18 @@ public struct StandstillWatch: Sendable {
             }
         }
         facts.signers = signers?.value
-        return judge.warnings(facts, now: now)
+        return diagnosis.warnings(facts, now: now)
     }
 }
 
 extension NodeServiceConfiguration {
-    /// The number of bootnodes and static peers that the operator has given. Without discovery, bootnodes don't count
-    /// beside static peers.
+    /// The number of configured bootnodes and static peers. Without discovery, bootnodes count only if there are no
+    /// static peers.
     fileprivate var givenNodes: Int {
         node.staticPeers.count + (node.discoveryEnabled || node.staticPeers.isEmpty ? node.bootnodes.count : 0)
     }
 
-    /// The version of discovery, if the node speaks only one.
+    /// The discovery version, if only one is enabled.
     fileprivate var onlyDiscovery: String? {
         let versions = node.discoveryEnabled ? node.discovery.all : []
         return versions.count == 1 ? versions.first.map { "discv\($0.rawValue)" } : nil

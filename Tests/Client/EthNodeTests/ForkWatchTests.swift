@@ -50,15 +50,15 @@ import Testing
         let view = EthView(networkID: 1, genesisHash: Hash32(), forks: known, head: head)
         var watch = ForkWatch()
         let forkID = complete.forkID(number: 100, time: Self.now)
-        func note(_ forkID: ForkID, _ ip: UInt32) { watch.note(forkID, by: .v4(ip), view, unixTime: Self.now) }
-        for host in 0..<9 as Range<UInt32> { note(forkID, 0x2000_0001 + host) }
+        func record(_ forkID: ForkID, _ ip: UInt32) { watch.record(forkID, by: .v4(ip), view, unixTime: Self.now) }
+        for host in 0..<9 as Range<UInt32> { record(forkID, 0x2000_0001 + host) }
         #expect(watch.unknownFork == nil, "one range has one vote")
-        note(forkID, 0x2100_0001)
-        note(forkID, 0x2200_0001)
+        record(forkID, 0x2100_0001)
+        record(forkID, 0x2200_0001)
         let expected = UnknownFork(forkID: "\(forkID)", activation: Self.next, isActive: true, ranges: 3)
         #expect(watch.unknownFork == expected)
         for range in 0..<4 as Range<UInt32> {
-            note(known.forkID(number: 100, time: Self.now), 0x3000_0001 + range << 24)
+            record(known.forkID(number: 100, time: Self.now), 0x3000_0001 + range << 24)
         }
         #expect(watch.unknownFork == nil, "most nodes have the same forks as this one")
     }

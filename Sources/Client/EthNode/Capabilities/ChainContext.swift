@@ -16,12 +16,12 @@ import Sync
 /// It owns the capabilities. The other parts use them through its methods.
 struct ChainContext: Sendable {
     @Indirect private(set) var configuration: EthConfiguration
-    /// For jobs.
+    /// Read only by jobs.
     let store: ChainStore
     private(set) var hosts: ChainHosts
-    /// What the kernel has lent for the current call.
+    /// The kernel's context, borrowed for the current call.
     var kernel: HostContext<any Sendable>
-    var polling: BlockPolling = BlockPolling()
+    var polling = BlockPolling()
     /// A copy of `ChainPort.hasTransactions`, which is expensive to read through the engine's existential host.
     private var hasTransactions: Bool = false
     private var jobs = JobTable<EthJobResult>()
@@ -64,7 +64,9 @@ struct ChainContext: Sendable {
 
     mutating func emit(_ event: EthNodeEvent) { emit(.chain(event)) }
 
-    mutating func reply<Answer>(_ answer: Answer, to receiver: ReplyTo<Answer>) { emit(.reply(receiver.reply(answer))) }
+    mutating func reply<Response>(_ response: Response, to receiver: ReplyTo<Response>) {
+        emit(.reply(receiver.reply(response)))
+    }
 
     mutating func report(_ offence: Offence, by peer: Peer) { emit(.offence(peer.connection, offence)) }
 
@@ -85,7 +87,6 @@ struct ChainContext: Sendable {
         hosts.call(host, call, &kernel)
     }
 
-    /// Calls all capabilities.
     mutating func callAll(_ call: HostCall) {
         for host in hosts.roster.hosts { self.call(host, call) }
     }
@@ -131,12 +132,12 @@ struct ChainContext: Sendable {
 
     /// Passes a new head to the capabilities, the dial filter and the ENR.
     mutating func advertise(_ head: ChainHead) {
-        let previous: [UInt8] = advertised.recordEntry
+        let previous = advertised.recordEntry
         hosts.eth.capability.chain.head = head
         hosts.blocks.capability.headNumber = head.number
         emit(.candidateFilter(candidateFilter))
         // The fork ID changes only a few times in a chain's life.
-        let entry: [UInt8] = advertised.recordEntry
+        let entry = advertised.recordEntry
         if entry != previous { emit(.recordEntry("eth", rlp: entry)) }
     }
 
@@ -145,8 +146,8 @@ struct ChainContext: Sendable {
 
     /// Compares a discovered node's fork ID with the local fork schedule.
     mutating func checkForkID(of contact: NodeContact) {
-        let (chain, seconds): (EthView, UInt64) = (advertised, unixTime.unixSeconds)
-        hosts.eth.capability.forkWatch.note(contact, chain, unixTime: seconds)
+        let (chain, seconds) = (advertised, unixTime.unixSeconds)
+        hosts.eth.capability.forkWatch.record(contact, chain, unixTime: seconds)
     }
 
     /// Sends an `eth` message to peers of any version. It is encoded once for each version.
@@ -173,7 +174,6 @@ struct ChainContext: Sendable {
         hosts.roster.enqueue(hosts.eth.run(&kernel, body), from: .eth, as: ChainHosts.Event.eth)
     }
 
-    /// Calls methods that only `snap` has.
     mutating func withSnap(_ body: (inout SnapSessions, inout CapabilityContext<SnapSessions>) -> Void) {
         hosts.roster.enqueue(hosts.snap.run(&kernel, body), from: .snap, as: ChainHosts.Event.snap)
     }
@@ -197,14 +197,13 @@ struct ChainContext: Sendable {
         hosts.blocks.capability.headersToCheck(of: hash)
     }
 
-    /// Calls methods that only `blocks` has.
     mutating func withBlocks(_ body: (inout BlockGossip, inout CapabilityContext<BlockGossip>) -> Void) {
         hosts.roster.enqueue(hosts.blocks.run(&kernel, body), from: .blocks, as: ChainHosts.Event.blocks)
     }
 
-    /// Calls methods that only `gossip/1` has.
-    mutating func withEarlier(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
-        hosts.roster.enqueue(hosts.earlier.run(&kernel, body), from: .earlier, as: ChainHosts.Event.earlier)
+    mutating func withLegacyGossip(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
+        hosts.roster.enqueue(
+            hosts.legacyGossip.run(&kernel, body), from: .legacyGossip, as: ChainHosts.Event.legacyGossip)
     }
 
     // MARK: The consensus engine
@@ -258,14 +257,14 @@ struct ChainContext: Sendable {
         forward(.run(jobs.add(name, work)), of: nil)
     }
 
-    /// Runs work that builds a response for a peer, once the upload limits have room for it.
+    /// Runs a job that builds a response for a peer, once the upload limit allows it.
     mutating func serve(
         _ name: StaticString, to peer: Peer, bytes: Int, _ work: @escaping @Sendable (_ bytes: Int) -> EthJobResult
     ) {
         forward(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil)
     }
 
-    /// The result of a job of the chain's own; nil for one of a capability, which gets it.
+    /// Removes and returns the result of one of the chain's own jobs. A capability's job is passed to its host, and yields nil.
     mutating func takeResult(of ticket: UInt64) -> EthJobResult? {
         let (ticket, owner) = ticket.quotientAndRemainder(dividingBy: Self.jobOwnerCount)
         if let host = ChainHosts.ID(rawValue: owner) {
@@ -277,6 +276,6 @@ struct ChainContext: Sendable {
         return result
     }
 
-    /// Forgets the responses that are being built for a peer that has left.
-    mutating func forgetResponses(to peer: Peer) { jobs.removeAll(of: peer.connection) }
+    /// Discards the responses that are being built for a disconnected peer.
+    mutating func discardResponses(to peer: Peer) { jobs.removeAll(of: peer.connection) }
 }

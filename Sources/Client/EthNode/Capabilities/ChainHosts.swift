@@ -14,7 +14,7 @@ import Topics
 struct ChainHosts: Sendable {
     /// The cases are in the order in which the capabilities are offered to peers.
     enum ID: UInt64, CaseIterable, Sendable {
-        case eth = 1, blocks, snap, consensus, earlier, txids
+        case eth = 1, blocks, snap, consensus, legacyGossip, txids
     }
 
     enum Event: Sendable {
@@ -22,17 +22,17 @@ struct ChainHosts: Sendable {
         case blocks(BlockGossip.Event)
         case snap(SnapSessions.Event)
         case consensus(any Sendable)
-        case earlier(EarlierGossip.Event)
+        case legacyGossip(EarlierGossip.Event)
         case txids(TxIDsCapability.Event)
     }
 
     var eth: CapabilityHost<EthSessions>
     var blocks: CapabilityHost<BlockGossip>
     var snap: CapabilityHost<SnapSessions>
-    /// The driver of the consensus, whatever its type.
+    /// The type-erased consensus engine.
     var consensus: any ConsensusHosting
-    /// For peers that have blocks and nothing newer for them than `gossip/1`.
-    var earlier = CapabilityHost(EarlierGossip())
+    /// `gossip/1`, for peers that don't support `blocks/1`.
+    var legacyGossip = CapabilityHost(EarlierGossip())
     var txids = CapabilityHost(TxIDsCapability())
     var roster = HostRoster<ID, Event>()
 
@@ -42,7 +42,7 @@ struct ChainHosts: Sendable {
         TxIDsCapability.descriptors,
     ].joined().map(\.name)
 
-    /// - Parameter unixTime: the time of day in seconds. By it the blocks that peers have now are known to have access lists, or not.
+    /// - Parameter unixTime: the current time in seconds, which determines whether recent blocks have access lists.
     init(
         _ configuration: EthConfiguration, _ store: ChainStore, genesis: Header, head: ChainHead, unixTime: UInt64,
         timeoutScale: Int = 1
@@ -76,7 +76,7 @@ struct ChainHosts: Sendable {
             case .blocks: blocks.join(&roster, as: host)
             case .snap: snap.join(&roster, as: host)
             case .consensus: consensus.join(&roster, as: host)
-            case .earlier: earlier.join(&roster, as: host)
+            case .legacyGossip: legacyGossip.join(&roster, as: host)
             case .txids: txids.join(&roster, as: host)
             }
         }
@@ -89,7 +89,7 @@ struct ChainHosts: Sendable {
         case .blocks: blocks
         case .snap: snap
         case .consensus: consensus
-        case .earlier: earlier
+        case .legacyGossip: legacyGossip
         case .txids: txids
         }
     }
@@ -103,7 +103,7 @@ struct ChainHosts: Sendable {
         case .blocks: roster.enqueue(blocks.call(call, &kernel), from: host, as: Event.blocks)
         case .snap: roster.enqueue(snap.call(call, &kernel), from: host, as: Event.snap)
         case .consensus: roster.enqueue(consensus.dispatch(call, &kernel), from: host, as: Event.consensus)
-        case .earlier: roster.enqueue(earlier.call(call, &kernel), from: host, as: Event.earlier)
+        case .legacyGossip: roster.enqueue(legacyGossip.call(call, &kernel), from: host, as: Event.legacyGossip)
         case .txids: roster.enqueue(txids.call(call, &kernel), from: host, as: Event.txids)
         }
     }
@@ -115,7 +115,7 @@ struct ChainHosts: Sendable {
         case .blocks: blocks.sent(message)
         case .snap: snap.sent(message)
         case .consensus: consensus.sent(message)
-        case .earlier: earlier.sent(message)
+        case .legacyGossip: legacyGossip.sent(message)
         case .txids: txids.sent(message)
         }
     }

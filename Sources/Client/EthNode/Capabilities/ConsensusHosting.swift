@@ -11,15 +11,15 @@ package indirect enum ConsensusNotification: Sendable {
     case called(ConsensusCall)
 }
 
-/// The host of a consensus driver of any type.
+/// The type-erased host of a consensus engine.
 package protocol ConsensusHosting: CapabilityHosting {
-    /// The driver's view of the chain.
+    /// The engine's view of the chain.
     var chain: ChainPort { get set }
 
     /// Whether a value has the engine's `Command` type.
     func accepts(command: any Sendable) -> Bool
 
-    /// The requests that the driver has made since the last call.
+    /// Removes and returns the engine's pending requests.
     mutating func takeRequests() -> [ChainRequest]
 
     mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>)
@@ -30,7 +30,7 @@ extension ConsensusHosting {
     ///
     /// - Returns: whether the view has changed. The caller must then send `chainChanged`.
     package mutating func updateView(to tip: ChainTip, isSyncing: Bool) -> Bool {
-        var port: ChainPort = chain
+        var port = chain
         guard
             port.head.hash != tip.head.hash || port.isSyncing != isSyncing
                 || port.finalized?.hash != tip.finality.finalized?.hash || port.safe?.hash != tip.finality.safe?.hash
@@ -58,12 +58,12 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
 
     package mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>) {
         let effects = node.lend { (context: inout HostContext<C.Event>) in
-            withContext(&context) { driver, node in
+            withContext(&context) { engine, node in
                 switch notification {
-                case .chainChanged: driver.chainChanged(&node)
-                case .transactionsReady: driver.transactionsReady(&node)
-                case .responded(let response): driver.chainResponded(response, &node)
-                case .called(let call): driver.handleRPC(call, &node)
+                case .chainChanged: engine.chainChanged(&node)
+                case .transactionsReady: engine.transactionsReady(&node)
+                case .responded(let response): engine.chainResponded(response, &node)
+                case .called(let call): engine.handleRPC(call, &node)
                 }
             }
         }
@@ -72,15 +72,15 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
 }
 
 extension ConsensusDriver {
-    /// Creates a host for this driver, with a view of the chain in `store`.
+    /// Creates a host for this engine, with a view of the chain in `store`.
     package func hosted(_ head: ChainHead, in store: ChainStore) throws(StorageError) -> any ConsensusHosting {
-        var driver = self
-        driver.chain.head = head
-        driver.chain.store = store
-        driver.chain.genesis =
+        var engine = self
+        engine.chain.head = head
+        engine.chain.store = store
+        engine.chain.genesis =
             try store.canonicalHash(0).flatMap { (hash) throws(StorageError) in try store.head(hash) } ?? head
-        driver.chain.safe = try store.newest(.safe)
-        driver.chain.finalized = try store.newest(.finalized)
-        return CapabilityHost(driver)
+        engine.chain.safe = try store.newest(.safe)
+        engine.chain.finalized = try store.newest(.finalized)
+        return CapabilityHost(engine)
     }
 }

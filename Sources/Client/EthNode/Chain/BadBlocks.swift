@@ -2,7 +2,7 @@ import Chain
 import Consensus
 import Primitives
 
-/// The newest blocks that were refused because they break the rules, for the operator (debug_getBadBlocks).
+/// The most recent invalid blocks, for `debug_getBadBlocks`.
 struct BadBlocks: Sendable {
     private static let maxCount = 10
     private static let maxBytes = 8 << 20
@@ -13,10 +13,10 @@ struct BadBlocks: Sendable {
     /// The trusted chains that have turned out to be invalid; the newest is last.
     private(set) var chains: [InvalidChain] = []
 
-    /// Keeps the block that has made some work fail, if it did.
-    mutating func note(_ work: ChainQueue.Work, _ result: ChainJobResult) {
+    /// Records the invalid block that caused a job to fail, if any.
+    mutating func record(_ work: ChainQueue.Work, _ result: ChainJobResult) {
         if let chain = result.invalidChain { chains = chains.suffix(Self.maxCount - 1) + [chain] }
-        let error = result.outcome.failure?.error ?? result.update.response?.insertion
+        let error = result.outcome.failure?.error ?? result.update.response?.insertionError
         guard let error, case .sender = error.cause, let block = work.block(error.hash) ?? result.badBlock,
             !blocks.contains(where: { $0.hash == error.hash })
         else { return }
@@ -39,6 +39,6 @@ extension ChainQueue.Work {
 }
 
 extension ChainResponse {
-    /// Why a block that a consensus client has sent isn't in the store.
-    fileprivate var insertion: ImportError? { if case .inserted(_, _, let error) = self { error } else { nil } }
+    /// The reason why a consensus client's block wasn't inserted.
+    fileprivate var insertionError: ImportError? { if case .inserted(_, _, let error) = self { error } else { nil } }
 }

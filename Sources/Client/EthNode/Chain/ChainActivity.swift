@@ -16,7 +16,7 @@ public struct ChainActivity: Hashable, Sendable {
     public var deepestReorganisation = 0
     /// The number of new blocks in the store, on all branches, including those sealed by this node.
     public var importedBlocks: UInt64 = 0
-    /// The number of these that weren't made by the producer whose turn it was: each is a missed slot.
+    /// The number of imported blocks that were produced out of turn. Each is a missed slot.
     public var outOfTurnBlocks: UInt64 = 0
     /// The delay from the header's timestamp to the end of the import, for blocks that peers have pushed.
     public var delaySinceTimestamp = DelayHistogram()
@@ -25,12 +25,11 @@ public struct ChainActivity: Hashable, Sendable {
 
     public init() {}
 
-    /// Adds the result of a job.
-    mutating func note(_ work: ChainQueue.Work, _ result: ChainJobResult, _ node: ChainContext) {
+    mutating func record(_ work: ChainQueue.Work, _ result: ChainJobResult, _ node: ChainContext) {
         let new = result.outcome.imported.dropFirst(result.outcome.knownCount)
         importedBlocks += UInt64(new.count)
         outOfTurnBlocks += UInt64(new.count { !node.rules.isInTurn($0.header) })
-        noteReorganisation(undone: result.outcome.droppedBlocks)
+        recordReorganization(undone: result.outcome.droppedBlocks)
         guard case .pushed = work, let head = new.last else { return }
         delaySinceTimestamp.note(node.unixTime - Instant(unixSeconds: head.timestamp))
         guard let arrival = node.blockArrivals.last(where: { $0.hash == head.hash }),
@@ -39,7 +38,7 @@ public struct ChainActivity: Hashable, Sendable {
         delaySinceHeard.note(node.now - heard)
     }
 
-    private mutating func noteReorganisation(undone: Int) {
+    private mutating func recordReorganization(undone: Int) {
         guard undone > 0 else { return }
         reorganisations += 1
         undoneBlocks += UInt64(undone)

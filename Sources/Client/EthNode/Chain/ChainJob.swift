@@ -18,7 +18,7 @@ struct ChainJob: Sendable {
     let networkID: UInt64
     /// The senders whose accounts the pool needs after a new head, in no defined order.
     let senders: [Address]
-    /// Those of them whose accounts must be read even if the new block hasn't changed them.
+    /// The senders whose accounts must be read even if the new block hasn't changed them.
     let unreadSenders: [Address]
     /// Whether to read the validators after a new head, for `PieceRelay`.
     var readsValidators: Bool = false
@@ -41,7 +41,7 @@ struct ChainJob: Sendable {
             result.update = ChainUpdate(importer.importHeaders(headers, now: now), in: store)
         case .trusted(let stretch, let top):
             result.update = ChainUpdate(importer.follow(stretch, now: now), in: store)
-            noteInvalidBlock(below: top, &result)
+            recordInvalidBlock(below: top, &result)
         case .closeGap(let numbers): closeGap(numbers, &result)
         case .pushed(let checked):
             var known = updater.known
@@ -50,13 +50,14 @@ struct ChainJob: Sendable {
             result.update = updater.importBlocks([checked.block], known: known)
         case .request(let request, _): result.update = updater.perform(request)
         case .openState(let task): result.opened = task.run(on: store)
-        case .change(let change, _): make(change, &result)
+        case .change(let change, _): apply(change, &result)
         case .state:
             let advance = importer.advanceState(now: now)
             (result.update, result.stateEnd) = (ChainUpdate(advance.outcome, in: store), advance.end)
-            noteInvalidBlock(below: BlockID(number: head.number, hash: head.hash), &result)
+            result.hasRestartedState = advance.hasRestarted
+            recordInvalidBlock(below: BlockID(number: head.number, hash: head.hash), &result)
             if advance.end == .waiting, executor != nil, let block = advance.block {
-                result.lacking = (try? blocksWithoutBodies(after: block.number)) ?? []
+                result.missingBodies = (try? blocksWithoutBodies(after: block.number)) ?? []
             }
         }
         result.state = (try? store.stateHead())?.block
@@ -75,12 +76,12 @@ struct ChainJob: Sendable {
             result.isGapClosed = try ChainHistory(store).closeGap(numbers)
             result.gaps = try ChainHistory(store).gaps()
         } catch {
-            let failure: ImportError = ImportError(number: numbers.upperBound - 1, hash: .zero, reason: .storage(error))
+            let failure = ImportError(number: numbers.upperBound - 1, hash: .zero, reason: .storage(error))
             result.update.outcome.failure = ImportFailure(index: 0, error: failure)
         }
     }
 
-    private func noteInvalidBlock(below tip: BlockID?, _ result: inout ChainJobResult) {
+    private func recordInvalidBlock(below tip: BlockID?, _ result: inout ChainJobResult) {
         guard let tip, let error = result.outcome.failure?.error else { return }
         result.invalidChain = try? InvalidChain(error, tip: tip, store)
         guard let header = try? store.header(number: error.number, hash: error.hash),
@@ -126,20 +127,22 @@ struct ChainJob: Sendable {
 
 /// The result of a `ChainJob`.
 struct ChainJobResult: Sendable {
-    var update: ChainUpdate = ChainUpdate()
+    var update = ChainUpdate()
     var accounts: [Address: PoolAccount] = [:]
     /// The validators after the new head, if they were read.
     var validators: [Address]?
-    /// The block after which the state is now; nil if there is none.
+    /// The block of the current state; nil if there is no state.
     var state: BlockID?
     /// The result of `ChainQueue.Work.change`.
     var change: Result<DevelopmentResult, ExecutionError>?
     /// The result of `ChainQueue.Work.openState`.
     var opened: StateTask.Result?
-    /// Why the work on the state has ended; nil for other work.
+    /// Why the state stopped advancing; nil for other work.
     var stateEnd: StateAdvance.End?
+    /// As `StateAdvance.hasRestarted`.
+    var hasRestartedState: Bool = false
     /// The blocks whose bodies the state waits for.
-    var lacking: [BlockID] = []
+    var missingBodies: [BlockID] = []
     /// Nil if they can't have changed.
     var gaps: HistoryGaps?
     /// The result of `ChainQueue.Work.closeGap`: whether the blocks had their records.

@@ -10,8 +10,8 @@ import Sync
 
 /// The head of the chain, and the queue of changes. They run one at a time, because each builds on the previous one.
 ///
-/// The node's own work comes first. Then come the checked blocks of peers (`BlockCheck`), round-robin by peer. If the state is behind
-/// the head, it has every second turn.
+/// Local work has priority. Peers' checked blocks (`BlockCheck`) follow, round-robin by peer. While the state is behind
+/// the head, every second job advances it.
 struct ChainQueue: Sendable {
     indirect enum Work: Sendable {
         /// Blocks that the downloader has completed, with its id for them.
@@ -25,9 +25,9 @@ struct ChainQueue: Sendable {
         /// A block that a peer has pushed, or that was fetched after an announcement. Its body was checked.
         case pushed(CheckedBlock)
         case request(ChainRequest, Requester)
-        /// The state follows the chain, by a limited number of blocks.
+        /// Advances the state by a limited number of blocks.
         case state
-        /// A state from peers takes the place of the present one.
+        /// Starts a state download, which replaces the current state.
         case openState(StateTask)
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
@@ -35,11 +35,11 @@ struct ChainQueue: Sendable {
 
     typealias ChangeReceiver = ReplyTo<Result<DevelopmentResult, ExecutionError>?>
 
-    /// The receiver of the response to a request of the consensus.
+    /// The origin of a `ChainRequest`, which receives the response.
     enum Requester: Sendable {
-        case driver
-        /// A program outside the node's home loop.
-        case user(ReplyTo<ChainResponse?>)
+        case engine
+        /// A caller outside the home loop, such as the Engine API.
+        case external(ReplyTo<ChainResponse?>)
     }
 
     private static let maxRequests = 64
@@ -50,15 +50,15 @@ struct ChainQueue: Sendable {
     let store: ChainStore
     var tip: ChainTip
     var state: StateCatchUp
-    /// Whether the last work was on the state.
-    private var wasState = false
+    /// Whether the last job advanced the state.
+    private var lastAdvancedState = false
     var activity = ChainActivity()
     var badBlocks = BadBlocks()
-    /// Whether the node is stopping. Then new requests of programs are refused.
+    /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?
-    /// The node's own work: at most one download, and requests of the consensus.
-    private var own = Deque<Work>()
+    /// Local work: at most one download, and chain requests.
+    private var local = Deque<Work>()
     private var pushed = TurnQueue<ConnectionID, CheckedBlock>(limits: Self.limits)
     private var delayed = DelayedBlocks()
     /// The hashes of peers' blocks that are queued, delayed or being imported.
@@ -67,7 +67,7 @@ struct ChainQueue: Sendable {
     init(_ store: ChainStore, head: ChainHead, finality: Finalities) {
         self.store = store
         tip = ChainTip(head: head, finality: finality)
-        // If this can't be read, the first work on the state fails with the reason.
+        // If the read fails, the first state job reports the error.
         state = StateCatchUp((try? store.stateHead())?.block, head: head)
     }
 
@@ -76,46 +76,43 @@ struct ChainQueue: Sendable {
     /// Whether a block with a checked body waits for its import, or is being imported.
     func isPending(_ hash: Hash32) -> Bool { pending.contains(hash) }
 
-    /// Appends blocks that the downloader has completed.
-    mutating func enqueue(download id: UInt64, _ blocks: [Block]) { own.append(.download(id: id, blocks)) }
+    mutating func enqueue(download id: UInt64, _ blocks: [Block]) { local.append(.download(id: id, blocks)) }
 
-    mutating func enqueue(download id: UInt64, headers: [Header]) { own.append(.headers(id: id, headers)) }
+    mutating func enqueue(download id: UInt64, headers: [Header]) { local.append(.headers(id: id, headers)) }
 
-    /// Appends the beginning of a download of the state, which no import may cross.
-    mutating func enqueue(openState task: StateTask) { own.append(.openState(task)) }
+    /// Queues the start of a state download, which must not overlap with an import.
+    mutating func enqueue(openState task: StateTask) { local.append(.openState(task)) }
 
-    /// Appends blocks of the trusted chain.
-    mutating func enqueue(trusted stretch: TrustedStretch, top: BlockID?) { own.append(.trusted(stretch, top: top)) }
+    mutating func enqueue(trusted stretch: TrustedStretch, top: BlockID?) { local.append(.trusted(stretch, top: top)) }
 
-    mutating func enqueue(closeGap numbers: Range<UInt64>) { own.append(.closeGap(numbers)) }
+    mutating func enqueue(closeGap numbers: Range<UInt64>) { local.append(.closeGap(numbers)) }
 
-    /// Appends a change of a development chain.
     mutating func enqueue(_ change: DevelopmentChange, for receiver: ChangeReceiver) {
-        own.append(.change(change, receiver))
+        local.append(.change(change, receiver))
     }
 
     /// - Returns: false if too many requests are pending.
     mutating func enqueue(_ request: ChainRequest, from requester: Requester) -> Bool {
-        guard own.count < Self.maxRequests else { return false }
-        own.append(.request(request, requester))
+        guard local.count < Self.maxRequests else { return false }
+        local.append(.request(request, requester))
         return true
     }
 
-    /// Called when the node stops. Removes the requests of programs.
+    /// Cancels the queued external requests when the node stops.
     ///
-    /// - Returns: the replies for those that wait for a response.
+    /// - Returns: the replies for their callers.
     mutating func close() -> [Reply] {
         isClosed = true
-        var users: [Reply] = []
-        own.removeAll { work in
+        var replies: [Reply] = []
+        local.removeAll { work in
             switch work {
-            case .request(_, .user(let receiver)): users.append(receiver.reply(nil))
-            case .change(_, let receiver): users.append(receiver.reply(nil))
+            case .request(_, .external(let receiver)): replies.append(receiver.reply(nil))
+            case .change(_, let receiver): replies.append(receiver.reply(nil))
             case .request, .download, .headers, .trusted, .pushed, .state, .openState, .closeGap: return false
             }
             return true
         }
-        return users
+        return replies
     }
 
     /// - Returns: the blocks that were dropped because the queue is full. The downloader fetches them if they are
@@ -127,27 +124,27 @@ struct ChainQueue: Sendable {
         return dropped
     }
 
-    /// The work to begin now; nil if some is running, or if there is none.
+    /// Starts and returns the next work item; nil if one is running, or if the queue is empty.
     ///
-    /// - Parameter isPostponed: whether the state waits for what else comes.
+    /// - Parameter isPostponed: whether advancing the state is postponed.
     mutating func begin(isPostponed: Bool = false) -> Work? {
         guard running == nil else { return nil }
         let isStatesTurn =
-            state.isDue && !isPostponed && !isClosed && (!wasState || own.isEmpty && pushed.isEmpty)
-        running = isStatesTurn ? .state : own.popFirst() ?? pushed.popFirst().map(Work.pushed)
+            state.isDue && !isPostponed && !isClosed && (!lastAdvancedState || local.isEmpty && pushed.isEmpty)
+        running = isStatesTurn ? .state : local.popFirst() ?? pushed.popFirst().map(Work.pushed)
         if isStatesTurn { state.begin() }
-        wasState = isStatesTurn
+        lastAdvancedState = isStatesTurn
         return running
     }
 
-    /// Called when the running work has ended.
+    /// Removes and returns the running work item, once its job has completed.
     mutating func finish() -> Work? {
         defer { running = nil }
         if case .pushed(let checked)? = running { pending.remove(checked.block.hash) }
         return running
     }
 
-    /// Keeps a block until it is due. Returns false if that is too far away, or if there is no room.
+    /// Keeps a block until it is due. Returns false if it is due too late, or if the buffer is full.
     mutating func delay(_ checked: CheckedBlock, until moment: Instant, now: Instant) -> Bool {
         guard delayed.insert(checked, until: moment, now: now) else { return false }
         pending.insert(checked.block.hash)

@@ -17,7 +17,7 @@ package struct DelayedBlocks: Sendable {
 
     /// The maximum delay (go-ethereum's `allowedFutureBlockTime` before the merge). If a timestamp is further ahead,
     /// a clock is wrong, and the downloader fetches the block later.
-    package static let longest: Duration = .seconds(15)
+    package static let maxDelay: Duration = .seconds(15)
     private static let maxCount = 32
     private static let maxBytes = 8 << 20
     private static let shareCount = 16
@@ -28,11 +28,11 @@ package struct DelayedBlocks: Sendable {
     /// When the first block is due.
     var deadline: Instant? { entries.map(\.until).min() }
 
-    /// Adds a block. Returns false if it is due too late, or if there is no room.
+    /// Adds a block. Returns false if it is due too late, or if the buffer or the peer's share is full.
     mutating func insert(_ checked: CheckedBlock, until moment: Instant, now: Instant) -> Bool {
         let size = checked.block.heldBytes
         let share = entries.filter { $0.checked.source.peer == checked.source.peer }
-        guard moment <= now + Self.longest,
+        guard moment <= now + Self.maxDelay,
             entries.count < Self.maxCount, entries.reduce(size, { $0 + $1.bytes }) <= Self.maxBytes,
             share.count < Self.shareCount, share.reduce(size, { $0 + $1.bytes }) <= Self.shareBytes
         else { return false }

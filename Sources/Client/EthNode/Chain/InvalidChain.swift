@@ -20,7 +20,7 @@ package struct InvalidChain: Sendable {
         guard case .sender = error.cause, (error.number..<error.number + Self.maxLength).contains(tip.number) else {
             return nil
         }
-        var hash: Hash32 = tip.hash
+        var hash = tip.hash
         for number in (error.number..<tip.number).reversed() {
             guard let child = try store.header(number: number + 1, hash: hash) else { return nil }
             hash = child.parentHash
@@ -29,7 +29,7 @@ package struct InvalidChain: Sendable {
             return nil
         }
         (self.tip, self.error) = (tip.hash, error)
-        let isMerged: Bool = try store.header(parent)?.difficulty.isZero ?? false
+        let isMerged = try store.header(parent)?.difficulty.isZero ?? false
         latestValid = try store.hasReachedState(after: parent) ? isMerged ? parent : .zero : nil
     }
 }

@@ -47,8 +47,7 @@ package struct StoredForks {
         (ChainConfig.blockForks + ChainConfig.timeForks).allSatisfy { forks[$0.key] == config[keyPath: $0.path] }
     }
 
-    /// A sentence about the first fork that has changed although the chain has already passed it; nil if there is
-    /// none.
+    /// Returns an error message for the first changed fork that the chain has already passed; nil if there is none.
     func conflict(with config: ChainConfig, head: Header) -> String? {
         for (fields, at, unit) in [
             (ChainConfig.blockForks, head.number, "block"), (ChainConfig.timeForks, head.timestamp, "time"),

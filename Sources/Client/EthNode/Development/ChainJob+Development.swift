@@ -6,8 +6,7 @@ import Primitives
 import Storage
 
 extension ChainJob {
-    /// Changes a development chain.
-    func make(_ change: DevelopmentChange, _ result: inout ChainJobResult) {
+    func apply(_ change: DevelopmentChange, _ result: inout ChainJobResult) {
         do throws(ExecutionError) {
             switch change {
             case .mine(let plan): return result.change = .success(try mine(plan, &result.update))
@@ -15,7 +14,7 @@ extension ChainJob {
                 try EmptyBlockRun(on: head, importer: importer).mine(count, interval: interval)
             case .amend(let accounts): try amend(accounts)
             case .load(let dump): try amend(by: try dump.diff(to: head, in: store))
-            case .restore(let snapshot): try writing { () throws(StorageError) in try restore(snapshot) }
+            case .restore(let snapshot): try mappingStorageError { () throws(StorageError) in try restore(snapshot) }
             case .rewind(let hash): try rewind(to: hash)
             case .restart: try restart()
             }
@@ -27,13 +26,13 @@ extension ChainJob {
         }
     }
 
-    /// Reads the head from the store, and notes in `result` whether it has moved.
+    /// Reads the head from the store, and records in `result` whether it has changed.
     private func reportHead(_ result: inout ChainJobResult) throws(ExecutionError) -> ChainHead {
         var head: ChainHead?
-        try writing { () throws(StorageError) in head = try store.head() }
+        try mappingStorageError { () throws(StorageError) in head = try store.head() }
         guard let head else { throw .stateNotKept(.zero) }
         if head.hash != self.head.hash {
-            var outcome: ImportOutcome = ImportOutcome()
+            var outcome = ImportOutcome()
             outcome.newHead = head
             outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
             result.update = ChainUpdate(outcome, in: store)
@@ -52,14 +51,14 @@ extension ChainJob {
     private func amend(by diff: StateDiff) throws(ExecutionError) {
         var batch = WriteBatch()
         do throws(StateError) { try store.amendState(by: diff, in: &batch) } catch { throw ExecutionError(error) }
-        try writing { () throws(StorageError) in try store.store.write(batch, durable: false) }
+        try mappingStorageError { () throws(StorageError) in try store.store.write(batch, durable: false) }
     }
 
     private func restore(_ snapshot: any KeyValueReader) throws(StorageError) {
         try store.store.restore(EthConfiguration.columns, from: snapshot)
     }
 
-    /// Here every block is final at once, so the blocks after this one must cease to be so first.
+    /// Development blocks are final immediately, so the finalized block must be rewound first.
     private func rewind(to hash: Hash32) throws(ExecutionError) {
         try setFinalized(hash)
         guard let failure = importer.setHead(hash, now: now).failure else { return }
@@ -71,17 +70,17 @@ extension ChainJob {
     private func setFinalized(_ hash: Hash32) throws(ExecutionError) {
         var batch = WriteBatch()
         batch.put(.finalized, hash)
-        try writing { () throws(StorageError) in try store.store.write(batch, durable: false) }
+        try mappingStorageError { () throws(StorageError) in try store.store.write(batch, durable: false) }
     }
 
     private func restart() throws(ExecutionError) {
         var batch = WriteBatch()
         for column in EthConfiguration.columns { batch.delete(column, from: [], to: nil) }
-        try writing { () throws(StorageError) in try store.store.write(batch, durable: false) }
+        try mappingStorageError { () throws(StorageError) in try store.store.write(batch, durable: false) }
         try GenesisState.commit(genesis, into: store, networkID: networkID)
     }
 
-    private func writing(_ body: () throws(StorageError) -> Void) throws(ExecutionError) {
+    private func mappingStorageError(_ body: () throws(StorageError) -> Void) throws(ExecutionError) {
         do throws(StorageError) { try body() } catch { throw .storage(error) }
     }
 }

@@ -9,17 +9,17 @@ extension ChainJob {
     /// Builds a block on the head and imports it.
     func mine(_ plan: MiningPlan, _ update: inout ChainUpdate) throws(ExecutionError) -> DevelopmentResult {
         guard let executor = importer.executor else { throw .notExecuting }
-        let built: BuiltBlock = try build(plan, executor)
-        let block: Block = built.block
+        let built = try build(plan, executor)
+        let block = built.block
         guard plan.allowsEmptyBlock || !block.transactions.isEmpty else {
             return DevelopmentResult(head: head, skipped: built.skipped)
         }
-        var known: ImportKnowledge = ImportKnowledge.checkedBodies
+        var known = ImportKnowledge.checkedBodies
         known.executions = [built.execution]
         for candidate in plan.transactions { known.senders[candidate.transaction.hash] = candidate.sender }
         // The header check would reject a gas limit or base fee that doesn't follow from the parent.
         if plan.limits != ChosenLimits() { known.headers[block.hash] = VerifiedHeader(author: plan.coinbase) }
-        var mined: [IncludedTransaction] = Self.transactions(of: built, senders: known.senders)
+        var mined = Self.transactions(of: built, senders: known.senders)
         if plan.explainsFailures { try explainFailures(in: built, &mined, executor) }
         update = updater.importBlocks([block], known: known, durable: true)
         if let failure = update.outcome.failure { throw .refused("\(failure.error)") }
@@ -28,16 +28,16 @@ extension ChainJob {
     }
 
     private func build(_ plan: MiningPlan, _ executor: any BlockExecutor) throws(ExecutionError) -> BuiltBlock {
-        let gasLimit: UInt64 = plan.limits.gasLimit(after: head.header)
-        var builder: BlockBuilder = BlockBuilder(
+        let gasLimit = plan.limits.gasLimit(after: head.header)
+        var builder = BlockBuilder(
             chain: store, config: importer.config, executor: executor, targetGasLimit: gasLimit)
         builder.takesBlobs = updater.includesBlobs
         // No block is due at a certain time, so a slow transaction is no reason to leave out others.
         builder.transactionTime = .seconds(3600)
-        var draft: BlockDraft = BlockDraft(parent: head.hash, timestamp: plan.timestamp, author: plan.coinbase)
+        var draft = BlockDraft(parent: head.hash, timestamp: plan.timestamp, author: plan.coinbase)
         (draft.difficulty, draft.mixHash) = (.zero, plan.randomness)
         // The builder derives both limits from the parent. A parent that is exactly at its gas target passes them on unchanged.
-        var parent: ChainHead = head
+        var parent = head
         if plan.limits.baseFee != nil || gasLimit != head.header.gasLimit {
             parent.header.baseFeePerGas = plan.limits.baseFee(after: head.header, config: importer.config)
             (parent.header.gasLimit, parent.header.gasUsed) = (gasLimit, gasLimit / GasRules.elasticityMultiplier)
@@ -63,18 +63,18 @@ extension ChainJob {
     private func explainFailures(
         in built: BuiltBlock, _ mined: inout [IncludedTransaction], _ executor: any BlockExecutor
     ) throws(ExecutionError) {
-        let (receipts, config): ([Receipt], ChainConfig) = (built.receipts, importer.config)
+        let (receipts, config) = (built.receipts, importer.config)
         guard let last = receipts.lastIndex(where: { $0.status != .succeeded }),
             let contracts = executor as? any ContractExecutor
         else { return }
-        let context: BlockContext = BlockContext(built.block.header, author: built.block.header.beneficiary)
-        var state: WorldState = try WorldState(after: head.hash, in: store)
+        let context = BlockContext(built.block.header, author: built.block.header.beneficiary)
+        var state = try WorldState(after: head.hash, in: store)
         try executor.begin(on: &state, in: context, config: config)
         for index in 0...last {
-            let transaction: RecoveredTransaction = mined[index].transaction
-            let gasUsed: UInt64 = index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed
+            let transaction = mined[index].transaction
+            let gasUsed = index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed
             if receipts[index].status != .succeeded {
-                let ending: TransactionResult.Ending =
+                let ending =
                     try contracts.execute(transaction, on: &state, in: context, gasUsed: gasUsed, config: config).ending
                 if case .returned = ending {} else { mined[index].failure = ending }
             }

@@ -5,7 +5,7 @@ package import KeyValue
 package import Primitives
 package import Storage
 
-/// What only the user of a development chain can tell a node: one whose consensus is `Development`. All others reply nil.
+/// A command for a node whose consensus engine is `Development`. Other nodes reply nil.
 package indirect enum DevelopmentCommand: Sendable {
     /// Removes all transactions from the pool.
     case clearPool(ReplyTo<Void?>)
@@ -23,13 +23,13 @@ package enum DevelopmentChange: Sendable {
     case mineEmpty(count: UInt64, interval: UInt64)
     /// Replaces the accounts of a dump in the state after the head.
     case load(StateDump)
-    /// Accounts change in the state after the head. The next block builds on that.
+    /// Modifies accounts in the head state. The next block builds on the result.
     case amend([AccountChange])
-    /// The whole chain is again what it was in a snapshot of its store.
+    /// Restores the whole chain from a snapshot of its store.
     case restore(any KeyValueReader)
-    /// An earlier block is the head again. Transactions of later ones are gone.
+    /// Rewinds to an earlier block, and discards the transactions of later ones.
     case rewind(Hash32)
-    /// The chain begins anew with its genesis block.
+    /// Resets the chain to its genesis block.
     case restart
 }
 

@@ -31,16 +31,16 @@ struct EmptyBlockRun {
 
     /// - Parameter interval: the seconds between two blocks.
     func mine(_ count: UInt64, interval: UInt64) throws(ExecutionError) {
-        var state: WorldState = try WorldState(after: start.hash, in: store)
-        let unchanged: StateDiff = try state.commit()
-        let body: BlockBody = BlockBody(transactions: [], withdrawals: start.header.withdrawalsRoot.map { _ in [] })
-        var parent: ChainHead = start
-        var outcome: ExecutionOutcome = ExecutionOutcome()
-        var (isIdle, keepsHashes): (Bool, Bool) = (false, false)
+        var state = try WorldState(after: start.hash, in: store)
+        let unchanged = try state.commit()
+        let body = BlockBody(transactions: [], withdrawals: start.header.withdrawalsRoot.map { _ in [] })
+        var parent = start
+        var outcome = ExecutionOutcome()
+        var (isIdle, keepsHashes) = (false, false)
         var hashes: [Hash32: UInt256] = [:]
         for index in 0..<count {
-            var header: Header = try header(after: parent, interval: interval)
-            let isLast: Bool = index == count - 1
+            var header = try header(after: parent, interval: interval)
+            let isLast = index == count - 1
             let slot: Hash32 = UInt256(parent.number % Self.historyWindow).bigEndian
             if isLast { try state.amend([AccountChange(SystemContracts.blockHashes, slots: hashes)]) }
             if isLast || !isIdle {
@@ -52,9 +52,9 @@ struct EmptyBlockRun {
             } else if keepsHashes {
                 hashes[slot] = UInt256(bigEndian: parent.hash)
             }
-            let diff: StateDiff = isLast ? try state.commit() : unchanged
+            let diff = isLast ? try state.commit() : unchanged
             header.stateRoot = diff.root
-            let block: Block = Block(header: header, body: body)
+            let block = Block(header: header, body: body)
             try write(block, diff, accessList: outcome.accessList, durable: isLast)
             parent = ChainHead(hash: block.hash, header: header, totalDifficulty: start.totalDifficulty)
         }
@@ -64,20 +64,20 @@ struct EmptyBlockRun {
     private func execute(
         _ header: Header, on state: inout WorldState
     ) throws(ExecutionError) -> (outcome: ExecutionOutcome, isIdle: Bool) {
-        let context: BlockContext = BlockContext(header, author: header.beneficiary)
-        var outcome: ExecutionOutcome = ExecutionOutcome()
+        let context = BlockContext(header, author: header.beneficiary)
+        var outcome = ExecutionOutcome()
         try executor.begin(on: &state, in: context, config: config)
-        let root: Hash32 = try state.root()
+        let root = try state.root()
         try executor.end(&outcome, withdrawals: [], on: &state, in: context, config: config)
         // An access list (EIP-7928) differs from block to block.
         return (outcome, try state.root() == root && outcome.requests?.isEmpty != false && outcome.accessList == nil)
     }
 
     private func header(after parent: ChainHead, interval: UInt64) throws(ExecutionError) -> Header {
-        var header: Header = parent.header
+        var header = parent.header
         (header.parentHash, header.mixHash) = (parent.hash, parent.hash)
         (header.number, header.timestamp) = (parent.number + 1, parent.timestamp + interval)
-        let fork: Fork = config.fork(number: header.number, time: header.timestamp)
+        let fork = config.fork(number: header.number, time: header.timestamp)
         // Another fork may have other header fields. Development chains don't schedule any.
         guard fork == config.fork(number: start.number, time: start.timestamp) else { throw .unsupportedFork(fork) }
         header.baseFeePerGas = ChosenLimits().baseFee(after: parent.header, config: config)
@@ -90,13 +90,13 @@ struct EmptyBlockRun {
 
     /// Stores a block as the new head, in one atomic batch.
     private func write(_ block: Block, _ diff: StateDiff, accessList: [UInt8]?, durable: Bool) throws(ExecutionError) {
-        var batch: WriteBatch = WriteBatch()
+        var batch = WriteBatch()
         batch.put(block: block, receipts: [], totalDifficulty: start.totalDifficulty)
         if let accessList { batch.put(accessList: accessList, number: block.number, hash: block.hash) }
         batch.putCanonical(block)
         batch.putHead(block.hash)
         batch.put(.finalized, block.hash)
-        let id: BlockID = BlockID(number: block.number, hash: block.hash)
+        let id = BlockID(number: block.number, hash: block.hash)
         do throws(StateError) {
             try store.put(diff, after: id, parent: block.header.parentHash, isHead: true, into: &batch)
         } catch {

@@ -3,9 +3,9 @@ import Consensus
 import Execution
 
 extension EthConfiguration {
-    /// A development chain: blocks come when the node's user says so, and transactions needn't be signed.
+    /// A development chain, which mines blocks on demand and accepts unsigned transactions.
     ///
-    /// Its node must have no peers, because nothing in a block shows that it is one of this chain.
+    /// Its node must have no peers, because its blocks aren't authenticated.
     package static func development(_ genesis: Genesis) -> EthConfiguration {
         var executor = EVMExecutor()
         executor.acceptsContracts = true
@@ -13,7 +13,7 @@ extension EthConfiguration {
             genesis: genesis, networkID: genesis.config.chainID,
             consensus: Development(producer: DevAccounts.signer(0)), executor: executor)
         chain.targetGasLimit = genesis.gasLimit
-        // Snapshots may be older than any branch of other chains.
+        // A snapshot can be older than the usual state history.
         chain.stateHistory = .max
         chain.accounts = WorldState.accountsAndContracts
         chain.buildsWithBlobs = true

@@ -24,8 +24,8 @@ extension EthNode {
         }
     }
 
-    /// A change is made. `headMoved` was called if the head is another one.
-    mutating func changed(_ result: ChainJobResult, for receiver: ChainQueue.ChangeReceiver) {
+    /// Completes a change. If the head has changed, `headMoved` has already been called.
+    mutating func changeCompleted(_ result: ChainJobResult, for receiver: ChainQueue.ChangeReceiver) {
         // Cached results belong to the previous state, even if the head is the same.
         chain.tip.discardExecutions()
         if result.outcome.newHead == nil { transactions.headMoved(result, &node) }

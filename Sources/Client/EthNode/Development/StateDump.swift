@@ -39,11 +39,11 @@ package struct StateDump: Sendable {
             if !excluded.contains(hash) { hashes.append(hash) }
             return hashes.count * Hash32.byteCount <= maxBytes
         }
-        var accounts: RLPWriter = RLPWriter()
+        var accounts = RLPWriter()
         for hash in hashes where accounts.bytes.count <= maxBytes {
             guard let account = try state.account(hash) else { continue }
-            let code: [UInt8] = try state.code(account.codeHash) ?? []
-            var slots: RLPWriter = RLPWriter()
+            let code = try state.code(account.codeHash) ?? []
+            var slots = RLPWriter()
             try state.forEachSlot(of: hash) { slot, value in
                 slots.list { pair in
                     pair.write(slot)
@@ -59,7 +59,7 @@ package struct StateDump: Sendable {
                 entry.write(listOf: slots.bytes[...])
             }
         }
-        var dump: RLPWriter = RLPWriter()
+        var dump = RLPWriter()
         dump.list { list in
             list.write(format)
             list.write(timestamp)
@@ -69,13 +69,13 @@ package struct StateDump: Sendable {
     }
 
     package init(decoding bytes: [UInt8]) throws(RLPError) {
-        var reader: RLPReader = RLPReader(bytes)
-        var list: RLPReader = try reader.readList()
+        var reader = RLPReader(bytes)
+        var list = try reader.readList()
         guard try list.readBytes() == Self.format[...] else { throw .invalidValue }
         timestamp = try list.read(UInt64.self)
-        var accounts: RLPReader = try list.readList()
+        var accounts = try list.readList()
         while !accounts.isAtEnd {
-            let entry: Entry = try Self.entry(&accounts)
+            let entry = try Self.entry(&accounts)
             if let last = entries.last, entry.hash <= last.hash { throw .invalidValue }
             entries.append(entry)
         }
@@ -84,14 +84,14 @@ package struct StateDump: Sendable {
     }
 
     private static func entry(_ accounts: inout RLPReader) throws(RLPError) -> Entry {
-        var fields: RLPReader = try accounts.readList()
-        var entry: Entry = Entry(
+        var fields = try accounts.readList()
+        var entry = Entry(
             hash: try fields.read(Hash32.self), nonce: try fields.read(UInt64.self),
             balance: try fields.read(UInt256.self), code: Array(try fields.readBytes()))
-        var slots: RLPReader = try fields.readList()
+        var slots = try fields.readList()
         while !slots.isAtEnd {
-            var pair: RLPReader = try slots.readList()
-            let slot: Hash32 = try pair.read(Hash32.self)
+            var pair = try slots.readList()
+            let slot = try pair.read(Hash32.self)
             entry.slots[slot] = Array(pair.remaining)
             guard try !pair.read(UInt256.self).isZero else { throw .invalidValue }
             try pair.expectEnd()
@@ -103,8 +103,8 @@ package struct StateDump: Sendable {
     /// The changes that replace the dump's accounts, with all of their storage, in the state after a block. Other accounts stay.
     func diff(to head: ChainHead, in store: ChainStore) throws(ExecutionError) -> StateDiff {
         do throws(StateError) {
-            let state: StateReader = try store.state(after: head.hash)
-            var tries: StateTries = try StateTries(state)
+            let state = try store.state(after: head.hash)
+            var tries = try StateTries(state)
             var codes: [Hash32: [UInt8]] = [:]
             for entry in entries {
                 let (old, slots): (Account?, [SlotChange])
@@ -113,14 +113,14 @@ package struct StateDump: Sendable {
                 } catch {
                     throw .storage(error)
                 }
-                var account: Account = old ?? Account()
+                var account = old ?? Account()
                 (account.nonce, account.balance) = (entry.nonce, entry.balance)
                 account.codeHash = Keccak256.hash(entry.code)
                 guard account != old || !slots.isEmpty else { continue }
                 if account.hasCode { codes[account.codeHash] = entry.code }
                 _ = try tries.update(account, replacing: old, at: entry.hash, slots: slots)
             }
-            var diff: StateDiff = tries.commit()
+            var diff = tries.commit()
             diff.codes = codes.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
             return diff
         } catch {
@@ -129,10 +129,10 @@ package struct StateDump: Sendable {
     }
 
     private static func slotChanges(_ entry: Entry, in state: StateReader) throws(StorageError) -> [SlotChange] {
-        var missing: [Hash32: [UInt8]] = entry.slots
+        var missing = entry.slots
         var changes: [SlotChange] = []
         try state.forEachSlot(of: entry.hash) { slot, old in
-            let new: [UInt8] = missing.removeValue(forKey: slot) ?? []
+            let new = missing.removeValue(forKey: slot) ?? []
             if new != old { changes.append(SlotChange(slot, from: old, to: new)) }
             return true
         }

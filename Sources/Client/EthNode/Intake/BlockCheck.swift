@@ -32,14 +32,14 @@ struct BlockCheck: Sendable {
         guard !isPending else { return try known() }
         let check = HeaderCheck(header, hash: block.hash, head: head, importer: importer, now: now)
         let verdict: HeaderCheck.Verdict
-        do throws(ImportError) { verdict = try check.run() } catch { throw .refused(error) }
+        do throws(ImportError) { verdict = try check.run() } catch { throw .rejected(error) }
         switch verdict {
         case .stored: return try known()
-        case .stray: return .stray
+        case .stray: return .unknownAuthor
         case .orphan(let author): return .orphan(try checked(author: author, nil, parent: nil))
         case .right(let author, let verified, let parent, let due):
             let checked = try checked(author: author, verified, parent: parent)
-            return due.map { .early(checked, until: $0) } ?? .right(checked)
+            return due.map { .early(checked, until: $0) } ?? .valid(checked)
         }
     }
 
@@ -79,7 +79,7 @@ struct BlockCheck: Sendable {
                 throw .undecodable(error)
             }
         }
-        guard broken == nil else { throw .otherBody }
+        guard broken == nil else { throw .bodyMismatch }
     }
 
     private func decoded() throws(BlockCheckResult.Fault) -> Block {
@@ -94,24 +94,24 @@ struct BlockCheck: Sendable {
 /// The result of a `BlockCheck`.
 struct BlockCheckResult: Sendable {
     enum Verdict: Sendable {
-        case right(CheckedBlock)
+        case valid(CheckedBlock)
         /// The parent is unknown. The seal is by one of the chain's signers, as far as this node can tell.
         case orphan(CheckedBlock)
         /// The parent is unknown, and so is the signer.
-        case stray
+        case unknownAuthor
         /// The block is valid except that its timestamp is in the future.
         case early(CheckedBlock, until: Instant)
-        /// The block is in the store or waits for its import, and the body of this copy is right.
+        /// The block is stored or queued for import, and this copy's body matches the header.
         case known
         case fault(Fault)
     }
 
     enum Fault: Error, Sendable {
         /// The body doesn't belong to the header.
-        case otherBody
+        case bodyMismatch
         case undecodable(WireError)
         /// The header is invalid, or this node can't verify it.
-        case refused(ImportError)
+        case rejected(ImportError)
     }
 
     let block: PushedBlock

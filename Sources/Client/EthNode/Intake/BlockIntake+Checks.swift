@@ -10,12 +10,12 @@ import Sync
 // The path of a pushed block: peer -> intake -> check (a job) -> mesh and chain queue -> import (a job) -> other
 // peers.
 extension BlockIntake {
-    /// Takes a block that a peer has sent. If it is far from the head, it only counts as an announcement for the
+    /// Queues a peer's block for its check. A block far from the head only counts as an announcement for the
     /// downloader.
     mutating func received(_ block: PushedBlock, _ chain: ChainQueue, _ node: inout ChainContext) {
         guard Self.isNear(block.header.number, head: node.head.number) else { return block.report(.dropped, &node) }
         guard !isRejected(block.hash) else { return block.report(.invalid(isHeader: false), &node) }
-        for dropped in append(block) { dropped.report(.dropped, &node) }
+        for dropped in enqueue(block) { dropped.report(.dropped, &node) }
         beginChecks(chain, &node)
     }
 
@@ -40,7 +40,7 @@ extension BlockIntake {
         }
     }
 
-    /// The header of a block that is to be assembled was checked.
+    /// Handles the header check of a compact block that awaits assembly.
     mutating func headerChecked(
         _ result: HeaderCheckResult, _ downloader: inout BlockDownloader, _ node: inout ChainContext
     ) {
@@ -54,36 +54,36 @@ extension BlockIntake {
         switch result.verdict {
         case .success(.right), .success(.orphan): break
         case .success(.stored): result.source.report(.ignored, of: hash, &node)
-        // The chain that is here may be too short to know the signer.
+        // The local chain may be too short to know the validator.
         case .success(.stray):
             downloader.headChanged(of: peer, to: PeerHead(hash: hash, number: result.header.number), now: node.now)
-        case .failure(let error): refuse(result.source, result.header, error, &node)
+        case .failure(let error): reject(result.source, result.header, error, &node)
         }
     }
 
-    /// Header and body of a block were checked.
+    /// Handles the result of a `BlockCheck`.
     ///
-    /// - Returns: the block if it may join the chain now; nil if it is dropped, or kept until it is due.
+    /// - Returns: the block if it can be imported now; nil if it is dropped or delayed.
     mutating func checked(
         _ result: BlockCheckResult, _ chain: inout ChainQueue, _ node: inout ChainContext
     ) -> CheckedBlock? {
         let block = result.block
         finish(block.hash)
         switch result.verdict {
-        case .right(let checked) where admits(checked, now: node.now):
+        case .valid(let checked) where admits(checked, now: node.now):
             checked.report(.verified(checked), &node)
             return checked
         // The parent may be in the chain queue. Then it is imported first.
         case .orphan(let checked) where admits(checked, now: node.now): return checked
         case .early(let checked, let until) where admits(checked, now: node.now):
             delay(checked, until: until, &chain, &node)
-        case .right, .orphan, .early, .known: block.report(.ignored, &node)
-        case .stray: block.report(.dropped, &node)
-        case .fault(.otherBody): block.report(.bodyMismatch, &node)
+        case .valid, .orphan, .early, .known: block.report(.ignored, &node)
+        case .unknownAuthor: block.report(.dropped, &node)
+        case .fault(.bodyMismatch): block.report(.bodyMismatch, &node)
         case .fault(.undecodable(let error)):
             node.report(error.offence, by: block.source.peer)
             block.report(.dropped, &node)
-        case .fault(.refused(let error)): refuse(block.source, block.header, error, &node)
+        case .fault(.rejected(let error)): reject(block.source, block.header, error, &node)
         }
         return nil
     }
@@ -95,9 +95,9 @@ extension BlockIntake {
         checked.report(.dropped, &node)
     }
 
-    /// The chain has taken a block, or not.
+    /// Handles the result of importing a pushed block.
     ///
-    /// - Returns: the block with its total difficulty if it is new, so that peers may be told of it; else nil.
+    /// - Returns: the block with its total difficulty if it is new and can be announced; otherwise nil.
     mutating func imported(
         _ checked: CheckedBlock, _ result: ChainJobResult, _ chain: inout ChainQueue,
         _ downloader: inout BlockDownloader, _ node: inout ChainContext
@@ -121,19 +121,19 @@ extension BlockIntake {
             let head = PeerHead(hash: block.hash, number: block.number)
             downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
         case (_, .clock(let moment)): delay(checked, until: moment, &chain, &node)
-        default: refuse(checked.source, block.header, failure.error, &node)
+        default: reject(checked.source, block.header, failure.error, &node)
         }
         return nil
     }
 
     /// Handles a block that is invalid or can't be verified.
-    private mutating func refuse(
+    private mutating func reject(
         _ source: BlockSource, _ header: Header, _ error: ImportError, _ node: inout ChainContext
     ) {
         node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         guard case .sender = error.cause else { return source.report(.dropped, of: error.hash, &node) }
         guard !header.hashOmitsSeals else { return source.report(.invalidCopy, of: error.hash, &node) }
-        reject(error.hash, now: node.now)
+        recordRejected(error.hash, now: node.now)
         let isHeader = if case .header = error.reason { true } else { false }
         source.report(.invalid(isHeader: isHeader), of: error.hash, &node)
     }

@@ -18,8 +18,8 @@ struct BlockIntake: Sendable {
     private static let pushesPerSecond = 8.0
     /// The same for blocks that don't become the head. Each stays in the store forever. In a network of many signers,
     /// each height has one or two such blocks. The downloader fetches the rest if they belong to a better chain.
-    private static let spareBurst = 64.0
-    private static let sparesPerSecond = 1.0
+    private static let sideBlockBurst = 64.0
+    private static let sideBlocksPerSecond = 1.0
 
     /// The maximum number of concurrent checks, enough for the worker threads of a machine.
     private static let maxChecks = 4
@@ -29,14 +29,14 @@ struct BlockIntake: Sendable {
 
     private struct Rates: Sendable {
         var pushes: TokenBucket
-        var spares: TokenBucket
+        var sideBlocks: TokenBucket
     }
 
     private var waiting = TurnQueue<ConnectionID, PushedBlock>(limits: Self.limits)
     private var checking: [Hash32] = []
     private var rates: [ConnectionID: Rates] = [:]
     private var siblings = Siblings()
-    var orphans: OrphanBlocks = OrphanBlocks()
+    var orphans = OrphanBlocks()
     /// The hashes of blocks that turned out to be invalid.
     private var rejected = RecentSet<Hash32>(capacity: 1_024)
 
@@ -53,16 +53,16 @@ struct BlockIntake: Sendable {
     /// Whether a checked block may be relayed and stored. This limits the blocks of one signer at one height, and the
     /// blocks of a peer that don't become the head.
     mutating func admits(_ checked: CheckedBlock, now: Instant) -> Bool {
-        guard siblings.take(checked.block.hash, checked.block.number, by: checked.author) else { return false }
-        return checked.isBetter || rates[checked.source.peer.connection]?.spares.take(now: now) ?? false
+        guard siblings.admit(checked.block.hash, checked.block.number, by: checked.author) else { return false }
+        return checked.isBetter || rates[checked.source.peer.connection]?.sideBlocks.take(now: now) ?? false
     }
 
-    mutating func reject(_ hash: Hash32, now: Instant) { rejected.insert(hash, now: now) }
+    mutating func recordRejected(_ hash: Hash32, now: Instant) { rejected.insert(hash, now: now) }
 
     func isRejected(_ hash: Hash32) -> Bool { rejected.contains(hash) }
 
     /// - Returns: the blocks that were dropped, because the queue or the peer's share is full.
-    mutating func append(_ block: PushedBlock) -> [PushedBlock] {
+    mutating func enqueue(_ block: PushedBlock) -> [PushedBlock] {
         waiting.append(block, bytes: block.byteCount, of: block.source.peer.connection)
     }
 
@@ -70,8 +70,8 @@ struct BlockIntake: Sendable {
     /// one after the other, because the result of the first decides about the next.
     mutating func begin() -> PushedBlock? {
         guard checking.count < Self.maxChecks else { return nil }
-        let underway = checking
-        guard let block = waiting.popFirst(where: { !underway.contains($0.hash) }) else { return nil }
+        let running = checking
+        guard let block = waiting.popFirst(where: { !running.contains($0.hash) }) else { return nil }
         checking.append(block.hash)
         return block
     }
@@ -81,7 +81,7 @@ struct BlockIntake: Sendable {
     mutating func join(_ connection: ConnectionID, now: Instant) {
         rates[connection] = Rates(
             pushes: TokenBucket(burst: Self.pushBurst, perSecond: Self.pushesPerSecond, now: now),
-            spares: TokenBucket(burst: Self.spareBurst, perSecond: Self.sparesPerSecond, now: now))
+            sideBlocks: TokenBucket(burst: Self.sideBlockBurst, perSecond: Self.sideBlocksPerSecond, now: now))
     }
 
     /// Removes a peer. The blocks that it has pushed are still checked, but accepted only if they are better than the
@@ -109,7 +109,7 @@ private struct Siblings: Sendable {
     /// In the order of their first blocks.
     private var order = Deque<Key>()
 
-    mutating func take(_ hash: Hash32, _ number: UInt64, by author: Address) -> Bool {
+    mutating func admit(_ hash: Hash32, _ number: UInt64, by author: Address) -> Bool {
         let key = Key(number: number, author: author)
         let known = hashes[key] ?? []
         if known.contains(hash) { return true }

@@ -3,8 +3,8 @@ import DevP2P
 import Gossip
 import Primitives
 
-/// The peer that sent a block, and the protocol. It stays with the block until the block is judged, so that credits
-/// and offences go to the right peer.
+/// The peer and protocol that delivered a block. It accompanies the block through import, so that credits and offences
+/// go to the right peer.
 struct BlockSource: Sendable {
     enum Path: Sendable {
         /// A NewBlock message: one peer has sent the header and the body.

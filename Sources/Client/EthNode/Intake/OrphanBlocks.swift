@@ -6,13 +6,13 @@ import Storage
 
 /// Checked blocks that wait for their parents, with a share for each peer.
 ///
-/// A compact block that needs no request can overtake a parent that does. Keeping it saves the round trips of a download.
-/// The downloader is also told of each orphan, so it fetches those that don't fit here.
+/// A compact block that needs no request can overtake a parent that does. Keeping it saves the round trips of a
+/// download. The downloader is also notified of each orphan, so it fetches those that don't fit here.
 struct OrphanBlocks: Sendable {
-    private static let limits: TurnQueue<ConnectionID, CheckedBlock>.Limits = .init(
+    private static let limits = TurnQueue<ConnectionID, CheckedBlock>.Limits(
         maxCount: 32, maxBytes: 16 << 20, shareCount: 4, shareBytes: 4 << 20)
 
-    private var queue: TurnQueue<ConnectionID, CheckedBlock> = TurnQueue(limits: Self.limits)
+    private var queue = TurnQueue<ConnectionID, CheckedBlock>(limits: Self.limits)
 
     mutating func insert(_ checked: CheckedBlock) {
         _ = queue.append(checked, bytes: checked.block.heldBytes, of: checked.source.peer.connection)
@@ -22,7 +22,7 @@ struct OrphanBlocks: Sendable {
     /// the head has left behind.
     mutating func takeChildren(of imported: [ChainHead], head: UInt64) -> [CheckedBlock] {
         guard !queue.isEmpty else { return [] }
-        let hashes: Set<Hash32> = Set(imported.map(\.hash))
+        let hashes = Set(imported.map(\.hash))
         _ = take { hashes.contains($0.block.hash) || !BlockIntake.isNear($0.block.number, head: head) }
         return take { hashes.contains($0.block.header.parentHash) }
     }
@@ -31,7 +31,7 @@ struct OrphanBlocks: Sendable {
 
     private mutating func take(where isTaken: (CheckedBlock) -> Bool) -> [CheckedBlock] {
         var taken: [CheckedBlock] = []
-        var kept: OrphanBlocks = OrphanBlocks()
+        var kept = OrphanBlocks()
         while let checked = queue.popFirst() {
             if isTaken(checked) { taken.append(checked) } else { kept.insert(checked) }
         }

@@ -41,7 +41,7 @@ struct PushedBlock: Sendable {
 /// A block whose body belongs to its header. The header was verified as far as possible.
 struct CheckedBlock: Sendable {
     let block: Block
-    /// The signer or validator that made the block.
+    /// The validator that produced the block.
     let author: Address
     /// The result of verifying the header; nil if the parent was unknown, or the timestamp was in the future.
     let verified: VerifiedHeader?

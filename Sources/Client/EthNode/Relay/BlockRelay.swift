@@ -7,7 +7,7 @@ import SansIO
 import Storage
 import Sync
 
-/// Tells peers of new blocks and of the head of the chain: by `blocks/1` those that have it, the others by `eth`.
+/// Propagates new blocks and announces the head: over `blocks/1` to peers that support it, and over `eth` to the others.
 struct BlockRelay: Sendable {
     private var announcements: HeadAnnouncements
 
@@ -18,10 +18,10 @@ struct BlockRelay: Sendable {
         announcements = HeadAnnouncements(head: head, period: period, now: now)
     }
 
-    /// When the next reminder of the head is due.
+    /// When the head is next reannounced.
     var deadline: Instant { announcements.deadline }
 
-    /// For how long the head has stayed the same.
+    /// The time since the head last changed.
     func age(now: Instant) -> Duration { announcements.age(now: now) }
 
     /// Whether the head has stayed the same for two periods.
@@ -30,20 +30,19 @@ struct BlockRelay: Sendable {
     /// Relays a block that was imported.
     ///
     /// - Parameters:
-    ///   - peer: the peer that sent the block; nil if this node has made or downloaded it.
-    ///   - isOwn: whether this node has made the block.
-    ///   - heads: knows the heads of the peers.
+    ///   - peer: the peer that sent the block; nil if this node produced or downloaded it.
+    ///   - isOwn: whether this node produced the block.
+    ///   - heads: the source of the peers' heads.
     func publish(
         _ block: Block, totalDifficulty: UInt256, from peer: Peer?, isOwn: Bool = false, _ heads: BlockDownloader,
         _ node: inout ChainContext
     ) {
         node.withBlocks { $0.publish(block, totalDifficulty: totalDifficulty, isOwn: isOwn, &$1) }
-        let lacking: [Peer] = node.pushReceivers.filter { heads.head(of: $0)?.hash != block.hash && $0 != peer }
+        let lacking = node.pushReceivers.filter { heads.head(of: $0)?.hash != block.hash && $0 != peer }
         guard !lacking.isEmpty else { return }
         // Browser tabs follow only headers, and forward nothing.
-        let (tabs, others): ([Peer], [Peer]) = (
-            lacking.filter(\.connection.isBrowser), lacking.filter { !$0.connection.isBrowser }
-        )
+        let tabs = lacking.filter(\.connection.isBrowser)
+        let others = lacking.filter { !$0.connection.isBrowser }
         // Nobody else has this node's own block.
         let wanted = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
         let affordable = min(wanted, node.kernel.availableUploadBytes / max(1, block.approximateBytes))
@@ -52,10 +51,10 @@ struct BlockRelay: Sendable {
         node.send(.newBlockHashes([block.id]), to: others.dropFirst(affordable) + tabs)
     }
 
-    /// The chain has a new head. Peers are sent the range of blocks from time to time (EIP-7642).
+    /// Handles a new head, and sends BlockRangeUpdate if one is due (EIP-7642).
     mutating func headMoved(_ node: inout ChainContext) {
         let range = node.advertised.range
-        if announcements.takeRangeUpdate(range.latest) {
+        if announcements.pollRangeUpdate(range.latest) {
             node.send(.blockRangeUpdate(range), to: node.hosts.eth.peers.filter { EthVersion(of: $0).hasBlockRange })
         }
         announcements.reset(now: node.now)
@@ -73,16 +72,16 @@ struct BlockRelay: Sendable {
         // `publish` sends these peers no announcements of `eth`.
         let gossiping = others.filter { node.hosts.blocks.peer($0.connection) != nil }
         if !gossiping.isEmpty { node.withBlocks { $0.announce(head.id, to: gossiping, &$1) } }
-        let old = others.filter { node.hosts.blocks.peer($0.connection) == nil && $0.takesPushedBlocks }
+        let old = others.filter { node.hosts.blocks.peer($0.connection) == nil && $0.acceptsPushedBlocks }
         node.send(.newBlockHashes([head.id]), to: old)
     }
 
     /// Announces the head again if it has been the same for a while, to all peers that aren't known to have it: a message may have
     /// been lost.
     ///
-    /// - Parameter isSilent: whether nobody is told this time.
+    /// - Parameter isSilent: whether to skip this announcement and only schedule the next one.
     mutating func reannounceHead(isSilent: Bool, _ heads: BlockDownloader, _ node: inout ChainContext) {
-        guard announcements.takeReminder(now: node.now), !isSilent else { return }
+        guard announcements.pollReannouncement(now: node.now), !isSilent else { return }
         let head = node.head
         guard head.number > 0 else { return }
         let behind = node.members.filter { peer in

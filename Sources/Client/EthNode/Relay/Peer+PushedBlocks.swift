@@ -3,29 +3,29 @@ import EthWire
 import Gossip
 import Primitives
 
-// Peers that don't have `blocks/1`: other programs, and this one's first release.
+// Peers without `blocks/1`: other clients, and Starling's first release.
 
 extension ChainContext {
-    /// The peers that are sent new blocks by `eth`. Of some it isn't known that they lack a block: they get it.
+    /// The peers that receive new blocks over `eth`, including those that may already have them.
     ///
-    /// On a chain whose blocks are decided elsewhere nobody is, because a consensus client hands them over.
+    /// Empty on a chain with an external fork choice source, where consensus clients deliver the blocks.
     var pushReceivers: [Peer] {
         guard configuration.trust == nil else { return [] }
-        return openEthPeers.filter { hosts.blocks.peer($0.connection) == nil && $0.takesPushedBlocks }
+        return openEthPeers.filter { hosts.blocks.peer($0.connection) == nil && $0.acceptsPushedBlocks }
     }
 
-    /// Whether a peer follows the chain and has `gossip/1`, but nothing newer for blocks.
-    func isEarlier(_ peer: Peer) -> Bool {
+    /// Whether a peer shares `eth` but not `blocks/1`.
+    func needsLegacyGossip(_ peer: Peer) -> Bool {
         hosts.eth.peer(peer.connection) != nil && hosts.blocks.peer(peer.connection) == nil
     }
 }
 
 extension Peer {
-    /// Whether the peer's program takes NewBlock and NewBlockHashes, as far as its Hello shows.
+    /// Whether the peer's client accepts NewBlock and NewBlockHashes, judging by its Hello.
     ///
-    /// go-ethereum ends a connection on which they come, since version 1.14 in all versions of `eth`. Besu takes them in
-    /// all versions, and so does this program. Of others it is known only for eth/68, whose specification has them.
-    var takesPushedBlocks: Bool {
+    /// Since version 1.14, go-ethereum disconnects on these messages in all versions of `eth`. Besu and Starling accept
+    /// them in all versions. Other clients are only known to accept them in eth/68, which specifies them.
+    var acceptsPushedBlocks: Bool {
         let parts = clientID.split(separator: "/", omittingEmptySubsequences: false)
         switch parts[0].lowercased() {
         case "besu", "starling": return true

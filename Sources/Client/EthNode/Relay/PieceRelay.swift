@@ -43,12 +43,12 @@ struct PieceRelay: Sendable {
         guard let key, validators.contains(key.publicKey.address),
             block.transactions.reduce(0, { $0 + $1.size }) >= BlockPayload.minTransactionBytes
         else { return }
-        let peers: [Peer] = node.hosts.blocks.peers.filter { $0.shared.contains(PiecesCapability.name) }
+        let peers = node.hosts.blocks.peers.filter { $0.shared.contains(PiecesCapability.name) }
         guard !peers.isEmpty else { return }
-        let payload: [UInt8]? = BlockPayload.encode(
+        let payload = BlockPayload.encode(
             GossipBlock(block: block, totalDifficulty: totalDifficulty), nonce: node.kernel.random.next(),
             gossip: node.hosts.blocks.capability)
-        let id: TopicMessageID = TopicMessageID(prefixOf: block.hash)
+        let id = TopicMessageID(prefixOf: block.hash)
         guard let payload,
             let manifest = PieceManifest(
                 payload: payload, on: channel, subject: id, timestamp: node.unixTime.unixSeconds, key: key)
@@ -63,7 +63,7 @@ struct PieceRelay: Sendable {
         case .started(let peers): Self.expect(event.subject, peers: peers, &node)
         case .failed: Self.stopExpecting(event.subject, &node)
         case .completed(let bytes, let peer):
-            let gossip: BlockGossip = node.hosts.blocks.capability
+            let gossip = node.hosts.blocks.capability
             guard let payload = BlockPayload(bytes, subject: event.subject, from: peer, gossip: gossip, pool: pool)
             else {
                 Self.stopExpecting(event.subject, &node)
@@ -77,12 +77,12 @@ struct PieceRelay: Sendable {
 
     /// Falls back to `blocks/1` for a block whose pieces are unusable.
     static func stopExpecting(_ id: TopicMessageID, _ node: inout ChainContext) {
-        let now: Instant = node.now
+        let now = node.now
         node.withBlocks { $0.updateMesh(&$1) { $0.stopExpecting(id, now: now) } }
     }
 
     private static func expect(_ id: TopicMessageID, peers: [ConnectionID], _ node: inout ChainContext) {
-        let now: Instant = node.now
+        let now = node.now
         node.withBlocks {
             $0.updateMesh(&$1) { $0.expect(id, peers: peers, patience: BlockPayload.patience, now: now) }
         }

@@ -15,7 +15,7 @@ struct EthSessions: Capability {
     /// The response that a job has read from the store.
     struct JobResult: Sendable {
         let peer: Peer
-        let answer: EthMessage?
+        let response: EthMessage?
         /// Headers to keep in memory.
         var recent: RecentHeaders.Run?
     }
@@ -26,15 +26,15 @@ struct EthSessions: Capability {
     static let hasHandshake = true
 
     private enum Session: Sendable {
-        /// Our Status has named the head `said`.
-        case awaitingStatus(said: Hash32)
+        /// `sentHead` is the head in our Status.
+        case awaitingStatus(sentHead: Hash32)
         case open(Serving)
     }
 
     /// The requests of a peer. They are answered one after the other, as in go-ethereum, because clients may rely on
     /// the order.
     private struct Serving: Sendable {
-        var isUnderway = false
+        var isRunning = false
         var waiting = BoundedQueue<Request>(maxCount: EthSessions.maxWaiting)
         /// Whether so many requests wait that reading from the peer is paused.
         var isBusy = false
@@ -48,17 +48,17 @@ struct EthSessions: Capability {
         let at: Instant
     }
 
-    /// At `busyAbove` waiting requests of a peer, reading from it pauses until there are fewer than `idleBelow`. An
+    /// At `highWatermark` waiting requests of a peer, reading from it pauses until there are fewer than `lowWatermark`. An
     /// honest peer may send requests without waiting for responses. go-ethereum reads a request after it has answered
     /// the previous one.
-    private static var busyAbove: Int { 32 }
-    private static var idleBelow: Int { 8 }
-    /// Requests that were already on their way when reading paused are still accepted. The driver limits their bytes,
-    /// so an honest peer stays far below this number.
+    private static var highWatermark: Int { 32 }
+    private static var lowWatermark: Int { 8 }
+    /// Requests that were in flight when reading paused are still accepted. The runtime limits their bytes, so an
+    /// honest peer stays far below this number.
     private static var maxWaiting: Int { 32_768 }
 
-    /// The bytes of the responses that are sent without a job at one instant, to all peers together. This bounds the time of a call,
-    /// and what a peer is sent before the node can see that it doesn't read.
+    /// The limit for responses that are sent without a job at one instant, to all peers together. It bounds the
+    /// duration of a call, and the bytes that a peer is sent before the node detects that it isn't reading.
     private static var maxBytesAtOnce: Int { 256 << 10 }
 
     var chain: EthView {
@@ -80,7 +80,7 @@ struct EthSessions: Capability {
 
     private struct Opening: Sendable {
         let status: EthStatus
-        let said: Hash32
+        let sentHead: Hash32
     }
 
     /// - Parameters:
@@ -96,7 +96,7 @@ struct EthSessions: Capability {
 
     /// Returns the descriptor of a version, with which connections drop duplicate transaction gossip.
     static func descriptor(of version: EthVersion) -> CapabilityDescriptor {
-        var descriptor: CapabilityDescriptor = version.descriptor
+        var descriptor = version.descriptor
         descriptor.isDuplicate = { EthMessage.isDuplicate(id: $0, payload: $1, version: version, in: $2) }
         return descriptor
     }
@@ -110,7 +110,7 @@ struct EthSessions: Capability {
     func isMember(_ peer: Peer) -> Bool { members.contains(peer.connection) }
 
     mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        sessions[peer.connection] = .awaitingStatus(said: chain.head.hash)
+        sessions[peer.connection] = .awaitingStatus(sentHead: chain.head.hash)
         node.send(.status(chain.status(version: EthVersion(of: peer))), to: peer)
         setTimeout(of: peer, node.now + peer.timeout(EthLimits.handshakeTimeout), &node)
     }
@@ -125,7 +125,7 @@ struct EthSessions: Capability {
     mutating func sessionOpened(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         guard let opening = opening.removeValue(forKey: peer.connection) else { return }
         members.insert(peer.connection)
-        node.emit(.joined(peer, opening.status, said: opening.said))
+        node.emit(.joined(peer, opening.status, sentHead: opening.sentHead))
     }
 
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
@@ -140,7 +140,7 @@ struct EthSessions: Capability {
 
     mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
         switch (sessions[peer.connection], message) {
-        case (.awaitingStatus(let said), .status(let status)): check(status, said: said, of: peer, &node)
+        case (.awaitingStatus(let sentHead), .status(let status)): check(status, sentHead: sentHead, of: peer, &node)
         case (.awaitingStatus, _), (_, .status), (nil, _):
             node.report(.protocolBreach, by: peer)
             node.disconnect(peer, .subprotocolError)
@@ -161,12 +161,12 @@ struct EthSessions: Capability {
         guard case .open(var serving) = sessions[peer.connection] else { return }
         // This removes the second reference to the queue, so that changing it doesn't copy it.
         sessions[peer.connection] = nil
-        if let answer = result.answer { node.send(answer, to: peer) }
-        serving.isUnderway = false
-        while !serving.isUnderway, let next = serving.waiting.popFirst() {
-            serving.isUnderway = answer(next, to: peer, &node)
+        if let response = result.response { node.send(response, to: peer) }
+        serving.isRunning = false
+        while !serving.isRunning, let next = serving.waiting.popFirst() {
+            serving.isRunning = respond(to: next, from: peer, &node)
         }
-        if serving.isBusy, serving.waiting.count < Self.idleBelow {
+        if serving.isBusy, serving.waiting.count < Self.lowWatermark {
             serving.isBusy = false
             if !serving.hasBackpressure { node.resume(peer) }
         }
@@ -183,10 +183,10 @@ struct EthSessions: Capability {
     }
 
     private mutating func check(
-        _ status: EthStatus, said: Hash32, of peer: Peer, _ node: inout CapabilityContext<Self>
+        _ status: EthStatus, sentHead: Hash32, of peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
         if status.networkID == chain.networkID, status.genesisHash == chain.genesisHash {
-            forkWatch.note(status.forkID, by: peer.endpoint.ip, chain, unixTime: node.unixTime.unixSeconds)
+            forkWatch.record(status.forkID, by: peer.endpoint.ip, chain, unixTime: node.unixTime.unixSeconds)
         }
         if let refusal = chain.refusal(of: status, version: EthVersion(of: peer)) {
             sessions[peer.connection] = nil
@@ -195,7 +195,7 @@ struct EthSessions: Capability {
             node.disconnect(peer, .subprotocolError)
         } else {
             sessions[peer.connection] = .open(Serving())
-            opening[peer.connection] = Opening(status: status, said: said)
+            opening[peer.connection] = Opening(status: status, sentHead: sentHead)
             node.openSession(with: peer, isBehind: chain.isAhead(of: status.head))
         }
         setTimeout(of: peer, nil, &node)
@@ -206,30 +206,30 @@ struct EthSessions: Capability {
         node.deadline = timeouts.next
     }
 
-    /// Answers a request, or queues it until the previous ones are answered.
+    /// Responds to a request, or queues it behind the peer's earlier requests.
     private mutating func serve(_ message: EthMessage, to peer: Peer, _ node: inout CapabilityContext<Self>) {
         guard case .open(var serving) = sessions[peer.connection] else { return }
         sessions[peer.connection] = nil
         let request = Request(message: message, at: node.now)
-        if serving.isUnderway {
+        if serving.isRunning {
             guard serving.waiting.append(request) else {
                 sessions[peer.connection] = .open(serving)
                 return node.report(.spam, by: peer)
             }
-            if !serving.isBusy, serving.waiting.count >= Self.busyAbove {
+            if !serving.isBusy, serving.waiting.count >= Self.highWatermark {
                 serving.isBusy = true
                 if !serving.hasBackpressure { node.pause(peer) }
             }
         } else {
-            serving.isUnderway = answer(request, to: peer, &node)
+            serving.isRunning = respond(to: request, from: peer, &node)
         }
         sessions[peer.connection] = .open(serving)
     }
 
     /// Responds at once with headers that are in memory. Otherwise a worker thread builds the response, once the upload limit allows it.
     ///
-    /// - Returns: whether a job is under way.
-    private mutating func answer(_ request: Request, to peer: Peer, _ node: inout CapabilityContext<Self>) -> Bool {
+    /// - Returns: whether a job was started.
+    private mutating func respond(to request: Request, from peer: Peer, _ node: inout CapabilityContext<Self>) -> Bool {
         let (server, message, version) = (server, request.message, EthVersion(of: peer))
         let known = recent.response(to: message)
         if sentAtOnce.at != node.now { sentAtOnce = (node.now, 0) }
@@ -240,9 +240,9 @@ struct EthSessions: Capability {
         }
         let gap = recent.gap
         node.serve("serve eth", to: peer, bytes: server.largestAnswer(to: message), since: request.at) { bytes in
-            if let known { return JobResult(peer: peer, answer: known.message(maxBytes: bytes)) }
+            if let known { return JobResult(peer: peer, response: known.message(maxBytes: bytes)) }
             return JobResult(
-                peer: peer, answer: server.answer(to: message, version: version, maxBytes: bytes),
+                peer: peer, response: server.answer(to: message, version: version, maxBytes: bytes),
                 recent: bytes > 0 ? try? gap?.read(for: message, from: server) : nil)
         }
         return true

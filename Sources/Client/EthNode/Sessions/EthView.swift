@@ -5,7 +5,7 @@ import Primitives
 import RLP
 import Storage
 
-/// The facts about its chain that a node publishes in Status and in its record.
+/// The chain as a node advertises it in Status and in its ENR.
 struct EthView: Sendable {
     let networkID: UInt64
     let genesisHash: Hash32

@@ -11,8 +11,8 @@ extension ChainContext {
     }
 }
 
-/// Decides by the record of a node, before it is dialed, whether the node is on the same chain (EIP-2124;
-/// enr-entries/eth.md of the devp2p specifications).
+/// Checks a node's ENR for a compatible fork ID before the node is dialed (EIP-2124; enr-entries/eth.md of the devp2p
+/// specifications).
 struct ForkFilter: CandidateFilter {
     let schedule: ForkSchedule
     /// The number and time of this node's head.
@@ -21,9 +21,15 @@ struct ForkFilter: CandidateFilter {
 
     func refusal(of record: NodeRecord?) -> CandidateRefusal? {
         guard let record else { return nil }
-        guard let entry = record.ethEntry else { return .notEthereum }
-        var reader = RLPReader(entry)
-        guard var list = try? reader.readList(), let forkID = try? list.read(ForkID.self) else { return .notEthereum }
+        guard let forkID = Self.forkID(in: record) else { return .notEthereum }
         return schedule.validate(remote: forkID, number: number, time: time) == .compatible ? nil : .wrongFork
+    }
+
+    /// Returns nil if the `eth` entry is missing or malformed.
+    static func forkID(in record: NodeRecord) -> ForkID? {
+        guard let entry = record.ethEntry else { return nil }
+        var reader = RLPReader(entry)
+        guard var list = try? reader.readList() else { return nil }
+        return try? list.read(ForkID.self)
     }
 }

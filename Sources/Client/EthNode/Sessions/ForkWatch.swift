@@ -1,11 +1,10 @@
 import Chain
 import NodeRecord
 import Primitives
-import RLP
 import Storage
 
-/// A fork of this chain that other nodes know and this node's configuration doesn't: the program or its genesis file is
-/// out of date.
+/// A fork of this chain that other nodes advertise and this node's configuration lacks: the binary or its genesis file
+/// is out of date.
 public struct UnknownFork: Hashable, Sendable {
     /// The fork id that the nodes announce, as in EIP-2124.
     public let forkID: String
@@ -27,10 +26,9 @@ public struct UnknownFork: Hashable, Sendable {
     }
 }
 
-/// Compares the fork ids of other nodes with this node's forks. Each address range has one vote: the latest statement
-/// of a node in it.
+/// Compares other nodes' fork IDs with the local fork schedule. Each address range has one vote: its latest fork ID.
 ///
-/// The result only warns the operator; no peer is judged by it.
+/// The result only triggers a warning, and never affects a peer's score.
 struct ForkWatch: Sendable {
     /// The minimum number of ranges that must agree. They must also be as many as those with the same forks as this
     /// node: the fork ids of some other chains look like those of this one after a fork.
@@ -56,18 +54,16 @@ struct ForkWatch: Sendable {
     /// The fork that most ranges know; nil if there are too few.
     private(set) var unknownFork: UnknownFork?
 
-    /// Takes the fork id from a node's record, if there is one.
-    mutating func note(_ contact: NodeContact, _ chain: EthView, unixTime: UInt64) {
-        guard let entry = contact.record?.ethEntry else { return }
-        var reader = RLPReader(entry)
-        guard var list = try? reader.readList(), let forkID = try? list.read(ForkID.self) else { return }
-        note(forkID, by: contact.ip, chain, unixTime: unixTime)
+    /// Records the fork ID in a node's ENR, if there is one.
+    mutating func record(_ contact: NodeContact, _ chain: EthView, unixTime: UInt64) {
+        guard let forkID = contact.record.flatMap(ForkFilter.forkID) else { return }
+        record(forkID, by: contact.ip, chain, unixTime: unixTime)
     }
 
-    /// Takes a node's fork id.
+    /// Records a node's fork ID.
     ///
     /// - Complexity: O(votes), some hundreds.
-    mutating func note(_ forkID: ForkID, by ip: IPAddress, _ chain: EthView, unixTime: UInt64) {
+    mutating func record(_ forkID: ForkID, by ip: IPAddress, _ chain: EthView, unixTime: UInt64) {
         let head = chain.head
         let activation = chain.forks.unknownFork(
             in: forkID, number: head.number, time: head.timestamp, unixTime: unixTime)
@@ -79,10 +75,10 @@ struct ForkWatch: Sendable {
         if votes.count == Self.maxVotes { votes.removeFirst() }
         let isActive = forkID.hash != chain.forkID.hash || activation.map { $0 <= unixTime } ?? false
         votes.append(Vote(voter: voter, forkID: forkID, activation: activation, isActive: isActive))
-        count()
+        tallyVotes()
     }
 
-    private mutating func count() {
+    private mutating func tallyVotes() {
         var ranges: [UInt64: Int] = [:]
         var best: (vote: Vote, activation: UInt64, count: Int)?
         for vote in votes {

@@ -6,15 +6,15 @@ import Gossip
 import Primitives
 import SansIO
 
-/// The queue of transactions that wait for their check. Batches are checked one after the other on a worker thread,
-/// because this recovers signatures and reads accounts.
+/// The validation queue. Batches are validated one at a time on a worker thread, because validation recovers signatures
+/// and reads accounts.
 ///
 /// Each peer has a share, and peers are served round-robin, so a flood of invalid transactions doesn't displace those
-/// of other peers. The node's own transactions come first, and fill at most half of a batch while peers wait.
+/// of other peers. Local transactions come first, and fill at most half of a batch while peers wait.
 struct Admission: Sendable {
     enum Origin: Sendable {
         case peer(Peer)
-        /// The node's own user, who waits for a reply, and the place among the transactions that came together.
+        /// A local submission that awaits a reply, and the transaction's index in it.
         case user(ticket: UInt64, index: Int = 0)
         /// A local transaction from before a restart, with the same reply.
         case journal(ticket: UInt64, index: Int)
@@ -45,7 +45,7 @@ struct Admission: Sendable {
 
     struct Entry: Sendable {
         let transaction: PooledTransaction
-        /// Nil for the account that has signed it.
+        /// Nil if the sender must be recovered from the signature.
         var sender: Address?
         var origin: Origin
         /// The result of verifying its blobs. A batch is checked again after each new head, and would never finish if that
@@ -62,7 +62,7 @@ struct Admission: Sendable {
             self.init(transaction: PooledTransaction(transaction), origin: origin)
         }
 
-        /// The time that its check takes, in that of an ordinary transaction. A verifier needs some milliseconds for a blob.
+        /// The cost of validation, relative to an ordinary transaction. Verifying a blob takes a few milliseconds.
         var weight: Int { 1 + 32 * (transaction.sidecar?.blobs.count ?? 0) }
     }
 
@@ -70,29 +70,29 @@ struct Admission: Sendable {
 
     private enum Remote: Hashable {
         case peer(ConnectionID)
-        /// Peers that have disconnected share one share.
+        /// The common share of all disconnected peers.
         case departed
     }
 
     /// The batch size of go-ethereum.
     static let batchSize = 128
-    /// A share has room for the largest message.
+    /// A share can hold the largest message.
     private static let remoteLimits = ShareLimits(
         count: EthLimits.maxTransactions, bytes: EthLimits.maxMessageBytes, totalCount: 65_536, totalBytes: 64 << 20)
     private static let userCount = 16_384
-    /// There is room for all that an import gives back.
+    /// A share can hold all transactions that one reorganization reinjects.
     private static let localLimits = ShareLimits(
         count: ImportOutcome.maxDroppedTransactions, bytes: 32 << 20,
         totalCount: ImportOutcome.maxDroppedTransactions + userCount, totalBytes: 64 << 20)
 
     private var local = SharedQueue<Local, Entry>(localLimits)
     private var remote = SharedQueue<Remote, Entry>(remoteLimits)
-    private(set) var isUnderway = false
-    /// Whether the batch that is being checked may have transactions of blocks that have left the chain.
-    private var isReturning = false
+    private(set) var isRunning = false
+    /// Whether the running batch may contain transactions of abandoned blocks.
+    private var isReinjecting = false
 
-    /// Whether transactions of blocks that have left the chain may still be on their way back to the pool.
-    var hasReturns: Bool { local.hasElements(of: .reorganization) || isReturning }
+    /// Whether transactions of abandoned blocks may still await reinjection into the pool.
+    var hasReinjections: Bool { local.hasElements(of: .reorganization) || isReinjecting }
 
     /// Appends a transaction. Returns false if the share of its origin is full.
     mutating func enqueue(_ entry: Entry) -> Bool {
@@ -104,16 +104,16 @@ struct Admission: Sendable {
         }
     }
 
-    /// Whether the user's transactions may be appended together. Batches fill at most half of the share, so that they never cause
-    /// the refusal of a single transaction.
-    func hasRoom(forBatch batch: [PooledTransaction]) -> Bool {
+    /// Whether a local batch fits. Batches fill at most half of the share, so that they never cause the rejection of a
+    /// single transaction.
+    func hasCapacity(forBatch batch: [PooledTransaction]) -> Bool {
         local.count + batch.count <= Self.userCount / 2
             && batch.reduce(local.bytes) { $0 + $1.size } <= Self.localLimits.bytes / 2
     }
 
     /// Called when a peer leaves. Its transactions move to the common share of disconnected peers.
     ///
-    /// - Returns: the transactions for which that share has no room.
+    /// - Returns: the transactions that don't fit into that share.
     mutating func peerLeft(_ peer: Peer) -> [Entry] {
         remote.removeAll(of: .peer(peer.connection)).filter {
             !remote.append($0, bytes: $0.transaction.size, of: .departed)
@@ -122,8 +122,8 @@ struct Admission: Sendable {
 
     /// The next batch; nil if one is being checked, or if there is none.
     mutating func begin() -> [Entry]? {
-        guard !isUnderway, !local.isEmpty || !remote.isEmpty else { return nil }
-        (isUnderway, isReturning) = (true, local.hasElements(of: .reorganization))
+        guard !isRunning, !local.isEmpty || !remote.isEmpty else { return nil }
+        (isRunning, isReinjecting) = (true, local.hasElements(of: .reorganization))
         var batch: [Entry] = []
         var weight = 0
         func add(_ entry: Entry) {
@@ -135,5 +135,5 @@ struct Admission: Sendable {
         return batch
     }
 
-    mutating func finish() { (isUnderway, isReturning) = (false, false) }
+    mutating func finish() { (isRunning, isReinjecting) = (false, false) }
 }

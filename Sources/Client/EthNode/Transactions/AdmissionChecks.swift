@@ -7,21 +7,21 @@ struct AdmissionChecks: Sendable {
     /// One for each job, in the order of the batch.
     private var results: [AdmissionResult?] = []
 
-    /// Starts the check of a batch. Two jobs share a large batch of a user, who waits for it. Peers never get more than
-    /// one thread.
+    /// Starts validating a batch. A large local batch is split into two jobs, because its submitter is waiting. Peers
+    /// never get more than one thread.
     ///
-    /// - Parameter hasAccounts: whether the state of the head says anything about today's accounts.
+    /// - Parameter hasAccounts: whether the head state is recent enough to validate against.
     mutating func run(
         _ entries: [(entry: Admission.Entry, sender: Address?)], rules: PoolHead, hasAccounts: Bool,
         _ node: inout ChainContext
     ) {
-        let configuration: EthConfiguration = node.configuration
-        let isShared: Bool = entries.count { $0.entry.origin.isUser && $0.sender == nil } > Admission.batchSize / 2
-        let middle: Int = isShared ? entries.count / 2 : entries.count
+        let configuration = node.configuration
+        let isShared = entries.count { $0.entry.origin.isUser && $0.sender == nil } > Admission.batchSize / 2
+        let middle = isShared ? entries.count / 2 : entries.count
         let parts = [entries[..<middle], entries[middle...]].filter { !$0.isEmpty }
         results = parts.map { _ in nil }
         for (index, part) in parts.enumerated() {
-            let job: AdmissionJob = AdmissionJob(
+            let job = AdmissionJob(
                 store: node.store, config: configuration.genesis.config, head: node.head, rules: rules,
                 accounts: hasAccounts ? configuration.accounts : nil, executor: configuration.executor,
                 verifier: configuration.blobVerifier, entries: Array(part))
@@ -29,10 +29,10 @@ struct AdmissionChecks: Sendable {
         }
     }
 
-    /// Takes the result of one job. Returns that of the whole batch once all jobs are done.
+    /// Records the result of one job. Returns the result of the whole batch once all jobs have completed.
     mutating func collect(_ result: AdmissionResult, index: Int) -> AdmissionResult? {
         results[index] = result
-        let all: [AdmissionResult] = results.compactMap { $0 }
+        let all = results.compactMap { $0 }
         guard all.count == results.count else { return nil }
         results = []
         return AdmissionResult(head: all.compactMap(\.head).first, checked: all.flatMap(\.checked))

@@ -4,15 +4,15 @@ import Gossip
 import Primitives
 import Storage
 
-/// Checks a batch of transactions against the state of a head: who signed, whether the account may send them, whether their
-/// blobs are right. Whether the transactions fit together is for the pool to judge, and what they do for the executor.
+/// Validates the signatures, sender accounts and blobs of a batch of transactions against the state of a head. The pool
+/// checks for conflicts between transactions, and the executor checks their content.
 struct AdmissionJob: Sendable {
     let store: ChainStore
     let config: ChainConfig
     let head: ChainHead
     /// The rules of the next block.
     let rules: PoolHead
-    /// Nil if the state of the head says nothing of today's accounts.
+    /// Nil if the head state is too old to validate against.
     let accounts: AccountSource?
     /// Nil if the node doesn't execute transactions.
     let executor: (any BlockExecutor)?
@@ -22,20 +22,20 @@ struct AdmissionJob: Sendable {
 
     func run() -> AdmissionResult {
         let lookup = accounts?(head, store)
-        // Without the state there is no `lookup` either, and the executor isn't asked.
+        // Without a state, `lookup` is nil too, and the executor isn't called.
         var state = (try? WorldState(after: head.hash, in: store)) ?? WorldState()
         let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
             // Most transactions of a journal are mined, and this saves their recovery.
             if entry.origin.isJournal, let mined = mined(entry.transaction) { return (entry, mined) }
-            var (entry, sender): (Admission.Entry, Address?) = (entry, sender)
+            var (entry, sender) = (entry, sender)
             do throws(PoolError) {
-                let verdict: AdmissionVerdict = try check(&entry, sender: &sender, lookup, &state)
+                let verdict = try check(&entry, sender: &sender, lookup, &state)
                 guard entry.origin.peer != nil, case .candidate(let candidate) = verdict,
                     candidate.transaction.nonce < candidate.account.nonce
                 else { return (entry, verdict) }
                 return (entry, mined(entry.transaction) ?? verdict)
             } catch {
-                return (entry, .refused(error, sender: sender))
+                return (entry, .rejected(error, sender: sender))
             }
         }
         return AdmissionResult(head: lookup == nil ? nil : head.hash, checked: checked)
@@ -51,7 +51,7 @@ struct AdmissionJob: Sendable {
         _ entry: inout Admission.Entry, sender known: inout Address?, _ lookup: AccountLookup?,
         _ state: inout WorldState
     ) throws(PoolError) -> AdmissionVerdict {
-        let pooled: PooledTransaction = entry.transaction
+        let pooled = entry.transaction
         let transaction = pooled.transaction
         let sender: Address
         do throws(ChainError) {
@@ -68,19 +68,19 @@ struct AdmissionJob: Sendable {
         guard let lookup else { return .unchecked(try verified(&entry), sender: sender) }
         let account: PoolAccount
         do throws(ExecutionError) { account = try lookup(sender) } catch { throw .notExecutable(error) }
-        // The pool refuses it, by the sender's other transactions too. What costs more to check would be for nothing.
+        // The pool will reject it, taking the sender's other transactions into account, so skip the expensive checks.
         guard transaction.nonce >= account.nonce, transaction.maxCost.map({ $0 <= account.balance }) ?? false else {
             return .candidate(PoolCandidate(pooled, sender: sender, account: account))
         }
-        if let error = refusal(of: RecoveredTransaction(transaction, sender: sender), &state) { throw error }
-        let authorizations: [PoolAuthorization] = PoolAuthorization.all(of: transaction, chainID: rules.chainID)
+        if let error = executorError(for: RecoveredTransaction(transaction, sender: sender), &state) { throw error }
+        let authorizations = PoolAuthorization.all(of: transaction, chainID: rules.chainID)
         return .candidate(
             PoolCandidate(try verified(&entry), sender: sender, account: account, authorizations: authorizations))
     }
 
     /// Checks the sidecar of a blob transaction, and returns the transaction with its blobs in the right order.
     private func verified(_ entry: inout Admission.Entry) throws(PoolError) -> PooledTransaction {
-        let pooled: PooledTransaction = entry.transaction
+        let pooled = entry.transaction
         guard pooled.transaction.type == .blob else { return pooled }
         guard let sidecar = pooled.sidecar else { throw .blobsUnverified("the transaction has no blob sidecar") }
         try rules.check(sidecar)
@@ -121,9 +121,9 @@ struct AdmissionJob: Sendable {
         }
     }
 
-    /// The executor's reason against a transaction; nil if it has none. The pool judges nonces, balances and fees,
-    /// because it knows the sender's other transactions.
-    private func refusal(of transaction: RecoveredTransaction, _ state: inout WorldState) -> PoolError? {
+    /// Returns the executor's reason for rejecting a transaction, if any. Nonces, balances and fees are left to the
+    /// pool, which knows the sender's other transactions.
+    private func executorError(for transaction: RecoveredTransaction, _ state: inout WorldState) -> PoolError? {
         guard let executor else { return nil }
         var context = BlockContext(head.header, author: Address())
         context.number &+= 1
@@ -146,22 +146,22 @@ struct AdmissionJob: Sendable {
     }
 }
 
-/// What a job has found about a transaction.
+/// The result of validating one transaction.
 enum AdmissionVerdict: Sendable {
-    /// The pool decides about it.
+    /// It can be offered to the pool.
     case candidate(PoolCandidate)
-    /// It breaks no rule, but the sender's account isn't known.
+    /// It passes the stateless checks, but the sender's account is unknown.
     case unchecked(PooledTransaction, sender: Address)
     /// It is in the canonical chain.
     case mined(block: UInt64)
-    case refused(PoolError, sender: Address?)
+    case rejected(PoolError, sender: Address?)
 
     /// The sender, if it was recovered.
     var sender: Address? {
         switch self {
         case .candidate(let candidate): candidate.sender
         case .unchecked(_, let sender): sender
-        case .refused(_, let sender): sender
+        case .rejected(_, let sender): sender
         case .mined: nil
         }
     }

@@ -27,13 +27,13 @@ package struct PoolView: Sendable {
 
     /// Returns the status of a transaction that isn't in the chain; nil if it is unknown.
     package func status(of hash: Hash32) -> TransactionStatus? {
-        let status: TransactionStatus? = transactions.local.status(of: hash, in: pool)
+        let status = transactions.local.status(of: hash, in: pool)
         guard status == .pending(reason: nil), let entry = pool[hash] else { return status }
         return .pending(reason: transactions.gossip.delay(of: entry, now: now))
     }
 }
 
-/// The figures of transaction gossip, for metrics and the health check.
+/// Transaction gossip statistics, for metrics and the health check.
 package struct TransactionActivity: Sendable {
     package var parkedCount: Int = 0
     /// The number of peers' transactions that will be fetched again.
@@ -55,10 +55,10 @@ package struct TransactionActivity: Sendable {
         stalledLocals = transactions.gossip.stalled.filter { transactions.local.isActive($0.hash) }
     }
 
-    /// A sentence about the stalled local transactions, with the remedy; nil if there are none.
+    /// A warning about the stalled local transactions, with the remedy; nil if there are none.
     package var stallWarning: String? {
         guard let first = stalledLocals.max(by: { $0.blocks < $1.blocks }) else { return nil }
-        let others: String = stalledLocals.count > 1 ? ", like those of \(stalledLocals.count - 1) other senders" : ""
+        let others = stalledLocals.count > 1 ? ", like those of \(stalledLocals.count - 1) other senders" : ""
         return
             "local transaction \(first.hash) is executable, but \(first.blocks) blocks with spare capacity have left it out"
             + "\(others); check that peers connect this node to a validator, and that their pool settings accept it"

@@ -1,14 +1,13 @@
 import DequeModule
 package import Primitives
 
-/// The newest transactions that have become executable, for those who follow them. They look when they want, so they never hold the
-/// node up.
+/// The transactions that most recently became executable. Subscribers poll it, so they never block the node.
 struct ReadyLog: Sendable {
-    /// Of 500 transactions a second these are the last minute. They take 1 MB.
+    /// About one minute at 500 transactions per second, in 1 MB.
     private static let capacity = 32_768
 
     private var hashes: Deque<Hash32> = []
-    /// The number of all since the node's start.
+    /// The total since the node started.
     private var count: UInt64 = 0
 
     mutating func append(_ more: some Collection<Hash32>) {
@@ -17,7 +16,7 @@ struct ReadyLog: Sendable {
         count += UInt64(more.count)
     }
 
-    /// Those after the first `known` ones, as far as they are kept; none if it is nil.
+    /// Returns the retained entries after the first `known` ones; none if `known` is nil.
     func after(_ known: UInt64?) -> ReadyTransactions {
         let missed = count - min(count, known ?? count)
         return ReadyTransactions(count: count, hashes: Array(hashes.suffix(Int(clamping: missed))))
@@ -26,13 +25,13 @@ struct ReadyLog: Sendable {
 
 /// Transactions that have become executable.
 package struct ReadyTransactions: Sendable {
-    /// The number of all since the node's start, these included.
+    /// The total since the node started, including `hashes`.
     package var count: UInt64
     /// The newest is last.
     package var hashes: [Hash32]
 
     package init(count: UInt64, hashes: [Hash32] = []) { (self.count, self.hashes) = (count, hashes) }
 
-    /// Those of a chain after the first `count` ones since the start; none if it is nil.
+    /// Reads a chain's entries after the first `count` ones; none if `count` is nil.
     package init(of chain: EthNode, after count: UInt64?) { self = chain.transactions.readyLog.after(count) }
 }

@@ -6,13 +6,13 @@ import Gossip
 import Primitives
 import Storage
 
-/// The senders of the transactions that the last blocks have taken out of the pool.
+/// A cache of the senders of pooled transactions that recent blocks have included.
 ///
-/// A block that competes with one of these has mostly the same transactions, and the others return to the pool. Neither needs a
-/// second recovery then. Most blocks have no competitor, so an index is made only when one comes.
+/// A competing block has mostly the same transactions, and the rest return to the pool. The cache saves a second sender
+/// recovery in both cases. Competing blocks are rare, so the index is built on demand.
 struct RecentSenders: Sendable {
     private static let maxHeads = 4
-    /// They take 3.5 MB.
+    /// About 3.5 MB.
     private static let maxCount = 65_536
 
     private var heads = Deque<[(hash: Hash32, sender: Address)]>()
@@ -29,7 +29,7 @@ struct RecentSenders: Sendable {
     func senders(of transactions: [Transaction]) -> [Address?] {
         guard !transactions.isEmpty else { return [] }
         let known = Dictionary(heads.joined().lazy.map { ($0.hash, $0.sender) }) { first, _ in first }
-        // On a development chain, nobody may have signed it. That counts only for the one who submitted it.
+        // An unsigned transaction of a development chain is valid only in the submission that impersonated its sender.
         return transactions.map { $0.unsignedSender == nil ? known[$0.hash] : nil }
     }
 
@@ -49,7 +49,7 @@ struct RecentSenders: Sendable {
 
     /// The transactions of a block whose senders are known.
     private func known(in block: Block, head: ChainHead, _ pool: TransactionPool) -> [RecoveredTransaction] {
-        let all: [Transaction] = block.transactions
+        let all = block.transactions
         let earlier: [Address?]? = block.header.parentHash == head.hash ? nil : senders(of: all)
         return all.indices.compactMap { index in
             (earlier?[index] ?? pool[all[index].hash]?.sender).map { RecoveredTransaction(all[index], sender: $0) }

@@ -32,7 +32,7 @@ struct SharedQueue<Party: Hashable & Sendable, Element: Sendable>: Sendable {
 
     func count(of party: Party) -> Int { shares[party]?.count ?? 0 }
 
-    /// Appends an element. Returns false, and changes nothing, if there is no room.
+    /// Appends an element. Returns false, and changes nothing, if it would exceed a limit.
     mutating func append(_ element: Element, bytes size: Int, of party: Party) -> Bool {
         var share = shares[party] ?? BoundedQueue(maxCount: limits.count, maxBytes: limits.bytes)
         let parties = max(1, shares.count + (share.isEmpty ? 1 : 0))
@@ -41,9 +41,9 @@ struct SharedQueue<Party: Hashable & Sendable, Element: Sendable>: Sendable {
         else { return false }
         let isNew = share.isEmpty
         shares[party] = nil
-        let isTaken = share.append(element, bytes: size)
+        let isAppended = share.append(element, bytes: size)
         if !share.isEmpty { shares[party] = share }
-        guard isTaken else { return false }
+        guard isAppended else { return false }
         if isNew { _ = turns.append(party) }
         count += 1
         bytes += size

@@ -56,10 +56,10 @@ package struct Submission: Sendable {
         reply = { receiver.reply($0) }
     }
 
-    /// Divides transactions into parts that the queue of checks has room for, one at a time.
+    /// Splits transactions into batches that each fit into the validation queue.
     package static func parts(of transactions: [PooledTransaction]) -> [[PooledTransaction]] {
         var parts: [[PooledTransaction]] = []
-        var bytes: Int = 0
+        var bytes = 0
         for transaction in transactions {
             if parts.last.map({ $0.count >= 1_024 || bytes >= 4 << 20 }) ?? true {
                 parts.append([])

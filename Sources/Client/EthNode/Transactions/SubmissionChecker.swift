@@ -8,7 +8,7 @@ import Synchronization
 package final class SubmissionChecker: Sendable {
     private let store: ChainStore
     private let configuration: EthConfiguration
-    private let lastHead: Mutex<ChainHead?> = Mutex(nil)
+    private let lastHead = Mutex<ChainHead?>(nil)
 
     package init(store: ChainStore, configuration: EthConfiguration) {
         (self.store, self.configuration) = (store, configuration)
@@ -20,8 +20,8 @@ package final class SubmissionChecker: Sendable {
         guard pooled.transaction.type != .blob, pooled.transaction.type != .setCode, let head = head() else {
             return nil
         }
-        let rules: PoolHead = configuration.poolHead(after: head, isConfirmed: true, unixTime: unixTime)
-        let job: AdmissionJob = AdmissionJob(
+        let rules = configuration.poolHead(after: head, isConfirmed: true, unixTime: unixTime)
+        let job = AdmissionJob(
             store: store, config: configuration.genesis.config, head: head, rules: rules,
             accounts: configuration.accounts, executor: configuration.executor, verifier: nil,
             entries: [(Admission.Entry(transaction: pooled, origin: .user(ticket: 0)), nil)])
@@ -32,7 +32,7 @@ package final class SubmissionChecker: Sendable {
     private func head() -> ChainHead? {
         guard let hash = try? store.headHash() else { return nil }
         if let head = lastHead.withLock({ $0 }), head.hash == hash { return head }
-        let head: ChainHead? = try? store.head(hash)
+        let head = try? store.head(hash)
         lastHead.withLock { $0 = head }
         return head
     }

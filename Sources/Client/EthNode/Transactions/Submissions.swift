@@ -2,9 +2,9 @@ import DevP2P
 import Gossip
 import Primitives
 
-/// The users who wait for the results of their transactions.
+/// The local submissions that await their results.
 ///
-/// Their number is bounded by the users' share in `Admission`.
+/// Their number is bounded by the local share in `Admission`.
 struct Submissions: Sendable {
     private struct Waiting: Sendable {
         let reply: @Sendable (Submission.Results?) -> Reply
@@ -17,27 +17,29 @@ struct Submissions: Sendable {
 
     var isEmpty: Bool { waiting.isEmpty }
 
-    /// Adds a user who waits for the results of `count` transactions, at least one.
+    /// Adds a submission of `count` transactions, at least one.
     ///
-    /// - Returns: the ticket by which to find the user.
+    /// - Returns: the ticket that identifies it.
     mutating func add(count: Int, _ reply: @escaping @Sendable (Submission.Results?) -> Reply) -> UInt64 {
         lastTicket += 1
         waiting[lastTicket] = Waiting(reply: reply, results: Array(repeating: nil, count: count), missing: count)
         return lastTicket
     }
 
-    /// Notes the result of one transaction, and replies to its user if it was the last one.
+    /// Records the result of one transaction, and replies if it completes the submission.
     mutating func reply(
         _ result: Result<Hash32, PoolError>, at index: Int, of ticket: UInt64, _ node: inout ChainContext
     ) {
-        guard var user = waiting.removeValue(forKey: ticket) else { return }
-        user.results[index] = result
-        user.missing -= 1
-        guard user.missing > 0 else { return node.emit(.reply(user.reply(user.results.compactMap { $0 }))) }
-        waiting[ticket] = user
+        guard var submission = waiting.removeValue(forKey: ticket) else { return }
+        submission.results[index] = result
+        submission.missing -= 1
+        guard submission.missing > 0 else {
+            return node.emit(.reply(submission.reply(submission.results.compactMap { $0 })))
+        }
+        waiting[ticket] = submission
     }
 
-    /// Removes all users. Returns their replies, without results, in the order of their tickets.
+    /// Cancels all submissions. Returns their nil replies in ticket order.
     mutating func cancelAll() -> [Reply] {
         defer { waiting = [:] }
         return waiting.sorted { $0.key < $1.key }.map { $0.value.reply(nil) }

@@ -11,17 +11,18 @@ struct SupersededLookup: Sendable {
     ///
     /// - Parameter recent: the transactions of the new blocks, among which replacements are searched.
     init(_ superseded: [LocalTransactions.Superseded], recent: [Transaction], store: ChainStore) {
-        let nonces: Set<UInt64> = Set(superseded.map(\.transaction.nonce))
-        var rivals: [Address: [UInt64: Hash32]] = [:]
+        let nonces = Set(superseded.map(\.transaction.nonce))
+        var replacements: [Address: [UInt64: Hash32]] = [:]
         for transaction in recent where nonces.contains(transaction.nonce) {
             guard let sender = try? transaction.sender() else { continue }
-            rivals[sender, default: [:]][transaction.nonce] = transaction.hash
+            replacements[sender, default: [:]][transaction.nonce] = transaction.hash
         }
         results = superseded.map { item in
-            let location: TransactionLocation? = try? store.transactionLocation(item.transaction.hash)
+            let location = try? store.transactionLocation(item.transaction.hash)
             return (
                 item,
-                location.map { .mined(block: $0.number) } ?? .replaced(by: rivals[item.sender]?[item.transaction.nonce])
+                location.map { .mined(block: $0.number) }
+                    ?? .replaced(by: replacements[item.sender]?[item.transaction.nonce])
             )
         }
     }
@@ -40,10 +41,10 @@ struct SupersededLookup: Sendable {
 }
 
 extension ChainContext {
-    /// Starts a job that finds out what has become of these transactions.
+    /// Starts a job that determines whether these transactions were mined or replaced.
     mutating func lookUp(_ superseded: [LocalTransactions.Superseded], among recent: [Transaction]) {
         guard !superseded.isEmpty else { return }
-        let store: ChainStore = store
+        let store = store
         run("look up superseded transactions") {
             .superseded(SupersededLookup(superseded, recent: recent, store: store))
         }

@@ -3,11 +3,11 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Who was first to bring the transactions that the pool has accepted, until a block includes them.
+/// Tracks the peer that first delivered each pooled transaction, until a block includes it.
 ///
-/// A peer earns its slot by transactions that end up in blocks: anybody can send any number of others, but these cost fees. A
-/// transaction counts only if it came before the block was made, because afterwards anybody can copy it from the block. The rule
-/// is go-ethereum's (eth/txtracker).
+/// A peer earns its slot with included transactions, because only those cost fees. A transaction counts only if it
+/// arrived before the block was produced, since anybody can copy it from the block afterwards. The rule is
+/// go-ethereum's (eth/txtracker).
 struct TransactionOrigins: Sendable {
     private static let maxCount = 65_536
     /// A peer that sends more only loses its own credit.
@@ -26,21 +26,21 @@ struct TransactionOrigins: Sendable {
     /// The number of transactions that wait for a block.
     var count: Int { origins.count }
 
-    /// The pool has accepted a transaction of this peer.
+    /// Records a peer's transaction that the pool has accepted.
     mutating func add(_ hash: Hash32, from peer: Peer, at unixTime: Instant) {
         guard origins[hash] == nil, counts[peer.connection] ?? 0 < Self.maxPerPeer else { return }
         origins[hash] = Origin(peer: peer, at: unixTime)
         order.append(hash)
         counts[peer.connection, default: 0] += 1
         while origins.count > Self.maxCount, let oldest = order.popFirst() { _ = remove(oldest) }
-        // Included transactions leave their places behind.
+        // Included transactions leave stale entries in `order`.
         if order.count > 2 * Self.maxCount { order.removeAll { origins[$0] == nil } }
     }
 
     /// Removes transactions that a block includes.
     ///
     /// - Parameter time: the timestamp of the block.
-    /// - Returns: for each transaction that came before the block was made, the peer that brought it first.
+    /// - Returns: the first peer to deliver each transaction that arrived before the block was produced.
     mutating func included(_ hashes: some Sequence<Hash32>, at time: Instant) -> [Peer] {
         hashes.compactMap { hash in remove(hash).flatMap { $0.at < time ? $0.peer : nil } }
     }

@@ -7,28 +7,28 @@ import Primitives
 import SansIO
 import Storage
 
-// Admission to the pool, and the handling of refused transactions.
+// Admission to the pool, and the handling of rejected transactions.
 extension Transactions {
     /// Queues a transaction for its check, unless a cheap test already rules it out.
     mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
-        if screen(entry, &node), !admission.enqueue(entry) { refuse(entry, .queueFull, &node) }
+        if precheck(entry, &node), !admission.enqueue(entry) { reject(entry, .queueFull, &node) }
     }
 
-    /// Runs the tests that need neither the sender nor the state. Refuses the transaction and returns false if one fails.
-    mutating func screen(_ entry: Admission.Entry, _ node: inout ChainContext) -> Bool {
-        let transaction: Transaction = entry.transaction.transaction
+    /// Runs the checks that need neither the sender nor the state. Rejects the transaction and returns false if one fails.
+    mutating func precheck(_ entry: Admission.Entry, _ node: inout ChainContext) -> Bool {
+        let transaction = entry.transaction.transaction
         do throws(PoolError) {
             if pool.contains(transaction.hash) { throw .alreadyKnown }
             if transaction.type == .blob, !node.configuration.includesBlobs {
                 throw .notExecutable(.unsupportedType(.blob))
             }
-            // One that the node has accepted before may be in the chain, or must be parked: the job finds out.
+            // A previously accepted transaction may be mined, or need parking, which only the job can determine.
             if entry.origin.isNew { try pool.check(transaction) }
             return true
         } catch {
             // Unlike the same error from a full pool, the minimum tip doesn't change.
             if case .underpriced = error { gossip.reject(transaction.hash, now: node.now) }
-            refuse(entry, error, &node)
+            reject(entry, error, &node)
             return false
         }
     }
@@ -38,7 +38,7 @@ extension Transactions {
         checks.run(batch.map { ($0, $0.sender) }, rules: pool.head, hasAccounts: hasAccounts(node), &node)
     }
 
-    /// A job has checked its part of a batch.
+    /// Handles the result of a job that has validated part of a batch.
     mutating func checked(_ part: AdmissionResult, index: Int, _ node: inout ChainContext) {
         guard let result = checks.collect(part, index: index) else { return }
         guard result.head.map({ $0 == node.head.hash }) ?? true else {
@@ -55,19 +55,19 @@ extension Transactions {
         var ready: [Hash32] = []
         for (entry, verdict) in result.checked {
             do throws(PoolError) {
-                let added: [Hash32] = try add(verdict, of: entry, now: node.now)
+                let added = try add(verdict, of: entry, now: node.now)
                 ready += added
-                // What comes back after a reorganization was there before.
+                // Subscribers have already seen reinjected transactions.
                 if case .reorganization = entry.origin {} else { readyLog.append(added) }
                 accept(entry, sender: verdict.sender, &node)
             } catch {
-                refuse(entry, error, verdict: verdict, &node)
+                reject(entry, error, verdict: verdict, &node)
             }
         }
         node.recordFresh(ready)
         gossip.added(ready, pool: pool, now: node.now)
         if !ready.isEmpty { node.notifyConsensus(.transactionsReady, pool) }
-        // Accounts are known now, which they may not have been before.
+        // The state is available, so transactions that were relayed unchecked can be validated.
         if result.head != nil { checkUnchecked(&node) }
         if result.checked.contains(where: \.entry.origin.isJournal) { updatePool(&node) }
         beginAdmission(&node)
@@ -85,14 +85,14 @@ extension Transactions {
         -> [Hash32]
     {
         switch verdict {
-        case .refused(let error, _): throw error
+        case .rejected(let error, _): throw error
         case .mined:
-            let nonce: UInt64 = entry.transaction.transaction.nonce
+            let nonce = entry.transaction.transaction.nonce
             throw .nonceTooLow(next: nonce &+ 1, found: nonce)
         case .candidate(let candidate):
             if case .user = entry.origin { try local.checkSubmission(candidate, pool: pool) }
             let addition: PoolAddition =
-                if case .reorganization = entry.origin { try addAgain(candidate, now: now) } else {
+                if case .reorganization = entry.origin { try reinject(candidate, now: now) } else {
                     try pool.add(candidate, now: now)
                 }
             deferFetch(of: local.note(addition, of: candidate), now: now)
@@ -108,29 +108,29 @@ extension Transactions {
     ///
     /// A reorganization reads the accounts of the senders that the pool had when it began. Of a sender that has come since, the
     /// pool still has the account after the abandoned block; the candidate has the right one.
-    private mutating func addAgain(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
+    private mutating func reinject(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
         do throws(PoolError) {
             return try pool.add(candidate, wasInBlock: true, now: now)
         } catch {
             guard case .nonceTooLow(let next, _) = error, next > candidate.account.nonce else { throw error }
-            let changes: PoolChanges = pool.advance(
+            let changes = pool.advance(
                 to: pool.head, included: [], accounts: [candidate.sender: candidate.account], now: now)
             deferFetch(of: local.park(changes.removed), now: now)
             return try pool.add(candidate, wasInBlock: true, now: now)
         }
     }
 
-    /// Has transactions of peers fetched again that have left the pool, unless their nonces are used.
+    /// Schedules a later fetch of peers' transactions that have left the pool, unless their nonces are used.
     mutating func deferFetch(of removed: [PoolCandidate], now: Instant) {
         for candidate in removed { gossip.deferFetch(of: candidate, from: nil, now: now) }
     }
 
     private mutating func accept(_ entry: Admission.Entry, sender: Address?, _ node: inout ChainContext) {
-        let hash: Hash32 = entry.transaction.hash
+        let hash = entry.transaction.hash
         switch entry.origin {
         case .peer(let peer):
             gossip.validated(hash, error: nil, from: peer, now: node.now)
-            // Nobody can tell what an unchecked one is worth.
+            // An unchecked transaction earns no credit, because its sender may be unable to pay.
             guard pool[hash]?.isPayable ?? false else { return }
             node.credit(.firstTransaction, to: peer)
             origins.add(hash, from: peer, at: node.unixTime)
@@ -145,26 +145,26 @@ extension Transactions {
     /// Handles a transaction that hasn't entered the pool.
     ///
     /// - Parameter verdict: nil if no job has checked it.
-    mutating func refuse(
+    mutating func reject(
         _ entry: Admission.Entry, _ error: PoolError, verdict: AdmissionVerdict? = nil, _ node: inout ChainContext
     ) {
-        let transaction: Transaction = entry.transaction.transaction
+        let transaction = entry.transaction.transaction
         switch entry.origin {
         case .peer(let peer):
-            // A peer that lags sends what the chain already has. That says nothing against it.
+            // A lagging peer sends transactions that are already mined, which is no offence.
             if case .mined? = verdict { gossip.included([transaction.hash], now: node.now) }
             gossip.validated(transaction.hash, error: error, from: peer, now: node.now)
             if error == .queueFull { gossip.postpone(transaction, from: peer, now: node.now) }
         case .user(let ticket, let index):
-            // A user who gets "already known" relies on the node just as much.
+            // A submitter who gets "already known" still relies on the node to track the transaction.
             if error == .alreadyKnown { local.track(transaction, sender: nil, now: node.now) }
-            let isKept: Bool = error.isTemporary && local.parked[transaction.hash] != nil
+            let isKept = error.isTemporary && local.parked[transaction.hash] != nil
             return submissions.reply(.failure(isKept ? .alreadyKnown : error), at: index, of: ticket, &node)
         case .journal(let ticket, let index): submissions.reply(.failure(error), at: index, of: ticket, &node)
         case .reorganization, .unchecked: break
         }
         if entry.origin.peer == nil, local.isActive(transaction.hash) {
-            local.handleRefusal(of: entry.transaction, error, verdict, sender: verdict?.sender ?? entry.sender)
+            local.handleRejection(of: entry.transaction, error, verdict, sender: verdict?.sender ?? entry.sender)
         } else if error.isTemporary, local.parked[transaction.hash] == nil, case .candidate(let candidate)? = verdict {
             gossip.deferFetch(of: candidate, from: entry.origin.peer, now: node.now)
         }
@@ -173,14 +173,14 @@ extension Transactions {
 
 extension LocalTransactions {
     /// Handles a local transaction that was accepted earlier, and couldn't return to the pool.
-    fileprivate mutating func handleRefusal(
+    fileprivate mutating func handleRejection(
         of pooled: PooledTransaction, _ error: PoolError, _ verdict: AdmissionVerdict?, sender: Address?
     ) {
         if case .mined(let block)? = verdict { return noteMined(pooled, block: block) }
         guard error != .alreadyKnown else { return }
-        let sender: Address? = sender ?? (try? pooled.transaction.sender())
+        let sender = sender ?? (try? pooled.transaction.sender())
         if case .candidate(let candidate)? = verdict {
-            // The next review of the parked transactions finds out whether it has a future.
+            // The next review of the parked transactions decides whether to keep it.
             park(candidate)
         } else if let sender, error.isTemporary {
             park(pooled, sender: sender, account: nil)

@@ -8,10 +8,10 @@ import Storage
 
 // How the pool follows the chain.
 extension Transactions {
-    /// The chain has a new head, or the accounts of the senders are known now.
+    /// Updates the pool and gossip after a new head, or once the senders' accounts are known.
     mutating func headMoved(_ result: ChainJobResult, _ node: inout ChainContext) {
-        let outcome: ImportOutcome = result.outcome
-        let included: [Hash32] = outcome.addedTransactions.map(\.hash)
+        let outcome = result.outcome
+        let included = outcome.addedTransactions.map(\.hash)
         if outcome.droppedBlocks > 0 { gossip.chainChanged(abandoning: outcome.droppedTransactions.map(\.hash)) }
         gossip.included(included, now: node.now)
         // During a sync the blocks are old, and so are their transactions.
@@ -20,7 +20,7 @@ extension Transactions {
                 node.credit(.includedTransaction, to: peer)
             }
         }
-        let returning: [PooledTransaction] = local.reclaim(outcome.droppedTransactions, now: node.now)
+        let returning = local.reclaim(outcome.droppedTransactions, now: node.now)
         for (transaction, sender) in zip(returning, recent.senders(of: returning.map(\.transaction))) {
             enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .reorganization), &node)
         }
@@ -29,7 +29,7 @@ extension Transactions {
         updatePool(included: outcome.addedTransactions, accounts: result.accounts, &node)
         gossip.update(accounts: result.accounts, pool: pool, now: node.now)
         if let head = outcome.newHead {
-            let usage: BlockUsage = BlockUsage(
+            let usage = BlockUsage(
                 head.header, transactions: outcome.addedTransactions, config: node.configuration.genesis.config)
             gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
         }
@@ -37,7 +37,7 @@ extension Transactions {
         beginAdmission(&node)
     }
 
-    /// A consensus client has named the head of the chain: prices are known now, and so are accounts if there is a state.
+    /// Handles a consensus client's confirmation of the head, which makes its fees current, and its accounts if there is a state.
     mutating func headConfirmed(_ node: inout ChainContext) {
         guard confirmedHead != node.head.hash else { return }
         confirmedHead = node.head.hash
@@ -49,17 +49,17 @@ extension Transactions {
         if poolHead(node).fork != pool.head.fork { updatePool(&node) }
     }
 
-    /// Moves the pool to the node's head, parks or defers what leaves it, and puts back the parked transactions that fit.
+    /// Advances the pool to the node's head, parks or defers evicted transactions, and readmits the parked ones that fit.
     mutating func updatePool(
         included: [Transaction] = [], accounts: [Address: PoolAccount] = [:], _ node: inout ChainContext
     ) {
-        let head: PoolHead = poolHead(node)
+        let head = poolHead(node)
         if head.fork != pool.head.fork { gossip.chainChanged(abandoning: []) }
-        var changes: PoolChanges = pool.advance(
+        var changes = pool.advance(
             to: head, included: included.map(\.hash), accounts: accounts, now: node.now)
-        if !admission.hasReturns { changes.removed += pool.evictExcessQueued() }
+        if !admission.hasReinjections { changes.removed += pool.evictExcessQueued() }
         deferFetch(of: local.park(changes.removed), now: node.now)
-        let fork: Fork = node.configuration.genesis.config.fork(number: node.head.number, time: node.head.timestamp)
+        let fork = node.configuration.genesis.config.fork(number: node.head.number, time: node.head.timestamp)
         local.headChanged(
             accounts: accounts, finalized: node.irreversibleNumber, isForkFinal: fork == head.fork, pool: pool,
             now: node.now)
@@ -72,13 +72,13 @@ extension Transactions {
         if !promoted.isEmpty { node.notifyConsensus(.transactionsReady, pool) }
     }
 
-    /// Whether the state of the head says anything about today's accounts.
+    /// Whether the head state is recent enough to validate transactions against.
     func hasAccounts(_ node: ChainContext) -> Bool {
         confirmedHead == node.head.hash || node.configuration.isCurrent(node.head, unixTime: node.unixTime.unixSeconds)
     }
 
     func poolHead(_ node: ChainContext) -> PoolHead {
-        var head: PoolHead = node.configuration.poolHead(
+        var head = node.configuration.poolHead(
             after: node.head, isConfirmed: confirmedHead == node.head.hash, unixTime: node.unixTime.unixSeconds)
         head.gasLimit = chosenLimits.gasLimit ?? head.gasLimit
         head.baseFee = chosenLimits.baseFee ?? head.baseFee
@@ -97,7 +97,7 @@ extension ChainContext {
 }
 
 extension EthConfiguration {
-    /// How old the head of a chain may be that this node doesn't execute. The accounts of an older one say nothing about today.
+    /// The age in seconds above which a non-executing node treats its head's accounts as outdated.
     private static let headLifetime: UInt64 = 3_600
 
     fileprivate func isCurrent(_ head: ChainHead, unixTime: UInt64) -> Bool {
@@ -106,7 +106,7 @@ extension EthConfiguration {
 
     /// The rules and prices for the pool after a head.
     ///
-    /// - Parameter isConfirmed: whether a consensus client has named the head, however old it is.
+    /// - Parameter isConfirmed: whether a consensus client has confirmed the head, regardless of its age.
     func poolHead(after head: ChainHead, isConfirmed: Bool, unixTime: UInt64) -> PoolHead {
         isConfirmed || isCurrent(head, unixTime: unixTime)
             ? PoolHead(after: head.header, config: genesis.config, nextTime: unixTime)

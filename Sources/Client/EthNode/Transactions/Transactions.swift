@@ -11,27 +11,25 @@ import Sync
 
 /// The transactions of a node: peer or user -> admission (a job) -> pool -> gossip -> peers.
 ///
-/// Whether a transaction may enter the pool depends on its sender's account, not on whether this node can execute it. On a chain
-/// whose state the node doesn't have, transactions that break no rule are passed on unchecked.
+/// Admission to the pool depends on the sender's account, not on whether this node can execute the transaction. A node
+/// without state relays transactions that pass the stateless checks.
 ///
-/// A transaction that the pool refuses for now, or evicts, is never just forgotten: `local` parks it if a user has
-/// submitted it here, and otherwise `gossip` fetches it again.
+/// A transaction that the pool temporarily rejects, or evicts, isn't lost: `local` parks a local one, and `gossip`
+/// fetches a peer's again.
 struct Transactions: Sendable {
     var pool: TransactionPool
     var gossip: TransactionGossip
-    var local: LocalTransactions = LocalTransactions()
-    /// The transactions that wait for their check.
+    var local = LocalTransactions()
     var admission = Admission()
-    var checks: AdmissionChecks = AdmissionChecks()
-    /// The users who wait for results.
+    var checks = AdmissionChecks()
     var submissions = Submissions()
     var origins = TransactionOrigins()
     var recent = RecentSenders()
     var readyLog = ReadyLog()
-    /// The block that a consensus client has made the head. If it is the head, it is as new as the chain is.
+    /// The head that a consensus client has confirmed. It counts as current regardless of its age.
     var confirmedHead: Hash32?
-    /// What the user of a development chain has chosen for the next block.
-    var chosenLimits: ChosenLimits = ChosenLimits()
+    /// A development chain's overrides for the next block.
+    var chosenLimits = ChosenLimits()
     private(set) var isClosed = false
 
     init(_ configuration: EthConfiguration, head: ChainHead, localID: NodeID, random: NodeRandom, now: Instant) {
@@ -46,16 +44,16 @@ struct Transactions: Sendable {
         if let secret { gossip.makePrivate(random: secret) }
     }
 
-    /// Notes whether the node is syncing. Where there is no state, that makes no difference.
+    /// Stops accepting peers' transactions during a sync, unless the node doesn't execute blocks.
     mutating func setSyncing(_ isSyncing: Bool, _ node: ChainContext) {
         gossip.isAccepting = !isSyncing || node.configuration.executor == nil
     }
 
-    /// Called when a peer leaves. Its waiting transactions are still checked, as far as there is room.
+    /// Handles a disconnect. The peer's queued transactions are still validated, as capacity allows.
     mutating func peerLeft(_ peer: Peer, _ node: inout ChainContext) {
         gossip.peerLeft(peer, now: node.now)
-        node.forgetResponses(to: peer)
-        for entry in admission.peerLeft(peer) { refuse(entry, .queueFull, &node) }
+        node.discardResponses(to: peer)
+        for entry in admission.peerLeft(peer) { reject(entry, .queueFull, &node) }
     }
 
     /// Validates local transactions, and replies once all of them have a result.
@@ -63,7 +61,7 @@ struct Transactions: Sendable {
         guard !submission.transactions.isEmpty else { return node.emit(.reply(submission.reply([]))) }
         guard !isClosed, accepts(submission, node) else { return node.emit(.reply(submission.reply(nil))) }
         followFork(&node)
-        let isFirstInLine = submissions.isEmpty && !admission.hasReturns
+        let isLocalQueueEmpty = submissions.isEmpty && !admission.hasReinjections
         let ticket = submissions.add(count: submission.transactions.count, submission.reply)
         for (index, transaction) in submission.transactions.enumerated() {
             var entry = Admission.Entry(transaction: transaction, origin: .user(ticket: ticket, index: index))
@@ -74,8 +72,8 @@ struct Transactions: Sendable {
                 entry.origin = .journal(ticket: ticket, index: index)
             case .impersonated(let sender): entry.sender = sender
             // It skips the queue, unless it would overtake other local transactions.
-            case .checked(let check) where isFirstInLine && isCurrent(check, node):
-                guard screen(entry, &node) else { return }
+            case .checked(let check) where isLocalQueueEmpty && isCurrent(check, node):
+                guard precheck(entry, &node) else { return }
                 return admit(AdmissionResult(head: check.head, checked: [(entry, .candidate(check.candidate))]), &node)
             case .checked(let check): entry.sender = check.candidate.sender
             }
@@ -88,7 +86,7 @@ struct Transactions: Sendable {
         switch submission.kind {
         case .single, .checked: true
         case .impersonated: node.configuration.consensus is Development
-        case .batch: admission.hasRoom(forBatch: submission.transactions)
+        case .batch: admission.hasCapacity(forBatch: submission.transactions)
         }
     }
 
@@ -103,7 +101,7 @@ struct Transactions: Sendable {
         node.updateConsensusView(of: pool)
     }
 
-    /// The node stops. Users who wait for a result get none.
+    /// Cancels the pending submissions when the node stops.
     mutating func close(_ node: inout ChainContext) {
         isClosed = true
         for reply in submissions.cancelAll() { node.emit(.reply(reply)) }
@@ -113,10 +111,10 @@ struct Transactions: Sendable {
     ///
     /// - Returns: whether gossip had any work.
     mutating func drainEffects(_ node: inout ChainContext) -> Bool {
-        let shortIDs: [(message: TxIDsMessage, peer: Peer)] = gossip.takeShortIDMessages()
+        let shortIDs = gossip.takeShortIDMessages()
         node.send(shortIDs)
         let actions = gossip.takeActions()
-        var hasNewTransactions: Bool = false
+        var hasNewTransactions = false
         for action in actions {
             if case .validate(let fresh, let peer) = action {
                 validate(fresh, from: peer, &node)
@@ -126,7 +124,7 @@ struct Transactions: Sendable {
             }
         }
         if hasNewTransactions { beginAdmission(&node) }
-        let changes: [(peer: Peer, isPaused: Bool)] = gossip.takeFlowChanges()
+        let changes = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
         if let report = local.takeReport() { node.emit(.localTransactions(report)) }
         return !actions.isEmpty || !changes.isEmpty || !shortIDs.isEmpty
@@ -134,7 +132,7 @@ struct Transactions: Sendable {
 
     private mutating func validate(_ fresh: [PooledTransaction], from peer: Peer, _ node: inout ChainContext) {
         for transaction in fresh {
-            let sender: Address? = gossip.sender(ofDeferred: transaction.hash)
+            let sender = gossip.sender(ofDeferred: transaction.hash)
             enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .peer(peer)), &node)
         }
     }
@@ -149,9 +147,9 @@ extension ChainContext {
         case .credit(let merit, let peer, let bytes, let latency):
             credit(merit, to: peer, bytes: bytes, latency: latency)
         case .validate: break
-        // A node without a verifier has no cells, and answers that.
+        // A node without a verifier responds that it has no cells.
         case .serve(let task, let peer):
-            let verifier: (any BlobVerifier)? = configuration.blobVerifier
+            let verifier = configuration.blobVerifier
             serve("serve cells", to: peer, bytes: task.bytes) { bytes in
                 .cells(task.answer(verifier: verifier, maxBytes: bytes), to: peer)
             }
@@ -161,7 +159,7 @@ extension ChainContext {
 
 extension ChainPosition {
     init(_ head: ChainHead) {
-        let hasDifficulty: Bool = !head.header.difficulty.isZero
+        let hasDifficulty = !head.header.difficulty.isZero
         self.init(hash: head.hash, number: head.number, totalDifficulty: hasDifficulty ? head.totalDifficulty : nil)
     }
 

@@ -50,7 +50,7 @@ struct NodeHealth: Sendable {
         self.chain = chain.status
         transactions = chain.transactions
         (sync, reach) = (chain.sync, node.reach)
-        storeFailure = chain.standstill.storeFailure
+        storeFailure = chain.stallFacts.storeFailure
         self.now = now
     }
 

@@ -148,7 +148,7 @@ package final class ReplicaChain {
         imported(blocks, update, from: source)
         if let error = update.outcome.failure?.error, let last = blocks.last {
             switch error.cause {
-            case .clock(let due) where due - replica.unixTime <= DelayedBlocks.longest:
+            case .clock(let due) where due - replica.unixTime <= DelayedBlocks.maxDelay:
                 replica.at(replica.wall.moment(of: due)) { self.received(last, source) }
             case .sender where source.forgery == nil:
                 replica.observe(.blamed(source.sender, "for \(error)"))

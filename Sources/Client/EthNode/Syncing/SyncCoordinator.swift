@@ -9,41 +9,41 @@ import Sync
 
 /// Gathers the facts for the sync planner (`SyncPlan`), and applies its decisions to the downloaders.
 ///
-/// On a chain that the node can't check itself, the headers that lead to a trusted block come first. Then bodies, receipts and
-/// access lists are downloaded beside each other, and blocks join the local chain as the plan allows.
-struct Following: Sendable {
-    var entry: TrustedEntry = TrustedEntry()
+/// If the node can't verify a chain's seals, it first downloads the headers up to a trusted block. It then downloads
+/// bodies, receipts and access lists concurrently, and imports blocks as the plan allows.
+struct SyncCoordinator: Sendable {
+    var trustedImport = TrustedImport()
     private var history: History
     var report = SyncReport()
-    private(set) var plan: SyncPlan = SyncPlan()
-    private var clocks: SyncClocks = SyncClocks()
-    /// As stored.
+    private(set) var plan = SyncPlan()
+    private var clocks = SyncClocks()
+    /// A copy of the stored gaps.
     var gaps: HistoryGaps
-    /// Trusted blocks below this number join without their bodies. A plan only raises it; a reorganization lowers it.
+    /// Trusted blocks below this number are imported without their bodies. A plan only raises it; a reorganization lowers it.
     private var bodiesFrom: UInt64 = 0
     private let mergeBlock: UInt64
     /// Whether a job indexes backfilled blocks.
     private var isIndexing: Bool = false
-    /// When to index again after a failure of the disk.
+    /// When to retry indexing after a disk failure.
     private var indexesAt: Instant?
 
     init(_ configuration: EthConfiguration, _ store: ChainStore, genesis: Hash32, head: ChainHead) throws(StorageError)
     {
         history = History(length: configuration.history, start: try store.historyStart())
-        let mayHaveGaps: Bool = configuration.trust != nil || configuration.executor == nil || history.start > 0
+        let mayHaveGaps = configuration.trust != nil || configuration.executor == nil || history.start > 0
         gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : try ChainHistory(store).gaps() ?? HistoryGaps()
         mergeBlock = configuration.history == .max ? 0 : History.mergeBlock(ofGenesis: genesis)
     }
 
     /// When to plan again without any other input.
-    var deadline: Instant? { .earliest(entry.deadline, clocks.deadline, indexesAt) }
+    var deadline: Instant? { .earliest(trustedImport.deadline, clocks.deadline, indexesAt) }
 
     /// The oldest block whose history is wanted. Blocks that the state still needs are kept.
     private func firstWanted(at last: UInt64, _ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext)
         -> UInt64
     {
         let executed: UInt64? = node.configuration.executor == nil ? nil : chain.state.block?.number
-        // A state that is being fetched may need the access lists of all blocks since it was begun.
+        // A state download may need the access lists of all blocks since it started.
         return history.first(at: min(last, downloads.states.downloader.since?.number ?? executed ?? last))
     }
 
@@ -51,10 +51,10 @@ struct Following: Sendable {
     ///
     /// - Returns: whether these have changed.
     mutating func replan(_ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext) -> Bool {
-        let facts: SyncFacts = facts(downloads, chain, node)
+        let facts = facts(downloads, chain, node)
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)
-        var hasChanged: Bool = downloads.backfill.setRange(plan.backfill, now: node.now)
+        var hasChanged = downloads.backfill.setRange(plan.backfill, now: node.now)
         if plan.skipsPrunedBodies, downloads.blocks.skipPrunedBodies(now: node.now) { hasChanged = true }
         guard plan.bodiesFrom > bodiesFrom else { return hasChanged }
         bodiesFrom = plan.bodiesFrom
@@ -63,8 +63,8 @@ struct Following: Sendable {
     }
 
     private func facts(_ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext) -> SyncFacts {
-        let (configuration, head): (EthConfiguration, UInt64) = (node.configuration, chain.head.number)
-        var facts: SyncFacts = SyncFacts()
+        let (configuration, head) = (node.configuration, chain.head.number)
+        var facts = SyncFacts()
         facts.keepsBodies = configuration.sync != .headers
         facts.isArchive = chain.state.isArchive(in: node.store)
         facts.mayDownloadState = configuration.sync == .snap && !facts.isArchive
@@ -72,7 +72,7 @@ struct Following: Sendable {
         facts.historyFloor = max(mergeBlock, history.first(at: head))
         (facts.head, facts.gaps, facts.isDownloadingBlocks) = (head, gaps, downloads.blocks.progress != nil)
         facts.state = downloads.states.downloader.planned ?? chain.state.planned(head: chain.head)
-        // Seals prove the head, and the operator's word the trusted chain. What peers say proves nothing, however many they are.
+        // Seals prove the head, and the operator vouches for the trusted chain. Peers' claims prove nothing, however many agree.
         facts.proven = configuration.trust == .peers ? head : downloads.trustedTarget(above: head) ?? head
         facts.target = downloads.target(above: head)
         facts.prunedBlock = downloads.blocks.prunedBlock
@@ -80,18 +80,18 @@ struct Following: Sendable {
         facts.oldestOffered = downloads.oldestOffered
         facts.hasStatePeers = downloads.states.downloader.hasPeers
         facts.isStateOffered = downloads.states.inquiry.isOffered
-        let trusted: TrustedChain = downloads.headers.chain
+        let trusted = downloads.headers.chain
         if downloads.headers.isActive { facts.unlinked = trusted.segments.last { !$0.isJoined }?.low }
-        if entry.isPending, let top = trusted.head, top.hash != chain.head.hash {
+        if trustedImport.isPending, let top = trusted.head, top.hash != chain.head.hash {
             facts.linked = top.number
             facts.firstMissingBody = downloads.bodies.firstMissing.map { max($0, bodiesFrom) }
         }
         return facts
     }
 
-    /// Tells the downloaders which records are wanted, after a change of the local or the trusted chain.
+    /// Updates the downloaders' wanted ranges after a change of the local or the trusted chain.
     ///
-    /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
+    /// - Parameter changed: the number of the first block replaced by a reorganization; nil if there was none.
     mutating func recordsChanged(
         from changed: UInt64? = nil, _ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext
     ) {
@@ -101,35 +101,37 @@ struct Following: Sendable {
         let last = max(head, trusted?.top.number ?? 0)
         let isExecuting = configuration.executor != nil
         node.advertise(earliest: max(firstWanted(at: head, downloads, chain, node), gaps.end))
-        dropHistory(downloads, chain, &node)
+        pruneHistory(downloads, chain, &node)
         guard configuration.sync != .headers else { return }
         bodiesFrom = min(bodiesFrom, changed ?? .max)
-        var wanted: WantedBlocks = WantedBlocks(
+        var wanted = WantedBlocks(
             first: firstWanted(at: last, downloads, chain, node), last: last, trusted: trusted?.numbers ?? 0..<0)
         if !isExecuting { downloads.accessLists.wantedChanged(to: wanted, changed: changed, now: now) }
         wanted.skipped = gaps.ranges + [wanted.trusted.clamped(to: 0..<bodiesFrom)].filter { !$0.isEmpty }
         if !isExecuting || trusted != nil { downloads.bodies.wantedChanged(to: wanted, changed: changed, now: now) }
-        // Blocks before the state that came from peers aren't executed, so their receipts come from peers too.
+        // Blocks below a downloaded state aren't executed, so their receipts are downloaded too.
         if !isExecuting || configuration.sync == .snap {
             downloads.receipts.wantedChanged(to: wanted, changed: changed, now: now)
         }
     }
 
-    /// The next blocks of the trusted chain that may join the local one; nil if there are none.
+    /// Returns the next range of trusted blocks to import; nil if there is none.
     mutating func nextStretch(_ downloads: Downloads, now: Instant) -> TrustedStretch? {
         guard let joined = downloads.headers.chain.joined else { return nil }
-        return entry.begin(joined, below: max(bodiesFrom, downloads.bodies.firstMissing ?? 0), now: now)
+        return trustedImport.begin(joined, below: max(bodiesFrom, downloads.bodies.firstMissing ?? 0), now: now)
     }
 
-    /// The local chain has taken blocks of the trusted one, as far as it could.
-    mutating func entered(_ stretch: TrustedStretch, _ result: ChainJobResult, _ node: inout ChainContext) {
+    /// Handles the result of importing a range of trusted blocks, which may be partial.
+    mutating func importCompleted(_ stretch: TrustedStretch, _ result: ChainJobResult, _ node: inout ChainContext) {
         let failure = result.outcome.failure
         if case .storage? = failure?.error.reason {
-            entry.pause(until: node.now + TrustedEntry.diskPause)
+            trustedImport.pause(until: node.now + TrustedImport.diskRetryDelay)
         } else {
-            entry.finish(stretch, newHead: result.outcome.newHead?.number, hasFailed: failure != nil)
+            trustedImport.finish(stretch, newHead: result.outcome.newHead?.number, hasFailed: failure != nil)
         }
-        if let failure { node.emit(.trustFailed("the trusted chain can't be followed: \(failure.error)")) }
+        if let error = failure?.error {
+            node.emit(.trustFailed(error.reorgRefusal ?? "the trusted chain can't be followed: \(error)"))
+        }
     }
 
     // MARK: History
@@ -149,17 +151,16 @@ struct Following: Sendable {
         _ result: ChainJobResult, _ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext
     ) {
         isIndexing = false
-        if result.outcome.failure != nil { return indexesAt = node.now + TrustedEntry.diskPause }
+        if result.outcome.failure != nil { return indexesAt = node.now + TrustedImport.diskRetryDelay }
         if !result.isGapClosed { downloads.backfill.restart(now: node.now) }
         recordsChanged(&downloads, chain, &node)
     }
 
-    /// Drops what is older than the history. Only blocks that have joined the chain make others old, not those of a chain that peers
-    /// say there is.
-    private mutating func dropHistory(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
-        let first: UInt64 = firstWanted(at: node.head.number, downloads, chain, node)
+    /// Prunes blocks outside the history window. The window follows the local head, never a head that peers claim.
+    private mutating func pruneHistory(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
+        let first = firstWanted(at: node.head.number, downloads, chain, node)
         guard history.isDue(below: first) else { return }
-        history.isDropping = true
+        history.isPruning = true
         let store = node.store
         node.run("drop old history") {
             do throws(StorageError) {
@@ -170,14 +171,14 @@ struct Following: Sendable {
         }
     }
 
-    mutating func historyDropped(
+    mutating func historyPruned(
         _ result: Result<UInt64, StorageError>, _ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext
     ) {
-        history.isDropping = false
+        history.isPruning = false
         switch result {
         case .success(let start):
             history.start = start
-            dropHistory(downloads, chain, &node)
+            pruneHistory(downloads, chain, &node)
         // The next block tries again.
         case .failure(let error): node.emit(.failed("old blocks can't be pruned: \(error)"))
         }
@@ -185,16 +186,16 @@ struct Following: Sendable {
 
     // MARK: Progress
 
-    /// Measures what is being downloaded, and reports it from time to time.
+    /// Samples the progress of the downloads, and reports it periodically.
     mutating func measure(_ downloads: Downloads, _ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
         let older: (UInt64, UInt64)? = plan.status.history.map { ($0.current, $0.target) }
         report.isBackfilling = older != nil
         for (kind, progress) in downloads.progress {
-            report.note(kind, kind == .bodies ? older ?? progress : progress, now: now)
+            report.record(kind, kind == .bodies ? older ?? progress : progress, now: now)
         }
-        report.note(.state, chain.state.progress(to: chain.head), now: now)
-        for phase in report.takeDue(now: now) { node.emit(.syncProgress(phase)) }
+        report.record(.state, chain.state.progress(to: chain.head), now: now)
+        for phase in report.duePhases(now: now) { node.emit(.syncProgress(phase)) }
     }
 }

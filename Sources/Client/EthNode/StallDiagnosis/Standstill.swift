@@ -3,8 +3,8 @@ public import KeyValue
 public import Primitives
 public import SansIO
 
-/// Finds out why a node makes no progress. It gives one sentence for each cause, and repeats it every five minutes as
-/// long as the cause lasts.
+/// Diagnoses why a node has stalled. It returns one warning for each cause, and repeats it every five minutes while the
+/// cause lasts.
 public struct Standstill: Sendable {
     /// The state of a node.
     public struct Facts: Sendable {
@@ -12,7 +12,7 @@ public struct Standstill: Sendable {
         public var peerCount = 0
         /// The number of configured bootnodes and static nodes.
         public var givenNodes = 0
-        /// Whether the node also looks for others by node lists or on its local network.
+        /// Whether DNS discovery or local network discovery is enabled.
         public var usesDNS = false
         /// Why the nodes that were tried recently aren't peers, with the number of nodes. Each reason completes a
         /// sentence that begins with "were".
@@ -31,19 +31,19 @@ public struct Standstill: Sendable {
         public var isSyncing = false
         /// The time between blocks in seconds; nil if the rules don't define it.
         public var period: UInt64?
-        /// The account by which this node makes blocks; nil if it makes none.
+        /// The account with which this node produces blocks; nil if it produces none.
         public var sealer: Address?
         /// The signers after the head; nil if they aren't known.
         public var signers: Signers?
         /// A fork that other nodes know and this node's configuration doesn't.
         public var unknownFork: UnknownFork?
-        /// A block that this node was told to follow, or that leads to such a block, and that no peer knows.
+        /// The sync target or one of its ancestors, if no peer has that block.
         package var unknownBlock: Hash32?
         /// The warning about local transactions that blocks keep leaving out; nil if there are none.
         package var stalledTransactions: String?
         /// The warning about a stage of the sync without progress; nil if there is none.
         package var stalledSync: String?
-        /// The only version of discovery that this node speaks, such as `discv5`; nil if it speaks all, or none.
+        /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
         public var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
         public var storeFailure: StorageError?
@@ -73,7 +73,7 @@ public struct Standstill: Sendable {
     }
 
     private enum Cause: CaseIterable {
-        case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, narrowAddress,
+        case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, unreachableAddress,
             stalledTransactions, stalledSync
     }
 
@@ -82,8 +82,8 @@ public struct Standstill: Sendable {
         var silentUntil: Instant?
     }
 
-    private static let patience = Duration.seconds(60)
-    private static let pause = Duration.seconds(300)
+    private static let gracePeriod = Duration.seconds(60)
+    private static let repeatInterval = Duration.seconds(300)
     /// The maximum difference between a valid timestamp and the clock, in seconds.
     private static let futureSeconds: UInt64 = 15
 
@@ -106,22 +106,22 @@ public struct Standstill: Sendable {
                 continue
             }
             var state = states[cause] ?? State(since: now)
-            let isDue = state.silentUntil.map { $0 <= now } ?? (now - state.since >= patience(with: cause))
+            let isDue = state.silentUntil.map { $0 <= now } ?? (now - state.since >= gracePeriod(for: cause))
             if isDue {
                 warnings.append(text)
-                state.silentUntil = now + Self.pause
+                state.silentUntil = now + Self.repeatInterval
             }
             states[cause] = state
         }
         return warnings
     }
 
-    private func patience(with cause: Cause) -> Duration {
+    private func gracePeriod(for cause: Cause) -> Duration {
         switch cause {
-        case .noPeers: Self.patience
+        case .noPeers: Self.gracePeriod
         // The first peer may have it.
         case .unknownBlock: .seconds(30)
-        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .narrowAddress, .stalledTransactions,
+        case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .unreachableAddress, .stalledTransactions,
             .stalledSync:
             .zero
         }
@@ -137,7 +137,7 @@ public struct Standstill: Sendable {
         case .noSigner: noSigner(facts)
         case .futureHead: futureHead(facts)
         case .noBlocks: noBlocks(facts, now: now)
-        case .narrowAddress: narrowAddress(facts)
+        case .unreachableAddress: unreachableAddress(facts)
         case .stalledTransactions: facts.stalledTransactions
         // A missing peer has a more detailed warning of its own.
         case .stalledSync: facts.peerCount > 0 ? facts.stalledSync : nil
@@ -159,7 +159,7 @@ public struct Standstill: Sendable {
         let isAlone = facts.givenNodes == 0 && facts.signers.map { $0.count == 1 && $0.includesSealer } ?? false
         guard facts.peerCount == 0, !isAlone else { return nil }
         let reasons = facts.obstacles.prefix(5).map { "\($0.count) \($0.count == 1 ? "was" : "were") \($0.reason)" }
-        let tried: String = "the nodes tried in the last 5 minutes " + reasons.joined(separator: ", ")
+        let tried = "the nodes tried in the last 5 minutes " + reasons.joined(separator: ", ")
         guard facts.localCauses.isEmpty else {
             return "no peers: " + facts.localCauses.joined(separator: ". Also, ")
                 + (reasons.isEmpty ? "" : ". Of \(tried)")
@@ -229,7 +229,7 @@ public struct Standstill: Sendable {
         return names.joined(separator: ", ") + (signers.count > most ? " or \(signers.count - most) others" : "")
     }
 
-    private func narrowAddress(_ facts: Facts) -> String? {
+    private func unreachableAddress(_ facts: Facts) -> String? {
         guard let own = facts.addresses.own else { return nil }
         let isOutside = facts.addresses.others.contains { own.isLoopback ? !$0.isLoopback : own.isLAN && !$0.isLAN }
         guard isOutside else { return nil }

@@ -1,17 +1,17 @@
 import Primitives
 
-/// Which blocks keep their bodies, receipts and access lists.
+/// The window of blocks that keep their bodies, receipts and access lists.
 struct History: Sendable {
-    /// The maximum number of heights that one job drops, so that other jobs get their turn.
+    /// The maximum number of heights that one job prunes, so that other jobs aren't starved.
     static let step: UInt64 = 128
-    /// It isn't worth a job to drop fewer.
+    /// The minimum number of heights that justifies a job.
     private static let minStep: UInt64 = 32
 
-    /// The number of the newest blocks that keep them; nil for all.
+    /// The size of the window in blocks; nil for no limit.
     let length: UInt64?
-    /// The number of the first block whose history wasn't dropped.
+    /// The number of the first block that hasn't been pruned.
     var start: UInt64
-    var isDropping = false
+    var isPruning = false
 
     /// The number of the first block that keeps its history.
     func first(at last: UInt64) -> UInt64 {
@@ -19,8 +19,8 @@ struct History: Sendable {
         return max(start, last - length + 1)
     }
 
-    /// Whether blocks below a number have to lose their history now.
-    func isDue(below first: UInt64) -> Bool { !isDropping && length != nil && first >= max(1, start) + Self.minStep }
+    /// Whether to prune the blocks below `first` now.
+    func isDue(below first: UInt64) -> Bool { !isPruning && length != nil && first >= max(1, start) + Self.minStep }
 
     /// Returns the last proof-of-work block of a public network, below which most peers have pruned their history (EIP-4444);
     /// 0 for other networks.

@@ -8,8 +8,8 @@ public import Storage
 import Sync
 
 extension EthNode {
-    /// The facts of the chain for `Standstill`. The caller adds the facts about peers, and the signers, which must be
-    /// read from disk.
+    /// The chain's inputs to stall diagnosis. The caller adds the peer data, and the validators, which must be read
+    /// from disk.
     ///
     /// - Parameter unixTime: the time of day in seconds.
     public func standstillFacts(unixTime: UInt64) -> Standstill.Facts {
@@ -24,7 +24,7 @@ extension EthNode {
         facts.sealer = configuration.consensus.producer
         facts.storeFailure = node.store.store.failure
         facts.stalledTransactions = TransactionActivity(transactions).stallWarning
-        facts.stalledSync = following.plan.status.warning
+        facts.stalledSync = sync.plan.status.warning
         return facts
     }
 }

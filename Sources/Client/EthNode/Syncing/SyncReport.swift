@@ -2,14 +2,14 @@ import DevP2P
 import SansIO
 import Sync
 
-/// Measures all that is being downloaded, and tells when the operator wants to hear of it.
+/// Measures the progress of the downloads, and limits how often it is reported.
 struct SyncReport: Sendable {
     private static let sampleInterval = Duration.seconds(2)
     private static let interval = Duration.seconds(8)
-    /// A few blocks are the normal life of a chain.
+    /// A smaller backlog is normal, and isn't reported.
     private static let minMissing: UInt64 = 8
 
-    /// What was last reported to the kernel.
+    /// The status last reported to the kernel.
     var reported = HostProgress(isSyncing: false, isHeldUp: false)
     /// Whether the bodies that are measured are those of history backfill.
     var isBackfilling: Bool = false
@@ -23,11 +23,11 @@ struct SyncReport: Sendable {
         return true
     }
 
-    mutating func note(_ kind: SyncPhase.Kind, _ progress: (done: UInt64, total: UInt64)?, now: Instant) {
+    mutating func record(_ kind: SyncPhase.Kind, _ progress: (done: UInt64, total: UInt64)?, now: Instant) {
         meters[kind, default: ProgressMeter()].note(progress, now: now)
     }
 
-    /// What is being downloaded, without what is nearly complete.
+    /// The running downloads, except those that are nearly complete.
     func phases(now: Instant) -> [SyncPhase] {
         SyncPhase.Kind.allCases.compactMap { kind in
             guard var phase = meters[kind]?.phase(kind, now: now) else { return nil }
@@ -37,7 +37,7 @@ struct SyncReport: Sendable {
     }
 
     /// The phases to report now: those that have taken long enough for a rate.
-    mutating func takeDue(now: Instant) -> [SyncPhase] {
+    mutating func duePhases(now: Instant) -> [SyncPhase] {
         guard nextReport <= now else { return [] }
         let due = phases(now: now).filter { $0.rate != nil }
         if !due.isEmpty { nextReport = now + Self.interval }
