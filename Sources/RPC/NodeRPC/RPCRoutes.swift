@@ -49,7 +49,7 @@ final class RPCRoutes: Sendable {
             }
             return .answerOnLoop { [client = request.client] in await self.call($0, for: client) }
         case "/" where WebSocketUpgrade.isWanted(by: request):
-            return (origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.refuse)
+            return (origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.respond)
                 ?? .upgrade
         case "/": return .view(request, allowed: "GET, HEAD, POST") { await self.page(request) }
         default:

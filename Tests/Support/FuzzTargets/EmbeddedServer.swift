@@ -92,15 +92,15 @@ final class EmbeddedServer {
     /// Runs every parser that the real routes run on a request's head.
     private static func plan(_ request: HTTPRequest, allowsUpgrade: Bool) -> HTTPPlan {
         let origins = CrossOrigin(allowedOrigins: ["https://example.org"])
-        if let refusal = HostCheck(["localhost"]).refusal(of: request) { return .refuse(refusal) }
+        if let refusal = HostCheck(["localhost"]).refusal(of: request) { return .respond(refusal) }
         if WebSocketUpgrade.isWanted(by: request) {
             if let refusal = origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request) {
-                return .refuse(refusal)
+                return .respond(refusal)
             }
             if allowsUpgrade { return .upgrade }
         }
         let text = "\(request.path.utf8.count) \(request.parameters.count) \(request.isJSON)"
-        return .refuse(HTTPResponse(.ok, text: text).adding(origins.headers(for: request)))
+        return .respond(HTTPResponse(.ok, text: text).adding(origins.headers(for: request)))
     }
 
     func receive(_ bytes: some Collection<UInt8>) {

@@ -29,7 +29,7 @@ package struct MetricsServer: Sendable {
         let service = HTTPService(
             maxBodyBytes: 0, now: HTTPService.systemTime,
             plan: { request in
-                hosts.refusal(of: request).map(HTTPPlan.refuse) ?? routes.plan(for: request)
+                hosts.refusal(of: request).map(HTTPPlan.respond) ?? routes.plan(for: request)
                     ?? .respond(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
             }, streams: nil)
         do {
