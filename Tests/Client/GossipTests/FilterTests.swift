@@ -41,25 +41,4 @@ import Testing
         #expect(
             (0..<20).contains { other.choose(peers, topic: [UInt8($0)]) != choice.choose(peers, topic: [UInt8($0)]) })
     }
-
-    @Test func theHeapAgreesWithASortedList() {
-        var random = NodeRandom(seed: 7)
-        var heap = IndexedHeap<Int, Int>()
-        var model: [Int: Int] = [:]
-        for _ in 0..<5000 {
-            let key = Int.random(in: 0..<200, using: &random)
-            let rank = Bool.random(using: &random) ? Int.random(in: 0..<1_000_000, using: &random) : nil
-            heap.set(key, to: rank)
-            model[key] = rank
-            #expect(heap.count == model.count)
-            #expect(heap.lowest?.rank == model.values.min())
-            #expect(heap.rank(of: key) == rank)
-        }
-        while let (key, rank) = heap.lowest {
-            #expect(model.values.min() == rank)
-            model[key] = nil
-            heap.set(key, to: nil)
-        }
-        #expect(model.isEmpty)
-    }
 }

@@ -1,5 +1,6 @@
 import Chain
 public import Primitives
+import SansIO
 
 /// Iterates over a pool's ready transactions by descending tip, those of one sender in the order of their nonces.
 ///
@@ -18,7 +19,7 @@ public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
     private let baseFee: UInt256?
     private let blobBaseFee: UInt256?
     private var rest: [Address: ArraySlice<PoolEntry>] = [:]
-    private var heads = IndexedHeap<Address, Rank>()
+    private var heads = KeyedHeap<Address, Rank>()
 
     init(_ senders: some Sequence<ArraySlice<PoolEntry>>, baseFee: UInt256?, blobBaseFee: UInt256?) {
         self.baseFee = baseFee

@@ -30,11 +30,11 @@ public struct TransactionPool: Sendable {
     private var queues: [Address: SenderQueue] = [:]
     private var locations: [Hash32: (sender: Address, nonce: UInt64)] = [:]
     /// For each sender the rank of its last transaction, which is evicted first.
-    private var ranks = IndexedHeap<Address, EvictionRank>()
+    private var ranks = KeyedHeap<Address, EvictionRank>()
     /// The same, only for senders with queued transactions.
-    private var queuedRanks = IndexedHeap<Address, EvictionRank>()
+    private var queuedRanks = KeyedHeap<Address, EvictionRank>()
     /// The same, only for senders with blobs.
-    private var blobRanks = IndexedHeap<Address, EvictionRank>()
+    private var blobRanks = KeyedHeap<Address, EvictionRank>()
     /// The EIP-7702 authorizations of the transactions in the pool.
     private(set) var authorizations = PoolAuthorizations()
     /// Transactions whose senders' accounts aren't known.
