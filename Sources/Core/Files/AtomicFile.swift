@@ -35,17 +35,13 @@ package enum AtomicFile {
     ) throws(FileError) {
         try FileError.checkName(path)
         let target = replacing ? resolved(path) : path
-        if replacing, isSpecial(target) { return try writeThrough(target, content) }
         let (folder, name) = split(target)
         let temporary = "\(folder).\(name).\(String(UInt64.random(in: 0 ... .max), radix: 36)).tmp"
-        do throws(FileError) {
-            try make(temporary, mode: mode, for: path, content)
-            try replacing ? move(temporary, to: target) : moveToNew(temporary, target)
-        } catch {
-            unlink(temporary)
-            throw error
-        }
-        syncFolder(folder)
+        let file =
+            replacing && isSpecial(target)
+            ? try OutputFile(special: target) : try OutputFile(path, partialPath: temporary, mode: mode)
+        try content(file.write)
+        try file.finish(at: target, replacing: replacing)
     }
 
     /// Waits until what was appended to a file, and its name, are on the disk: from then on a power cut doesn't lose it.
@@ -64,52 +60,6 @@ package enum AtomicFile {
         guard descriptor >= 0 else { return }
         fsync(descriptor)
         close(descriptor)
-    }
-
-    /// Creates a file and syncs it to disk.
-    private static func make(
-        _ temporary: String, mode: UInt32, for path: String, _ content: (Append) throws(FileError) -> Void
-    ) throws(FileError) {
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_t(mode))
-        guard descriptor >= 0 else { throw FileError(errno, path) }
-        do throws(FileError) {
-            try content(appender(descriptor, path))
-        } catch {
-            close(descriptor)
-            throw error
-        }
-        var failure: Int32 = fsync(descriptor) == 0 ? 0 : errno
-        if close(descriptor) != 0, failure == 0 { failure = errno }
-        guard failure == 0 else { throw FileError(failure, path) }
-    }
-
-    private static func appender(_ descriptor: Int32, _ path: String) -> Append {
-        { (bytes: [UInt8]) throws(FileError) in
-            let failure: Int32 = OutputDescriptor(descriptor).write(bytes).error
-            guard failure == 0 else { throw FileError(failure, path) }
-        }
-    }
-
-    private static func move(_ temporary: String, to target: String) throws(FileError) {
-        guard rename(temporary, target) == 0 else { throw FileError(errno, target) }
-    }
-
-    /// Moves a file to a path that must not exist. Unlike `rename`, `link` fails if the path exists. On file systems
-    /// without hard links there is a race between check and rename.
-    static func moveToNew(_ temporary: String, _ target: String) throws(FileError) {
-        if link(temporary, target) == 0 {
-            unlink(temporary)
-            return
-        }
-        guard errno != EEXIST, access(target, F_OK) != 0 else { throw .exists(path: target) }
-        try move(temporary, to: target)
-    }
-
-    private static func writeThrough(_ path: String, _ content: (Append) throws(FileError) -> Void) throws(FileError) {
-        let descriptor = open(path, O_WRONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw FileError(errno, path) }
-        defer { close(descriptor) }
-        try content(appender(descriptor, path))
     }
 
     /// The file that a symbolic link leads to; the path itself if it is none, or leads nowhere.

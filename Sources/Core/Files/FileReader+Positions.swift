@@ -11,20 +11,9 @@ extension FileReader {
     /// Reads bytes of a plain file from a position on; fewer at its end.
     package func read(_ count: Int, at position: Int) throws(InputError) -> [UInt8] {
         let wanted = max(0, min(count, (plainSize ?? 0) - position))
-        var failure: Int32 = 0
-        let bytes = [UInt8](unsafeUninitializedCapacity: wanted) { buffer, filled in
-            while filled < wanted {
-                let rest = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[filled...])
-                let read = pread(file.number, rest.baseAddress, wanted - filled, off_t(position + filled))
-                if read < 0, errno == EINTR { continue }
-                guard read > 0 else {
-                    failure = read < 0 ? errno : 0
-                    return
-                }
-                filled += read
-            }
+        guard let bytes = DescriptorIO.readFully(file.number, count: wanted, at: position) else {
+            throw InputError(kind, path, number: errno)
         }
-        guard failure == 0 else { throw InputError(kind, path, number: failure) }
         return bytes
     }
 

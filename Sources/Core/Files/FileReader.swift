@@ -26,7 +26,7 @@ package struct FileReader: Sendable {
         file = try OpenFile(path, kind)
         // The longest mark of a packing has six bytes, and a pipe may give them one by one.
         while waiting.count < 6 {
-            guard let more = OpenFile.read(file.number, upTo: Self.pieceBytes) else {
+            guard let more = DescriptorIO.readAvailable(file.number, upTo: Self.pieceBytes) else {
                 throw InputError(kind, path, number: errno)
             }
             guard !more.isEmpty else { break }
@@ -81,7 +81,7 @@ package struct FileReader: Sendable {
                 defer { waiting = waiting.dropFirst(count) }
                 return Array(waiting.prefix(count))
             }
-            guard let bytes = OpenFile.read(file.number, upTo: count) else {
+            guard let bytes = DescriptorIO.readAvailable(file.number, upTo: count) else {
                 throw InputError(kind, path, number: errno)
             }
             return bytes
@@ -89,7 +89,7 @@ package struct FileReader: Sendable {
         let file = file
         guard
             let bytes = unpacker.read(
-                upTo: count, &waiting, more: { OpenFile.read(file.number, upTo: Self.pieceBytes) })
+                upTo: count, &waiting, more: { DescriptorIO.readAvailable(file.number, upTo: Self.pieceBytes) })
         else { throw InputError(kind, path, number: errno) }
         guard !bytes.isEmpty || unpacker.hasSucceeded() else {
             throw InputError(kind, path, "is compressed, and is damaged or truncated")

@@ -38,29 +38,4 @@ final class OpenFile: Sendable {
 
     /// The position at which the next bytes are read.
     var position: Int { max(0, Int(lseek(number, 0, SEEK_CUR))) }
-
-    /// Reads at most `count` bytes; none at the end, nil with `errno` after an error.
-    static func read(_ descriptor: Int32, upTo count: Int) -> [UInt8]? {
-        var error: Int32 = 0
-        let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-            while true {
-                #if canImport(Glibc)
-                    let result = Glibc.read(descriptor, buffer.baseAddress, count)
-                #elseif canImport(Musl)
-                    let result = Musl.read(descriptor, buffer.baseAddress, count)
-                #else
-                    let result = Darwin.read(descriptor, buffer.baseAddress, count)
-                #endif
-                if result < 0, errno == EINTR { continue }
-                error = result < 0 ? errno : 0
-                filled = max(0, result)
-                return
-            }
-        }
-        guard error == 0 else {
-            errno = error
-            return nil
-        }
-        return bytes
-    }
 }

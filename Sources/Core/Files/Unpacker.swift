@@ -83,7 +83,7 @@ final class Unpacker: Sendable {
                 if errno == EINTR { continue }
                 return nil
             }
-            if states[0].revents != 0 { return OpenFile.read(output, upTo: count) }
+            if states[0].revents != 0 { return DescriptorIO.readAvailable(output, upTo: count) }
             if packed.isEmpty {
                 guard let piece = more() else { return nil }
                 packed = piece[...]
@@ -91,14 +91,14 @@ final class Unpacker: Sendable {
             guard !packed.isEmpty else {
                 // The program gets the end, and the rest of its output is read without looking at its input.
                 shutdown(input, Int32(SHUT_WR))
-                return OpenFile.read(output, upTo: count)
+                return DescriptorIO.readAvailable(output, upTo: count)
             }
             let written = packed.withUnsafeBytes { send(input, $0.baseAddress, $0.count, Self.flags) }
             if written > 0 {
                 packed = packed.dropFirst(written)
             } else if errno != EAGAIN, errno != EINTR {
                 // The program has ended early; its output and status tell why.
-                return OpenFile.read(output, upTo: count)
+                return DescriptorIO.readAvailable(output, upTo: count)
             }
         }
     }

@@ -36,18 +36,9 @@ final class RawFile {
 
     /// Reads the next `count` bytes, or fewer at the end of the file.
     func read(_ count: Int) throws(ArchiveError) -> [UInt8] {
-        var failure: Int32 = 0
-        let bytes: [UInt8] = Array(unsafeUninitializedCapacity: count) { buffer, filled in
-            while filled < count, let start = buffer.baseAddress {
-                var rest: iovec = iovec(iov_base: start + filled, iov_len: count - filled)
-                let result: Int = readv(descriptor, &rest, 1)
-                if result < 0, errno == EINTR { continue }
-                if result < 0 { failure = errno }
-                guard result > 0 else { return }
-                filled += result
-            }
+        guard let bytes = DescriptorIO.readFully(descriptor, count: count) else {
+            throw .unreadable(path: path, reason: InputError.words(errno))
         }
-        guard failure == 0 else { throw .unreadable(path: path, reason: InputError.words(failure)) }
         return bytes
     }
 

@@ -22,12 +22,9 @@ package struct DiskFiles: FileAccess {
             return []
         }
         defer { close(file) }
-        var bytes: [UInt8] = [UInt8](repeating: 0, count: count)
-        let done: Int? = bytes.withUnsafeMutableBytes { buffer in
-            Self.transfer(count, at: offset) { pread(file, buffer.baseAddress?.advanced(by: $0), count - $0, $1) }
+        guard let bytes = DescriptorIO.readFully(file, count: count, at: Int(truncatingIfNeeded: offset)) else {
+            throw Self.lastError
         }
-        guard let done else { throw Self.lastError }
-        bytes.removeLast(count - done)
         return bytes
     }
 
@@ -102,12 +99,7 @@ package struct DiskFiles: FileAccess {
         let file = openat(parent, name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, 0o666)
         guard file >= 0 else { throw Self.lastError }
         defer { close(file) }
-        let done: Int? = bytes.withUnsafeBytes { buffer in
-            Self.transfer(buffer.count, at: offset) {
-                pwrite(file, buffer.baseAddress?.advanced(by: $0), buffer.count - $0, $1)
-            }
-        }
-        guard done == bytes.count else { throw Self.lastError }
+        guard DescriptorIO.writeFully(file, bytes, at: Int(truncatingIfNeeded: offset)) else { throw Self.lastError }
     }
 
     /// Opens or creates each directory relative to the one before, so that no symbolic link can lead out of `root`.
@@ -137,19 +129,6 @@ package struct DiskFiles: FileAccess {
     /// Splits bytes, because a combining mark after a slash would hide it from a search for characters.
     private static func components(of path: String) -> [String] {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
-    }
-
-    /// Repeats a system call until it has transferred `count` bytes, or the file has ended. Returns nil after an error.
-    private static func transfer(_ count: Int, at offset: UInt64, _ call: (_ done: Int, _ position: off_t) -> Int)
-        -> Int?
-    {
-        var done: Int = 0
-        while done < count {
-            let result: Int = call(done, off_t(truncatingIfNeeded: offset &+ UInt64(done)))
-            if result == 0 { break }
-            if result > 0 { done += result } else if errno != EINTR { return nil }
-        }
-        return done
     }
 
     private static var lastError: StorageError {

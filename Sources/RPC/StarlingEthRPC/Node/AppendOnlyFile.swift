@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// Appends to a file, and keeps it open between appends. If the file is deleted or replaced, the next append opens the path again.
@@ -12,15 +13,10 @@ struct AppendOnlyFile: ~Copyable {
     /// Appends all of `bytes`, or nothing, and returns the file's new size.
     mutating func append(_ bytes: [UInt8]) throws(POSIXError) -> Int {
         let (descriptor, size): (Int32, off_t) = try opened()
-        var rest: ArraySlice<UInt8> = bytes[...]
-        while !rest.isEmpty {
-            let count: Int = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0, errno != EINTR {
-                let error: POSIXError = Self.lastError
-                _ = ftruncate(descriptor, size)
-                throw error
-            }
-            rest.removeFirst(max(0, count))
+        guard DescriptorIO.writeFully(descriptor, bytes[...]) else {
+            let error = Self.lastError
+            _ = ftruncate(descriptor, size)
+            throw error
         }
         return Int(size) + bytes.count
     }
