@@ -50,26 +50,16 @@ public struct LegacyTransaction: Hashable, Sendable {
     ///   bits; a larger one traps.
     public func signed(by key: PrivateKey, chainID: UInt64?) -> Transaction {
         let signature = key.sign(signingHash(chainID: chainID))
-        let base = chainID.map { $0 * 2 + 35 } ?? 27
-        var writer = RLPWriter()
-        writer.list { list in
-            encodeFields(to: &list)
-            list.write(base + UInt64(signature.recoveryID))
-            list.write(UInt256(bigEndian: signature.r))
-            list.write(UInt256(bigEndian: signature.s))
-        }
-        return Transaction(ownEncoding: writer.bytes)
+        return Transaction(
+            fields: encodeFields, v: Self.v(chainID: chainID) + UInt64(signature.recoveryID),
+            r: UInt256(bigEndian: signature.r), s: UInt256(bigEndian: signature.s))
     }
 
     /// The transaction with zeros in place of a signature, for calls that nobody signs.
-    package var unsigned: Transaction {
-        var writer = RLPWriter()
-        writer.list { list in
-            encodeFields(to: &list)
-            for _ in 0..<3 { list.write(UInt64(0)) }
-        }
-        return Transaction(ownEncoding: writer.bytes)
-    }
+    package var unsigned: Transaction { Transaction(fields: encodeFields, v: 0, r: .zero, s: .zero) }
+
+    /// The value of `v` for the recovery ID 0 (EIP-155).
+    static func v(chainID: UInt64?) -> UInt64 { chainID.map { $0 * 2 + 35 } ?? 27 }
 
     func encodeFields(to list: inout RLPWriter) {
         list.write(nonce)

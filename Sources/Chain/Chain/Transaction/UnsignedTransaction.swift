@@ -21,32 +21,30 @@ extension UnsignedTransaction {
     /// Signs the transaction with `key`. The signature is deterministic (RFC 6979).
     public func signed(by key: PrivateKey) -> Transaction {
         let signature = key.sign(signingHash)
-        var writer = RLPWriter(prefix: [Self.type.rawValue])
-        writer.list { list in
-            encodeFields(to: &list)
-            list.write(signature.recoveryID)
-            list.write(UInt256(bigEndian: signature.r))
-            list.write(UInt256(bigEndian: signature.s))
-        }
-        return Transaction(ownEncoding: writer.bytes)
+        return transaction(
+            v: UInt64(signature.recoveryID), r: UInt256(bigEndian: signature.r), s: UInt256(bigEndian: signature.s))
     }
 
     /// The transaction with zeros in place of a signature, for calls that nobody signs.
-    package var unsigned: Transaction {
-        var writer = RLPWriter(prefix: [Self.type.rawValue])
-        writer.list { list in
-            encodeFields(to: &list)
-            for _ in 0..<3 { list.write(UInt64(0)) }
-        }
-        return Transaction(ownEncoding: writer.bytes)
+    package var unsigned: Transaction { transaction(v: 0, r: .zero, s: .zero) }
+
+    func transaction(v: UInt64, r: UInt256, s: UInt256) -> Transaction {
+        Transaction(prefix: [Self.type.rawValue], fields: encodeFields, v: v, r: r, s: s)
     }
 }
 
 extension Transaction {
-    /// Decodes a transaction that this module has encoded.
-    init(ownEncoding bytes: [UInt8]) {
+    /// Creates the transaction `prefix || rlp([fields..., v, r, s])`.
+    init(prefix: [UInt8] = [], fields: (inout RLPWriter) -> Void, v: UInt64, r: UInt256, s: UInt256) {
+        var writer = RLPWriter(prefix: prefix)
+        writer.list { list in
+            fields(&list)
+            list.write(v)
+            list.write(r)
+            list.write(s)
+        }
         do {
-            try self.init(encoded: bytes)
+            try self.init(encoded: writer.bytes)
         } catch {
             preconditionFailure("a transaction encoded here doesn't decode: \(error)")
         }
