@@ -1,4 +1,5 @@
 import SansIO
+import Topics
 
 /// The connections between nodes. A node refers to its peers by their positions in its own list, 0 ..< its degree.
 struct PeerGraph: Sendable {
@@ -58,37 +59,9 @@ struct PeerGraph: Sendable {
 }
 
 /// A set of a node's peers, by their positions.
-struct PeerMask: Hashable, Sendable, Sequence {
-    static let capacity = 64
+typealias PeerMask = BitSet64
 
-    private var bits: UInt64 = 0
-
-    init() {}
-
-    /// The positions 0 ..< count.
-    init(all count: Int) { bits = count >= 64 ? .max : 1 << UInt64(count) - 1 }
-
-    init(_ places: some Sequence<Int>) { for place in places { insert(place) } }
-
-    var count: Int { bits.nonzeroBitCount }
-    var isEmpty: Bool { bits == 0 }
-
-    func contains(_ place: Int) -> Bool { bits >> UInt64(place) & 1 == 1 }
-    mutating func insert(_ place: Int) { bits |= 1 << UInt64(place) }
-    mutating func remove(_ place: Int) { bits &= ~(1 << UInt64(place)) }
-
-    func subtracting(_ other: PeerMask) -> PeerMask {
-        var result = self
-        result.bits &= ~other.bits
-        return result
-    }
-
-    func intersection(_ other: PeerMask) -> PeerMask {
-        var result = self
-        result.bits &= other.bits
-        return result
-    }
-
+extension PeerMask {
     /// `count` random members, or all if there are fewer.
     func draw(_ count: Int, _ random: inout NodeRandom) -> PeerMask {
         guard count < self.count else { return self }
@@ -96,16 +69,8 @@ struct PeerMask: Hashable, Sendable, Sequence {
         return PeerMask(shuffled(using: &random).prefix(count))
     }
 
-    /// Ascending.
-    func makeIterator() -> Iterator { Iterator(bits: bits) }
-
-    struct Iterator: IteratorProtocol {
-        fileprivate var bits: UInt64
-
-        mutating func next() -> Int? {
-            guard bits != 0 else { return nil }
-            defer { bits &= bits &- 1 }
-            return bits.trailingZeroBitCount
-        }
+    /// A random member; nil if there is none.
+    func randomElement(using random: inout NodeRandom) -> Int? {
+        isEmpty ? nil : Array(self)[Int.random(in: 0..<count, using: &random)]
     }
 }

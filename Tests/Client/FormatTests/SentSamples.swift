@@ -158,10 +158,10 @@ enum SentSamples {
                 payload: content, on: channel, subject: ids[0], timestamp: 1_760_000_000, key: Samples.keys[0])
         else { return [] }
         let messages: [(String, PiecesMessage)] = [
-            ("Subscribe", .subscribe(channel, stripes: PieceSet(index: 9))),
+            ("Subscribe", .subscribe(channel, stripes: [9])),
             ("Unsubscribe", .unsubscribe(PieceChannel(genesis: Hash32()))), ("Ping", .ping(1)), ("Pong", .pong(1)),
             ("Manifest", .manifest(manifest)), ("Piece", .piece(manifest.id, index: 1, hops: 2, [1, 2, 3])),
-            ("Have", .have(manifest.id, PieceSet(first: 2))), ("Want", .want(manifest.id, PieceSet(index: 1))),
+            ("Have", .have(manifest.id, PieceSet(first: 2))), ("Want", .want(manifest.id, [1])),
         ]
         return samples("st.piece/1", messages)
     }

@@ -1,6 +1,7 @@
 import Links
 import SansIO
 import Testing
+import Topics
 
 @testable import Swarm
 

@@ -1,5 +1,6 @@
 import SansIO
 import Testing
+import Topics
 
 @testable import Swarm
 
@@ -31,8 +32,8 @@ struct PeerGraphTests {
         var random = NodeRandom(seed: 4)
         let mask = PeerMask([1, 5, 63])
         #expect(Array(mask) == [1, 5, 63])
-        #expect(PeerMask(all: 64).count == 64)
-        #expect(PeerMask(all: 0).isEmpty)
+        #expect(PeerMask(first: 64).count == 64)
+        #expect(PeerMask(first: 0).isEmpty)
         #expect(mask.subtracting(PeerMask([5])) == PeerMask([1, 63]))
         #expect(mask.intersection(PeerMask([5, 6])) == PeerMask([5]))
         #expect(mask.draw(2, &random).count == 2)

@@ -103,7 +103,7 @@ extension Seeds {
         let messages: [PiecesMessage] = [
             .subscribe(manifest.channel, stripes: PieceSet(first: 64)), .unsubscribe(manifest.channel), .ping(.max),
             .manifest(manifest), .piece(manifest.id, index: 63, hops: 255, [1, 2, 3]),
-            .have(manifest.id, PieceSet(index: 3)),
+            .have(manifest.id, [3]),
         ]
         let program: [UInt8] = FuzzOutput.program { output in
             output.put(0, 0, 1, 5, 1, 0, 1, 7, 0, 1)

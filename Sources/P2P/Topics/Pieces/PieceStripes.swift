@@ -34,7 +34,7 @@ enum PieceStripes {
     static func assign(roundTrips: [Duration]) -> [PieceSet] {
         classes(roundTrips: roundTrips).flatMap { (peers: Range<Int>) -> [PieceSet] in
             (0..<peers.count).map { (first: Int) -> PieceSet in
-                stride(from: first, to: PieceSet.capacity, by: peers.count).reduce([]) { $0.union(PieceSet(index: $1)) }
+                PieceSet(stride(from: first, to: PieceSet.capacity, by: peers.count))
             }
         }
     }

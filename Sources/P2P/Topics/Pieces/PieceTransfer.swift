@@ -63,7 +63,7 @@ struct PieceTransfer: Sendable {
 
     var deadline: Instant? { .earliest(haveDeadline, requestDeadline) }
 
-    func lacks(_ index: Int) -> Bool { all.subtracting(stored).contains(PieceSet(index: index)) }
+    func lacks(_ index: Int) -> Bool { all.subtracting(stored).contains(index) }
 
     /// Sends one copy of an own payload to each latency class: near peers first, then the larger classes, which lead
     /// to more nodes.
@@ -94,10 +94,11 @@ struct PieceTransfer: Sendable {
     mutating func receivedPiece(
         _ index: Int, hops: UInt8, from peer: ConnectionID, mayPush: Bool, now: Instant, _ actions: inout [PieceAction]
     ) {
-        let piece: PieceSet = PieceSet(index: index).intersection(all)
+        let piece = all.intersection([index])
         if let place = place(of: peer) {
             members[place].available.formUnion(piece)
-            if members[place].requested.remove(piece) != nil {
+            if members[place].requested.contains(index) {
+                members[place].requested.remove(index)
                 members[place].timeout = now + .nanoseconds(members[place].roundTrip) + Self.stallTimeout
                 members[place].isStalled = false
             }
@@ -120,7 +121,7 @@ struct PieceTransfer: Sendable {
         members[place].available.formUnion(pieces.intersection(all))
         let useful: PieceSet = pieces.intersection(all).subtracting(stored)
         guard !useful.isEmpty else { return }
-        for index in useful.indices() { firstOffered[index] = min(firstOffered[index], now) }
+        for index in useful { firstOffered[index] = min(firstOffered[index], now) }
         request(now: now, &actions)
     }
 
@@ -148,7 +149,7 @@ struct PieceTransfer: Sendable {
     /// also pushes to all nearby peers, and the second hop to half of them.
     private func pushes(_ index: Int, to place: Int) -> Bool {
         let usesStripes: Bool = !members[place].isNear || all.count <= Self.maxNearStripedCount
-        if usesStripes, members[place].stripes.contains(PieceSet(index: index)) { return true }
+        if usesStripes, members[place].stripes.contains(index) { return true }
         guard members[place].roundTrip <= Self.earlyRoundTrip else { return false }
         return hops[index] == 1 || hops[index] == 2 && (index + place + offset).isMultiple(of: 2)
     }
@@ -157,7 +158,7 @@ struct PieceTransfer: Sendable {
     private mutating func send(_ pieces: PieceSet, to place: Int, _ actions: inout [PieceAction]) {
         let unsent: PieceSet = pieces.intersection(stored).subtracting(members[place].sent)
         members[place].sent.formUnion(unsent)
-        for index in unsent.indices() {
+        for index in unsent {
             actions.append(.piece(id, index: index, hops: hops[index], to: members[place].connection))
         }
     }
@@ -189,16 +190,16 @@ struct PieceTransfer: Sendable {
         guard !candidates.isEmpty else { return [] }
         // A pending request is duplicated only if its peer has stalled, or is much farther away.
         for other in members where !other.isStalled && other.roundTrip <= member.roundTrip * 2 + Self.nearRoundTrip {
-            candidates.subtract(other.requested)
+            candidates = candidates.subtracting(other.requested)
         }
         let window: Int = 2 + Int(member.roundTrip / Self.windowStep)
         var capacity: Int = window - member.requested.subtracting(stored).count
         let patience: Duration = member.isNear ? .zero : .nanoseconds(member.roundTrip / 4)
         var wanted: PieceSet = []
-        for index in candidates.indices(from: offset) where capacity > 0 {
+        for index in candidates.members(from: offset) where capacity > 0 {
             let due: Instant = firstOffered[index] + patience
             if due <= now {
-                wanted.insert(PieceSet(index: index))
+                wanted.insert(index)
                 capacity -= 1
             } else {
                 requestDeadline = .earliest(requestDeadline, due)

@@ -1,4 +1,5 @@
 import SansIO
+import Topics
 
 /// Block propagation of `eth` before the merge (devp2p/caps/eth.md): whole to the square root of the peers once the
 /// header is checked, by hash to the others once the block is executed. A node that hears a hash and doesn't get the
@@ -56,7 +57,7 @@ struct EthRelay: Relay {
     private var states: [Int: State] = [:]
     private var due: DeadlineHeap<Int> = DeadlineHeap()
 
-    init(_ seat: RelaySeat, random: inout NodeRandom) { peers = PeerMask(all: seat.peers.count) }
+    init(_ seat: RelaySeat, random: inout NodeRandom) { peers = PeerMask(first: seat.peers.count) }
 
     mutating func publish(_ block: Int, _ context: inout RelayContext<Message>) {
         states[block] = State(isHere: true)
@@ -119,18 +120,5 @@ struct EthRelay: Relay {
             context.send(.getBlockHeaders(block), to: peer)
             due.set(block, to: context.now + Self.fetchTimeout)
         }
-    }
-}
-
-extension PeerMask {
-    /// A random member; nil if there is none.
-    func randomElement(using random: inout NodeRandom) -> Int? {
-        guard !isEmpty else { return nil }
-        var left = Int.random(in: 0..<count, using: &random)
-        for place in self {
-            if left == 0 { return place }
-            left -= 1
-        }
-        return nil
     }
 }

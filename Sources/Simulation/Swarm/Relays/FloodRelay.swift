@@ -1,4 +1,5 @@
 import SansIO
+import Topics
 
 /// Plain flooding: a node sends each new block to all its peers, except the one that it came from.
 struct FloodRelay: Relay {
@@ -20,7 +21,7 @@ struct FloodRelay: Relay {
     /// The peer that sent each block first; -1 for the node's own blocks.
     private var sources: [Int: Int] = [:]
 
-    init(_ seat: RelaySeat, random: inout NodeRandom) { peers = PeerMask(all: seat.peers.count) }
+    init(_ seat: RelaySeat, random: inout NodeRandom) { peers = PeerMask(first: seat.peers.count) }
 
     mutating func publish(_ block: Int, _ context: inout RelayContext<Message>) {
         sources[block] = -1

@@ -1,4 +1,5 @@
 import SansIO
+import Topics
 
 /// gossipsub v1.1 with one topic, whose messages are blocks. Peer scores are off, as by default: neither the
 /// specification nor the libraries have default parameters for them.
@@ -53,7 +54,7 @@ struct GossipSubRelay: Relay {
 
     init(_ seat: RelaySeat, random: inout NodeRandom) {
         parameters = seat.scenario.gossipSub
-        peers = PeerMask(all: seat.peers.count)
+        peers = PeerMask(first: seat.peers.count)
         outbound = PeerMask(seat.peers.indices.filter { seat.peers[$0].isOutbound })
         backoffs = [Instant](repeating: Instant(nanoseconds: 0), count: seat.peers.count)
         history = [[Int]](repeating: [], count: parameters.historyLength)

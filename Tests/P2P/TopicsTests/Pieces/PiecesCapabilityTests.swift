@@ -16,7 +16,7 @@ struct PiecesCapabilityTests {
         try host.receive(pieces[2], from: 0)
         #expect(host.receivers(of: .piece) == [2] && host.events.count == 1)
         try host.run(for: .milliseconds(3))
-        #expect(host.sent == [.init(peer: 1, message: .have(manifest.id, PieceSet(index: 2)))])
+        #expect(host.sent == [.init(peer: 1, message: .have(manifest.id, [2]))])
         for piece in pieces + pieces { try host.receive(piece, from: 1) }
         guard case .completed(let payload, let peer)? = host.events.last else { throw WireError.ruleBroken }
         #expect(payload == bytes && peer == host.peers[1] && host.events.count == 2 && host.count("completed") == 1)
@@ -102,7 +102,7 @@ struct PiecesCapabilityTests {
         #expect(host.count("failed") == 1 && host.offences.isEmpty)
         // The older payload of the other publisher is still being fetched.
         host.sent = []
-        try host.receive(.have(older.id, PieceSet(index: 0)), from: 0)
+        try host.receive(.have(older.id, [0]), from: 0)
         #expect(host.receivers(of: .want) == [0])
     }
 
@@ -134,7 +134,7 @@ struct PiecesCapabilityTests {
         #expect(classes == [0..<3, 3..<5, 5..<6, 6..<8])
         let stripes = PieceStripes.assign(roundTrips: roundTrips)
         for peers in classes {
-            #expect(stripes[peers].flatMap { $0.indices() }.sorted() == Array(0..<64))
+            #expect(stripes[peers].flatMap { Array($0) }.sorted() == Array(0..<64))
         }
         #expect(PieceStripes.classes(roundTrips: (0..<30).map { .milliseconds(30 * $0) }).count == 6)
     }
