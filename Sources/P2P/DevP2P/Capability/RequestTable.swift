@@ -98,8 +98,6 @@ public struct RequestTable<Pending: Sendable>: Sendable {
             return timedOut.contains(Key(id: id, connection: peer.connection)) ? .late : .unsolicited
         }
         remove(id, of: entry.connection)
-        deadlines.set(id, to: nil)
-        deadline = deadlines.next
         return .expected(entry.pending)
     }
 
@@ -108,7 +106,6 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         guard let id = deadlines.popDue(now), let entry = entries[id] else { return nil }
         remove(id, of: entry.connection)
         timedOut.insert(Key(id: id, connection: entry.connection), now: now)
-        deadline = deadlines.next
         return Failed(id: id, connection: entry.connection, pending: entry.pending)
     }
 
@@ -120,15 +117,15 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         for id in ids {
             guard let entry = entries[id] else { continue }
             remove(id, of: entry.connection)
-            deadlines.set(id, to: nil)
             failed.append(Failed(id: id, connection: entry.connection, pending: entry.pending))
         }
-        deadline = deadlines.next
         return failed
     }
 
     private mutating func remove(_ id: UInt64, of connection: ConnectionID) {
         entries[id] = nil
+        deadlines.set(id, to: nil)
+        deadline = deadlines.next
         let owed = (countByPeer[connection] ?? 1) - 1
         countByPeer[connection] = owed > 0 ? owed : nil
     }
