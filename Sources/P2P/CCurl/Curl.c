@@ -46,6 +46,14 @@ static size_t write_body(char *bytes, size_t size, size_t count, void *context) 
     return transfer->receiver(transfer->context, status, length, bytes, size * count) ? size * count : 0;
 }
 
+// libcurl discards a redirect's body without calling write_body, and would read an endless one forever.
+static int limit_redirect(void *context, curl_off_t length, curl_off_t received, curl_off_t upload_length, curl_off_t sent) {
+    starling_curl_transfer *transfer = context;
+    long status = 0;
+    curl.easy_getinfo(transfer->handle, CURLINFO_RESPONSE_CODE, &status);
+    return status >= 300 && received > 256 << 10;
+}
+
 static bool configure(starling_curl_transfer *transfer, const char *url, const char *range) {
 #define SET(option, value) (curl.easy_setopt(transfer->handle, CURLOPT_##option, value) == CURLE_OK)
 #if LIBCURL_VERSION_NUM >= 0x075700
@@ -66,6 +74,7 @@ static bool configure(starling_curl_transfer *transfer, const char *url, const c
         && SET(NOSIGNAL, 1L) && SET(FAILONERROR, 1L) && SET(CONNECTTIMEOUT, 15L) && SET(BUFFERSIZE, 65536L)
         // A server that sends less than 1,000 bytes per second for 30 seconds has stalled.
         && SET(LOW_SPEED_LIMIT, 1000L) && SET(LOW_SPEED_TIME, 30L) && SET(ERRORBUFFER, transfer->message)
+        && SET(XFERINFOFUNCTION, limit_redirect) && SET(XFERINFODATA, transfer) && SET(NOPROGRESS, 0L)
         && SET(WRITEFUNCTION, write_body) && SET(WRITEDATA, transfer) && SET(PRIVATE, transfer);
 }
 
@@ -106,6 +115,7 @@ void *starling_curl_next_finished(void *session, long *status, const char **prob
         starling_curl_transfer *transfer = (starling_curl_transfer *)context;
         CURLcode code = message->data.result;
         *problem = code == CURLE_OK ? NULL : *transfer->message ? transfer->message : curl.easy_strerror(code);
+        if (code == CURLE_ABORTED_BY_CALLBACK) *problem = "a redirect has a body of more than 256 KiB";
         return transfer->context;
     }
     return NULL;
