@@ -72,6 +72,28 @@ struct DownloadFileTests {
         }
     }
 
+    @Test func aFileThatIsDeletedDuringTheDownloadIsNotReportedAsComplete() throws {
+        let (sample, files) = (try Sample(bytes: 200_000), MemoryFiles())
+        let bench = Bench(sample, sample.request(), files: files)
+        bench.serve(limit: 4)
+        files.remove("file", below: "data/")
+        bench.serve()
+        #expect(!bench.isComplete && bench.failure.hasPrefix("\"data/file\""))
+        #expect(Bench(sample, sample.request(), files: files).serve() <= 4 && sample.isStored(in: files))
+    }
+
+    /// The last byte is beyond the first job of the final check.
+    @Test(arguments: [true, false]) func aFileThatChangesDuringTheDownloadIsHashedAgain(isDamaged: Bool) throws {
+        let sample = try Sample(["a": 9 << 20, "b": 10], pieceLength: 1 << 20)
+        let content = try #require(sample.files["data/set/a"])
+        let files = MemoryFiles(["data/set/a": content])
+        let bench = Bench(sample, sample.request(), files: files)
+        let last = content.count - 1
+        files.write([isDamaged ? ~content[last] : content[last]], to: "set/a", below: "data/", at: UInt64(last))
+        bench.serve()
+        #expect(bench.isComplete != isDamaged && bench.failure.contains("set/a\" was changed") == isDamaged)
+    }
+
     @Test func copiesAreCompletedAndRepairsAreReported() throws {
         let sample = try Sample([
             "damaged": 200_000, "missing": 50_000, "small": 9, "truncated": 200_000, "zeros": 99_000,

@@ -156,6 +156,9 @@ struct Torrent: Sendable {
             resources.send(messages, to: stream)
             uploaded.add(bytes)
             resources.metrics.uploadedBytes += UInt64(bytes)
+        case .rechecked(let next):
+            lastProgress.at = resources.now
+            group.download?.continueRecheck(at: next)
         case .finished:
             phase = .seeding
             reported = status

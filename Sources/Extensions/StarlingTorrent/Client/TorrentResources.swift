@@ -17,6 +17,8 @@ enum TorrentJobResult: Sendable {
     /// Nil if the metadata doesn't match the info hash.
     case metadata(Metainfo?, bytes: Int, from: Endpoint)
     case read(StreamID, messages: [UInt8], contentBytes: Int)
+    /// The final check of changed files continues at this piece.
+    case rechecked(next: Int)
     case finished
     case failed(String)
 }

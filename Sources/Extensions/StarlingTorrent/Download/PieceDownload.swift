@@ -123,6 +123,8 @@ struct PieceDownload: Sendable {
         }
     }
 
+    mutating func continueRecheck(at piece: Int) { disk.continueRecheck(at: piece) }
+
     mutating func markVerified(_ piece: Int) {
         verified[piece] = true
         needed[piece] = false

@@ -40,6 +40,8 @@ struct DiskQueue: Sendable {
     private var waiting: [Operation] = []
     private var unsynced: [Int] = []
     private var nextSync: Instant?
+    /// The next piece of the final check; nil if the files were complete from the start.
+    private var nextRecheck: Int?
     private var isFinished: Bool = false
 
     init(_ storage: TorrentStorage) { self.storage = storage }
@@ -49,6 +51,7 @@ struct DiskQueue: Sendable {
     /// Records the result of the initial check of an incomplete download.
     mutating func begin(_ progress: ResumeData.Progress, verified: Bitfield) {
         unsaved = progress
+        nextRecheck = 0
         if verified.count > 0 { append(.sync(pieces: verified.members.filter { progress.pieces[$0] == .written })) }
     }
 
@@ -63,15 +66,18 @@ struct DiskQueue: Sendable {
         if !isComplete, let due = nextSync,
             resources.now >= due || unsynced.count * storage.metainfo.pieceLength >= Self.syncBytes
         {
-            append(.sync(pieces: takeUnsynced()))
+            nextSync = nil
+            append(.sync(pieces: exchange(&unsynced, with: [])))
         }
         let limit = TorrentResources.Limit.disk(storage.metainfo.infoHash)
         guard !isFinished, isComplete || !waiting.isEmpty, resources.admits(limit) else { return }
         guard !waiting.isEmpty else {
             isFinished = true
+            nextSync = nil
             return resources.runOnDisk("torrent finish", within: limit) {
-                [storage, pieces = takeUnsynced()] () throws(DiskFailure) in
-                try storage.finish(unsynced: pieces)
+                [storage, unsynced, nextRecheck] () throws(DiskFailure) in
+                if let nextRecheck, let next = try storage.recheck(from: nextRecheck) { return .rechecked(next: next) }
+                try storage.finish(unsynced: unsynced)
                 return .finished
             }
         }
@@ -89,9 +95,9 @@ struct DiskQueue: Sendable {
         if !unsynced.isEmpty, nextSync == nil { nextSync = now + Self.syncDelay }
     }
 
-    private mutating func takeUnsynced() -> [Int] {
-        nextSync = nil
-        return exchange(&unsynced, with: [])
+    mutating func continueRecheck(at piece: Int) {
+        nextRecheck = piece
+        isFinished = false
     }
 }
 

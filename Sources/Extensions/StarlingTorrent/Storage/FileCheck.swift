@@ -24,7 +24,7 @@ struct FileCheck: Sendable {
     }
 
     /// One job hashes about this much, so that it shares the workers and reports progress.
-    private static let jobBytes: Int = 8 << 20
+    static let jobBytes: Int = 8 << 20
     private static let jobPieces: Int = 4096
 
     /// The pieces that the last step has found.

@@ -1,3 +1,4 @@
+import Primitives
 import StarlingBencode
 import StarlingSockets
 
@@ -70,6 +71,33 @@ struct TorrentStorage: Sendable {
             }
             try resume.set(.durable, ofPiece: piece)
         }
+    }
+
+    /// Hashes the files that another program has changed during the download, beginning with piece `first`.
+    ///
+    /// - Returns: the piece at which the next job continues, or nil if all files are intact.
+    func recheck(from first: Int) throws(DiskFailure) -> Int? {
+        var next = first
+        var hashed = 0
+        for index in selected.members {
+            let file = metainfo.files[index]
+            let pieces = metainfo.pieces(of: file).clamped(to: next..<metainfo.pieceCount)
+            guard !pieces.isEmpty, try resume.stamp(ofFile: index) != ResumeData.Stamp(directory.status(of: file.path))
+            else { continue }
+            for piece in pieces {
+                guard hashed < FileCheck.jobBytes else { return piece }
+                let hash = try Hash20.sha1 { update throws(DiskFailure) in
+                    for chunk in metainfo.range(ofPiece: piece).chunks { update(try read(chunk)) }
+                }
+                guard hash == metainfo.hash(ofPiece: piece) else {
+                    let problem = "was changed or deleted during the download; download it again to repair it"
+                    throw DiskFailure(description: "\(directory.describe(file.path)) \(problem)")
+                }
+                hashed += metainfo.pieceLength
+            }
+            next = pieces.upperBound
+        }
+        return nil
     }
 
     /// Creates the empty files, which no piece covers. If all files are complete, it removes the resume data.
