@@ -142,6 +142,30 @@ struct DownloadTests {
         #expect(network.run(until: [member], seconds: 70) && sample.isStored(in: member.files))
     }
 
+    @Test(arguments: [403, 410, 416]) func aMirrorsMissingFileDoesNotBlockItsOthers(status: Int) throws {
+        let sample = try Sample(["a": 32_768, "b": 32_768])
+        let network = TorrentNetwork()
+        network.simulation.web = {
+            $0.url.hasSuffix("/b") ? Self.mirror(of: sample.files, $0) : .failure(FetchFailure(status: status, "no"))
+        }
+        let member = try network.add(sample.request(mirrors: ["http://m.example/"]))
+        network.run(seconds: 50)
+        #expect(member.status.verifiedBytes == 32_768)
+    }
+
+    @Test func aMirrorWithoutTheFilesIsNotFlooded() throws {
+        let sample = try Sample(Dictionary(uniqueKeysWithValues: (0..<200).map { ("\($0)", 16) }), pieceLength: 16)
+        let network = TorrentNetwork()
+        var count = 0
+        network.simulation.web = {
+            count += 1
+            return Self.mirror(of: [:], $0)
+        }
+        _ = try network.add(sample.request(mirrors: ["http://m.example/"]))
+        network.run(seconds: 400)
+        #expect(count == 400)
+    }
+
     @Test func contactsOnlyTheTrackersOfTheCommand() throws {
         let plain = try Sample(bytes: 100_000)
         var metainfo = plain.metainfo

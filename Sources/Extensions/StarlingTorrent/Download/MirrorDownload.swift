@@ -37,6 +37,8 @@ struct MirrorDownload: Sendable {
     /// 1 MiB and 4 MiB.
     private static let firstRunBlocks: Int = 64
     private static let maxRunBlocks: Int = 256
+    /// The statuses for a missing or truncated file. Object stores report a missing one as forbidden.
+    private static let missingFileStatuses: Set<Int> = [403, 404, 410, 416]
 
     private var mirrors: [Mirror]
     private var transfers: [Transfer] = []
@@ -106,9 +108,11 @@ struct MirrorDownload: Sendable {
         if !transfer.blocks.isEmpty || failure.status != 200 {
             resources.metrics.failedFetches += 1
             // The mirror may still have the other files.
-            let lacksFile = failure.status == 404
+            let lacksFile = failure.status.map(Self.missingFileStatuses.contains) ?? false
             if lacksFile {
                 for piece in download.metainfo.pieces(of: segment.file) { mirrors[index].offered?[piece] = false }
+                // A mirror that lacks thousands of files is asked for one per second on average.
+                mirrors[index].nextReset = mirrors[index].nextReset.map { $0 + .seconds(1) }
             }
             let problem = "\(quoted(segment.file.path)): \(String(failure.description.prefix(200)).visible)"
             report(problem, of: index, pausing: !lacksFile, now: resources.now)
