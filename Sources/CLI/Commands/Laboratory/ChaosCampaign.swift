@@ -70,13 +70,13 @@ final class ChaosCampaign: Sendable {
     }
 
     /// Writes a playbook, and returns its path. A different file with its name may have been edited, so the new one gets a number.
-    private static func save(_ playbook: ChaosPlaybook, copy: Int = 1) throws(FileError) -> String {
-        let path = copy == 1 ? playbook.fileName : "chaos-\(playbook.seed)-\(copy).json5"
+    static func save(_ playbook: ChaosPlaybook, prefix: String = "", copy: Int = 1) throws(FileError) -> String {
+        let path = prefix + (copy == 1 ? playbook.fileName : "chaos-\(playbook.seed)-\(copy).json5")
         guard let existing = try? String(contentsOfFile: path, encoding: .utf8) else {
             try AtomicFile.write(playbook.text.utf8, to: path, replacing: false)
             return path
         }
-        return existing == playbook.text ? path : try save(playbook, copy: copy + 1)
+        return existing == playbook.text ? path : try save(playbook, prefix: prefix, copy: copy + 1)
     }
 
     /// The verdicts that don't hold; nil if the run was stopped.

@@ -16,7 +16,7 @@ struct CrawlRun {
     let asksForClients: Bool
 
     /// One node in the file.
-    private struct Entry: Encodable, Sendable {
+    struct Entry: Encodable, Sendable {
         let id: String
         let enode: String
         var record: String?
@@ -72,7 +72,7 @@ struct CrawlRun {
         throw ExitCode.partial
     }
 
-    private func write(_ entries: [Entry], _ json: [UInt8]) throws {
+    func write(_ entries: [Entry], _ json: [UInt8]) throws {
         guard !entries.isEmpty || !FileManager.default.fileExists(atPath: file) else {
             return warn("no nodes were found, so \(file) is unchanged")
         }
