@@ -1,10 +1,10 @@
 public import DevP2P
 public import KeyValue
-// Regions and links were in this module in earlier releases. Programs that were written with them import only this one.
+// Earlier releases declared regions and links in this module, so their clients import only this one.
 @_exported public import Links
 public import NodeCore
 
-// Names of earlier releases, for programs that were written with them.
+// Source compatibility with earlier releases.
 
 /// The capabilities of a simulated node, as earlier releases registered them.
 public struct SimulatedRegistrations {

@@ -3,7 +3,7 @@ import KeyValue
 public import NodeCore
 import SansIO
 
-// Nodes whose disks fail.
+// Disk failures and power cuts.
 extension Simulation {
     /// Cuts a node's power: its process dies, and its `SimulatedDisk` loses a random part of the last writes. `restart`
     /// starts it again.
@@ -12,11 +12,11 @@ extension Simulation {
         node.disk?.losePower()
     }
 
-    /// Why each node that is down couldn't start again, by its index. The simulation tries again after a while.
+    /// The errors of nodes that failed to restart, by node index. The simulation retries after `DiskFaults.outage`.
     public var startFailures: [Int: NodeError] { outages.failures }
 
-    /// Ends the processes of nodes whose disks have failed for good, or that have lost power, since the last event.
-    func endHalted() {
+    /// Crashes the nodes that had a fatal disk failure or a power cut since the last event.
+    func crashHaltedNodes() {
         for index in outages.takeHalted() {
             let node = nodes[index]
             guard node.isRunning, let disk = node.disk, let halt = disk.halt else { continue }
@@ -32,8 +32,8 @@ extension Simulation {
         lane.schedule(.start, at: now + disk.faults.outage, node)
     }
 
-    /// Starts a node again, as a service manager does: after a failure, once more after a while.
-    func start(_ node: SimulatedNode) {
+    /// Restarts a node and, like a service manager, retries after a delay if that fails.
+    func restartOrRetry(_ node: SimulatedNode) {
         guard !node.isRunning, !node.fault.life.isDown, let disk = node.disk else { return }
         do throws(NodeError) {
             try restart(node)
@@ -47,11 +47,11 @@ extension Simulation {
 
 /// The nodes that are down because of their disks.
 struct Outages {
-    /// The nodes whose disks have ended them since the last event.
+    /// The nodes that had a fatal disk failure or a power cut since the last event.
     private var halted: [Int] = []
     var failures: [Int: NodeError] = [:]
 
-    mutating func note(_ node: SimulatedNode) {
+    mutating func recordHalt(_ node: SimulatedNode) {
         if !halted.contains(node.index) { halted.append(node.index) }
     }
 

@@ -2,11 +2,11 @@ package import Faults
 import Links
 package import NodeCore
 
-// The faults that real clusters have too.
+// The fault model that the simulator shares with clusters.
 extension Simulation {
-    /// Makes these the faults that are in force. Call it again after a node was added.
+    /// Replaces the active faults. Call it again after adding a node.
     ///
-    /// - Throws: if a node can't start again.
+    /// - Throws: if a node fails to restart.
     package func disrupt(_ disruptions: [Disruption]) throws(NodeError) {
         let hasEnded = network.disruptions.contains { !disruptions.contains($0) }
         network.disruptions = disruptions
@@ -24,15 +24,15 @@ extension Simulation {
             if fault.life == .powerless { disk?.losePower() }
             if fault.life == .wiped { disk?.erase(NodeCore.columns + node.hosts.flatMap(\.columns)) }
         } else if old.life.isDown, !fault.life.isDown, !node.isRunning {
-            // With a full disk it may have to wait for room.
-            if fault.room == nil { try restart(node) } else { start(node) }
+            // With a full disk, the restart may fail until space is freed.
+            if fault.room == nil { try restart(node) } else { restartOrRetry(node) }
         }
         guard !node.isPaused else { return }
         if fault.skew != old.skew || old.life == .paused { handle(.clockSet(offset: .seconds(fault.skew)), at: node) }
         guard old.life == .paused else { return }
-        let missed = node.missed
-        node.missed = []
-        for (kind, moment) in missed { lane.happen(kind, to: node, at: moment) }
+        let deferredInputs = node.deferredInputs
+        node.deferredInputs = []
+        for (kind, moment) in deferredInputs { lane.dispatch(kind, to: node, at: moment) }
         releaseStreams()
     }
 }

@@ -5,15 +5,15 @@ import Primitives
 import Reach
 import SansIO
 
-// The ports of NATs, and what nodes do to get through them.
+// NAT port mapping and NAT traversal.
 extension Simulation {
-    /// The port of a symmetric NAT for the first node; each further node has the next one.
+    /// The external port that a symmetric NAT uses for destination node 0. Later nodes get consecutive ports.
     private static let firstMappedPort = 32_768
 
-    /// Puts a node behind a NAT of some kind, or takes it out.
+    /// Puts a node behind a NAT; nil removes the NAT.
     package func setNAT(_ kind: NATKind?, of node: SimulatedNode) { network.setNAT(kind, of: node.index) }
 
-    /// The node at an endpoint, and whether the sender can see it at that port.
+    /// Returns the node at an endpoint, and whether the port is the one that its NAT maps for the sender.
     func target(_ endpoint: Endpoint, from sender: SimulatedNode) -> (index: Int, isAimed: Bool)? {
         if network.hasNAT, let index = nodeByAddress[endpoint.ip], network.isBehindSymmetricNAT(index) {
             return (index, endpoint.port == Self.mappedPort(for: sender))
@@ -21,7 +21,7 @@ extension Simulation {
         return nodeByEndpoint[endpoint].map { ($0, true) }
     }
 
-    /// Where another node sees what a node sends from one of its ports.
+    /// Returns the source endpoint that `other` observes on packets from one of the node's ports.
     func source(_ node: SimulatedNode, port: UInt16, at other: SimulatedNode) -> Endpoint {
         Endpoint(
             ip: node.endpoint.ip, port: network.isBehindSymmetricNAT(node.index) ? Self.mappedPort(for: other) : port)
@@ -32,7 +32,7 @@ extension Simulation {
     }
 
     /// - Parameter attempt: the number of SYNs so far.
-    func carry(_ order: ReachOrder, attempt: Int, of node: SimulatedNode) {
+    func perform(_ order: ReachOrder, attempt: Int, of node: SimulatedNode) {
         switch order {
         case .dialBack(let endpoint):
             guard let (index, isAimed) = target(endpoint, from: node),
@@ -41,15 +41,16 @@ extension Simulation {
             schedule(.dialedBack(from: node.endpoint.ip), at: arrival, nodes[index].remote())
         case .punch(let endpoint, let key):
             guard let (index, isAimed) = target(endpoint, from: node), nodes[index].isRunning else { return }
-            // The punches of both are one connection, because they have the same ports.
+            // TCP simultaneous open: both nodes' punches use the same ports, so they form one connection.
             let pair = [min(index, node.index), max(index, node.index)]
-            guard punched[pair].map({ now - $0 > Reach.punchTime }) ?? true else { return }
+            guard lastPunches[pair].map({ now - $0 > Reach.punchTime }) ?? true else { return }
             let ports = PacketPorts.syn(isFromListener: true, isAimed: isAimed)
             guard let arrival = network.dial(from: node.index, to: index, ports, now: now) else {
                 guard attempt < 2 else { return }
-                return schedule(.repeated(order, attempt: attempt + 1), at: now + .seconds(1 << attempt), node.remote())
+                return schedule(
+                    .punchRetry(order, attempt: attempt + 1), at: now + .seconds(1 << attempt), node.remote())
             }
-            punched[pair] = now
+            lastPunches[pair] = now
             connect(node.accept(), of: node, to: nodes[index], key: key, arrival: arrival)
         }
     }

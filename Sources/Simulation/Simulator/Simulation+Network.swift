@@ -5,42 +5,42 @@ import Primitives
 import Reach
 import SansIO
 
-// What nodes post: the network between them, with all that it draws at random. One thread does this, in the order of the trace.
+// Performs the effects of lanes. This draws the network's random numbers, so it runs on one thread, in trace order.
 extension Simulation {
-    func carry(_ post: Lane.Post, of node: SimulatedNode) {
-        switch post {
+    func perform(_ effect: Lane.Effect, of node: SimulatedNode) {
+        switch effect {
         case .schedule(let kind, let moment): schedule(kind, at: moment, node.remote())
-        case .kept: break
+        case .scheduledLocally: break
         case .datagram(let bytes, let far, let left):
             for arrival in network.carryDatagram(from: node.index, to: far, left: left) {
-                schedule(.datagram(bytes, from: node.remote(), isThrough: false), at: arrival, nodes[far].remote())
+                schedule(.datagram(bytes, from: node.remote(), isPastLink: false), at: arrival, nodes[far].remote())
             }
         case .dial(let id, let endpoint, let key): dial(id, to: endpoint, key: key, from: node)
-        case .order(let order, let attempt): carry(order, attempt: attempt, of: node)
+        case .reach(let order, let attempt): perform(order, attempt: attempt, of: node)
         case .bytes(let bytes, let id, let connection, let left):
             let far = connection.remote
             let arrival = network.carryStream(bytes.count, from: node.index, to: Int(far.node), left: left)
             connection.lastArrival = max(arrival, connection.lastArrival)
-            schedule(
-                .bytes(far.connection, bytes, from: node.remote(id), isThrough: false), at: connection.lastArrival, far)
+            let near = node.remote(id)
+            schedule(.bytes(far.connection, bytes, from: near, isPastLink: false), at: connection.lastArrival, far)
         case .closed(let far, let connection):
             guard !network.isBlocked(from: node.index, to: Int(far.node)) else { return }
             node.draining.removeAll { $0.arrival <= now }
             if let connection { node.draining.append((far, connection.lastArrival)) }
             // A real node drains its socket after a Disconnect, so a reset doesn't overtake that message either.
-            let lastBytes: Instant = node.draining.last { $0.far == far }?.arrival ?? now
+            let lastBytes = node.draining.last { $0.far == far }?.arrival ?? now
             let arrival = max(now + network.delay(node.index, Int(far.node)), lastBytes)
             schedule(.remoteClosed(far.connection), at: arrival, far)
         case .multicast(let bytes): multicast(bytes, from: node)
         case .trace(let event): trace.add(event, at: now, node: node.index)
         case .event(let event): eventObserver?(node, event)
         case .reply(let reply): reply()
-        case .halted: outages.note(node)
+        case .halted: outages.recordHalt(node)
         }
     }
 
-    func schedule(_ kind: Happening.Kind, at moment: Instant, _ remote: Remote) {
-        queue.insert(Happening(node: remote.node, life: remote.life, kind: kind), at: moment)
+    func schedule(_ kind: ScheduledInput.Kind, at moment: Instant, _ remote: Remote) {
+        queue.insert(ScheduledInput(node: remote.node, incarnation: remote.incarnation, kind: kind), at: moment)
     }
 
     private func dial(_ id: ConnectionID, to: Endpoint, key: PublicKey, from node: SimulatedNode) {
@@ -52,18 +52,18 @@ extension Simulation {
         connect(id, of: node, to: nodes[index], key: key, arrival: arrival)
     }
 
-    /// The far end has the connection after one delay, the dialer after two.
+    /// Establishes a connection: at the target when the SYN arrives, and at the dialer after a round trip.
     func connect(_ id: ConnectionID, of node: SimulatedNode, to target: SimulatedNode, key: PublicKey, arrival: Instant)
     {
         let near = node.remote(id)
-        let answer = arrival + network.delay(target.index, node.index)
-        guard target.isRunning else { return schedule(.refused(id), at: answer, near) }
+        let established = arrival + network.delay(target.index, node.index)
+        guard target.isRunning else { return schedule(.refused(id), at: established, near) }
         let far = target.remote(target.accept())
-        schedule(.connected(far.connection, to: near, key: nil, remoteIsReady: answer), at: arrival, far)
-        schedule(.connected(id, to: far, key: key, remoteIsReady: arrival), at: answer, near)
+        schedule(.connected(far.connection, to: near, key: nil, remoteIsReady: established), at: arrival, far)
+        schedule(.connected(id, to: far, key: key, remoteIsReady: arrival), at: established, near)
     }
 
-    /// All nodes that look for others on their local network are on one link.
+    /// All nodes with local network discovery share one network segment.
     private func multicast(_ bytes: [UInt8], from node: SimulatedNode) {
         for other in nodes where other.isRunning && other.configuration.peerSources.localNetwork {
             schedule(.multicast(bytes, from: node.endpoint.ip), at: now + .milliseconds(1), other.remote())

@@ -3,10 +3,10 @@ import Links
 import Primitives
 import SansIO
 
-// Several threads, with the trace of one. Nothing reaches another node sooner than the shortest delay of a link, so for that long
-// nodes can run side by side.
+// Conservative parallel simulation. No packet arrives sooner than the minimum link latency, so nodes can run in parallel for
+// that long and still produce the single-threaded trace.
 extension Simulation {
-    /// The number of threads of `run(for:)`. It must be 1 while a disk can end its node.
+    /// The number of threads of `run(for:)`. It must be 1 while a disk failure can crash a node.
     package var threads: Int {
         get { max(1, lanes.count) }
         set {
@@ -18,8 +18,8 @@ extension Simulation {
         }
     }
 
-    /// The length of a window; nil if one thread must do all. A dial asks the far NAT at once, multicast ignores the links, and
-    /// observers look at nodes as they are.
+    /// The length of a window; nil if the run must be single-threaded. That is because a dial reads the remote NAT's state
+    /// immediately, multicast bypasses the links, and observers read the current state of nodes.
     var lookahead: Duration? {
         guard !lanes.isEmpty, !network.hasNAT, !needsOneThread, observer == nil, inputObserver == nil else {
             return nil
@@ -28,32 +28,32 @@ extension Simulation {
         return least > .zero ? least : nil
     }
 
-    /// With fewer happenings in a window, it costs more to wake a thread than it brings.
-    private static let leastForThreads = 16
+    /// With fewer inputs in a window, waking a thread costs more than it saves.
+    private static let minParallelInputs = 16
 
-    /// Lets all happen that is due before `end`.
+    /// Delivers all inputs that are due before `end`.
     func runWindow(before end: Instant) {
         let windows = lanes.map { _ in Window(end: end) }
         var ranks = 0
-        while queue.nextMoment ?? end < end, let (at, happening) = queue.next() {
-            windows[Int(happening.node) % windows.count].queued.append((at, ranks, happening))
+        while queue.nextMoment ?? end < end, let (at, input) = queue.next() {
+            windows[Int(input.node) % windows.count].queued.append((at, ranks, input))
             ranks += 1
         }
         for (lane, window) in zip(lanes, windows) { (lane.now, lane.window) = (now, window) }
         // No two lanes have a node in common.
         nonisolated(unsafe) let lanes = lanes
         let run: @Sendable (Int) -> Void = { index in
-            lanes[index].sharing { lanes[index].window?.run(in: lanes[index]) }
+            lanes[index].withSharedResults { lanes[index].window?.run(in: lanes[index]) }
         }
-        if ranks < Self.leastForThreads {
+        if ranks < Self.minParallelInputs {
             lanes.indices.forEach(run)
         } else {
             DispatchQueue.concurrentPerform(iterations: lanes.count, execute: run)
         }
-        while let window = first(of: windows) { window.carryNext(in: self, ranks: &ranks) }
+        while let window = first(of: windows) { window.commitNext(in: self, ranks: &ranks) }
     }
 
-    /// The window whose next step is the earliest; nil if all are carried.
+    /// Returns the window with the earliest uncommitted step; nil if all steps are committed.
     private func first(of windows: [Window]) -> Window? {
         var first: (window: Window, next: (at: Instant, rank: Int))?
         for window in windows {

@@ -9,7 +9,7 @@ public import Primitives
 public import SansIO
 package import StarlingSockets
 
-/// Runs many whole nodes in virtual time. The same seed and the same calls give the same trace.
+/// Runs many complete nodes in virtual time. The same seed and the same calls give the same trace.
 ///
 /// Compression, storage and chain are real, and so is encryption, unless the simulation is created with `Crypto.plain`.
 /// Only clocks, links and threads are virtual.
@@ -28,7 +28,7 @@ public final class Simulation {
     public let seed: UInt64
     /// What nodes encrypt and sign on the wire.
     public let crypto: Crypto
-    /// The versions of discovery that all nodes speak, whatever their configurations say.
+    /// The discovery versions of all nodes that have discovery enabled. It overrides their configurations.
     public let discovery: DiscoveryVersions
     /// The current virtual time.
     public var now: Instant { lane.now }
@@ -36,38 +36,38 @@ public final class Simulation {
     public internal(set) var nodes: [SimulatedNode] = []
     /// The running hash over all events.
     public internal(set) var trace = Trace()
-    /// Called with each effect of a node before it is carried out.
+    /// Called with each effect of a node before it is performed.
     public var observer: ((SimulatedNode, NodeEffect, Instant) -> Void)?
     /// Called with each input of a node before the node handles it.
     public var inputObserver: ((SimulatedNode, NodeInput, Instant) -> Void)?
-    /// Called when a node has crashed, and when it starts again, whatever the reason.
+    /// Called whenever a node crashes or restarts.
     public var lifeObserver: ((SimulatedNode) -> Void)?
 
-    /// Called with each event of a node. Unlike the observers above it goes with several threads, and may be called after the node has
-    /// gone on; `now` is the time of the event.
+    /// Called with each event of a node. Unlike `observer` and `inputObserver`, it allows parallel runs, so the node may already
+    /// have handled later inputs. `now` is the time of the event.
     package var eventObserver: ((SimulatedNode, NodeEvent) -> Void)?
-    /// The virtual time, for the job that runs.
+    /// The virtual time, readable from inside a job.
     package static let jobTime = TaskLocal<Instant?>(wrappedValue: nil)
 
     /// The addresses of host names, as a resolver would find them; other names have none.
     public var hostNames: [String: [IPAddress]] = [:]
-    /// The TXT records at domain names; nil if no name server answers.
+    /// The TXT records by domain name; nil simulates an unreachable name server.
     public var texts: [String: [String]]? = [:]
     /// Responds to the HTTP requests of nodes.
     package var web: (FetchRequest) -> Result<[UInt8], FetchFailure> = { _ in .failure(FetchFailure("no such host")) }
 
     var network: VirtualNetwork
-    var queue = EventQueue<Happening>()
+    var queue = EventQueue<ScheduledInput>()
     var nodeByEndpoint: [Endpoint: Int] = [:]
     var nodeByAddress: [IPAddress: Int] = [:]
-    /// When two nodes have last been connected by hole punching.
-    var punched: [[Int]: Instant] = [:]
+    /// The time of the last successful hole punch, by pair of nodes.
+    var lastPunches: [[Int]: Instant] = [:]
     var outages = Outages()
     /// Runs nodes on the caller's thread.
     let lane: Lane
-    /// Run nodes side by side; none with one thread.
+    /// The lanes of a parallel run; empty with one thread.
     var lanes: [Lane] = []
-    /// Whether a node looks for others on its local network, punches holes, or has a `SocketProtocol`.
+    /// Whether any node uses local network discovery, NAT traversal or a `SocketProtocol`.
     var needsOneThread = false
 
     /// - Parameter start: the wall-clock time at the start. It is fixed by default, so that runs are comparable.
@@ -93,7 +93,7 @@ public final class Simulation {
     ///
     /// - Parameters:
     ///   - side: its side in partitions, including existing ones; see `setSide`.
-    ///   - hosts: what the node does, such as a chain (`EthConfiguration`). A restart creates them anew.
+    ///   - hosts: the node's capability hosts, such as a chain (`EthConfiguration`). A restart recreates them.
     @discardableResult
     public func add(
         _ configuration: NodeConfiguration, hosts: [any HostConfiguration], store: any KeyValueStore = MemoryStore(),
@@ -123,7 +123,7 @@ public final class Simulation {
 
     /// Adds a node with a chain, and starts it.
     ///
-    /// - Parameter hosts: further hosts, beside the chain.
+    /// - Parameter hosts: capability hosts in addition to the chain.
     @discardableResult
     public func add(
         _ configuration: ChainNodeConfiguration, hosts: [any HostConfiguration] = [],
@@ -132,19 +132,19 @@ public final class Simulation {
         try add(configuration.node, hosts: [configuration.chain] + hosts, store: store, side: side)
     }
 
-    /// Stops a node like the death of its process: peers see closed connections, and the store remains.
+    /// Stops a node as if its process were killed: peers see closed connections, and the store remains.
     public func crash(_ node: SimulatedNode) {
         for (_, connection) in node.connections.sorted(by: { $0.key < $1.key }) {
-            carry(.closed(connection.remote, after: connection), of: node)
+            perform(.closed(connection.remote, after: connection), of: node)
         }
-        trace.add(Trace.Event(kind: 5), at: now, node: node.index)
+        trace.add(Trace.Event(.crashed), at: now, node: node.index)
         node.sockets?.closeAll()
         node.sockets = nil
         node.connections = [:]
-        node.missed = []
+        node.deferredInputs = []
         node.isRunning = false
         node.scheduledDeadline = nil
-        node.life += 1
+        node.incarnation += 1
         lifeObserver?(node)
     }
 
@@ -158,9 +158,9 @@ public final class Simulation {
         for host in node.hosts { try node.core.register(host, store: node.store) }
         node.isRunning = true
         outages.failures[node.index] = nil
-        trace.add(Trace.Event(kind: 6), at: now, node: node.index)
+        trace.add(Trace.Event(.restarted), at: now, node: node.index)
         lifeObserver?(node)
-        lane.scheduleDeeds(of: node)
+        lane.scheduleBehaviour(of: node)
         handle(.start, at: node)
         if node.fault.skew != 0 { handle(.clockSet(offset: .seconds(node.fault.skew)), at: node) }
     }
@@ -176,7 +176,7 @@ public final class Simulation {
                 runWindow(before: min(next + lookahead, end + .nanoseconds(1)))
             }
         } else {
-            lane.sharing { while let next = queue.nextMoment, next <= end { step() } }
+            lane.withSharedResults { while let next = queue.nextMoment, next <= end { step() } }
         }
         lane.now = end
     }
@@ -187,27 +187,27 @@ public final class Simulation {
         let end = now + limit
         while !condition(self) {
             guard let next = queue.nextMoment, next <= end else { return false }
-            lane.sharing(step)
+            lane.withSharedResults(step)
         }
         return true
     }
 
     /// Passes one input to a node, as its user would: a transaction, or a peer to connect to.
     public func handle(_ input: NodeInput, at node: SimulatedNode) {
-        lane.sharing { lane.handle(input, at: node) }
+        lane.withSharedResults { lane.handle(input, at: node) }
     }
 
-    /// Makes a node misbehave from now on; nil for honesty.
+    /// Makes a node misbehave from now on; nil makes it honest.
     public func setBehaviour(_ behaviour: (any Behaviour)?, of node: SimulatedNode) {
         node.behaviour = behaviour
-        node.behaviourCount += 1
-        lane.scheduleDeeds(of: node)
+        node.behaviourGeneration += 1
+        lane.scheduleBehaviour(of: node)
     }
 
     private func step() {
-        guard let (at, happening) = queue.next() else { return }
-        lane.take(happening, at: at)
-        endHalted()
+        guard let (at, input) = queue.next() else { return }
+        lane.deliver(input, at: at)
+        crashHaltedNodes()
     }
 }
 

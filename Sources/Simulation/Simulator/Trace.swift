@@ -58,14 +58,19 @@ public struct Trace: Sendable {
     /// The hash of all events so far.
     public var hash: Hash32 { state.digest() }
 
-    /// What has happened at a node. The lane of the node hashes its bytes.
+    /// An event at a node. The node's lane hashes the payload, so that hashing runs in parallel.
     struct Event {
+        /// The raw values are those of `Record.kind`.
+        enum Kind: UInt8 { case datagram = 1, bytes, closed, connected, crashed, restarted, socket }
+
         let kind: UInt8
         let byteCount: Int
         let hash: Hash32
 
-        init(kind: UInt8, _ bytes: [UInt8] = []) {
-            (self.kind, byteCount, hash) = (kind, bytes.count, Keccak256.hash(bytes))
+        init(_ kind: Kind, _ bytes: [UInt8] = []) {
+            self.kind = kind.rawValue
+            byteCount = bytes.count
+            hash = Keccak256.hash(bytes)
         }
     }
 

@@ -4,11 +4,11 @@ import NodeRecord
 import Primitives
 import SansIO
 
-// What misbehaving nodes do.
+// Applies the `Behaviour` of adversaries.
 extension Lane {
-    func scheduleDeeds(of node: SimulatedNode) {
+    func scheduleBehaviour(of node: SimulatedNode) {
         guard let period = node.behaviour?.period else { return }
-        schedule(.deeds(node.behaviourCount), at: now + period, node)
+        schedule(.behaviourTimer(node.behaviourGeneration), at: now + period, node)
     }
 
     /// The messages that a node sends after its behaviour has changed them.
@@ -29,33 +29,33 @@ extension Lane {
         node.behaviour?.outgoing(datagram: datagram, by: node) ?? datagram
     }
 
-    func doDeeds(_ count: Int, of node: SimulatedNode) {
-        guard count == node.behaviourCount else { return }
+    func runBehaviour(_ generation: Int, of node: SimulatedNode) {
+        guard generation == node.behaviourGeneration else { return }
         let others = simulation.nodes.filter { $0.index != node.index }.map {
             Endpoint(ip: $0.endpoint.ip, port: $0.configuration.udpPort)
         }
-        let deeds = node.behaviour?.deeds(of: node, among: others, now: node.clock.local(now), random: &node.random)
-        perform(deeds ?? [], by: node)
-        scheduleDeeds(of: node)
+        let actions = node.behaviour?.deeds(of: node, among: others, now: node.clock.local(now), random: &node.random)
+        perform(actions ?? [], by: node)
+        scheduleBehaviour(of: node)
     }
 
-    /// The actions of a node's behaviour on an input of the node.
-    func deeds(about input: NodeInput, at node: SimulatedNode) -> [AdversaryAction] {
+    /// Returns an adversary's reactions to the messages in an input.
+    func reactions(to input: NodeInput, at node: SimulatedNode) -> [AdversaryAction] {
         guard node.behaviour != nil, case .connection(let id, let events) = input else { return [] }
         let capabilities = node.core.localHello.capabilities
         return events.flatMap { event -> [AdversaryAction] in
-            guard case .message(let place, let message, let payload) = event, capabilities.indices.contains(place)
+            guard case .message(let index, let message, let payload) = event, capabilities.indices.contains(index)
             else { return [] }
             let incoming = IncomingMessage(
-                capability: capabilities[place].name, id: message, payload: payload, connection: id, now: now)
+                capability: capabilities[index].name, id: message, payload: payload, connection: id, now: now)
             return node.behaviour?.incoming(incoming, at: node) ?? []
         }
     }
 
-    func perform(_ deeds: [AdversaryAction], by node: SimulatedNode) {
+    func perform(_ actions: [AdversaryAction], by node: SimulatedNode) {
         let local = node.clock.local(now)
-        for deed in deeds {
-            switch deed {
+        for action in actions {
+            switch action {
             case .message(let message, let id):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.send([message], now: local)

@@ -5,7 +5,7 @@ import NodeCore
 import Primitives
 import SansIO
 
-// A node's end of the network: datagrams, bytes of connections, and their ends.
+// A node's UDP socket and TCP connections.
 extension Lane {
     // MARK: Datagrams
 
@@ -14,25 +14,21 @@ extension Lane {
             return
         }
         node.traffic.bytesSent &+= UInt64(bytes.count)
-        guard
-            let left = simulation.network.leave(
-                datagram: bytes.count, from: node.index, to: index, isAimed: isAimed, now: now)
-        else {
-            return
-        }
-        post(.datagram(bytes, to: index, left: left), node)
+        let left = simulation.network.leave(
+            datagram: bytes.count, from: node.index, to: index, isAimed: isAimed, now: now)
+        if let left { enqueue(.datagram(bytes, to: index, left: left), node) }
     }
 
-    func datagram(_ bytes: [UInt8], from: Remote, _ isThrough: Bool, at node: SimulatedNode) {
-        if !isThrough {
+    func receiveDatagram(_ bytes: [UInt8], from: Remote, _ isPastLink: Bool, at node: SimulatedNode) {
+        if !isPastLink {
             guard simulation.network.admits(from: Int(from.node), to: node.index, now: now) else { return }
             switch simulation.network.receive(bytes.count, at: node.index, isDatagram: true, now: now) {
             case .now: break
-            case .later(let moment): return schedule(.datagram(bytes, from: from, isThrough: true), at: moment, node)
+            case .later(let moment): return schedule(.datagram(bytes, from: from, isPastLink: true), at: moment, node)
             case .lost: return
             }
         }
-        post(.trace(Trace.Event(kind: 1, bytes)), node)
+        enqueue(.trace(Trace.Event(.datagram, bytes)), node)
         node.traffic.datagramsReceived &+= 1
         node.traffic.bytesReceived &+= UInt64(bytes.count)
         let sender = simulation.nodes[Int(from.node)]
@@ -45,9 +41,9 @@ extension Lane {
     func connected(
         _ id: ConnectionID, to remote: Remote, key: PublicKey?, remoteIsReady: Instant, _ node: SimulatedNode
     ) {
-        post(.trace(Trace.Event(kind: 4)), node)
+        enqueue(.trace(Trace.Event(.connected)), node)
         node.traffic.connectionsOpened &+= 1
-        let connection = VirtualConnection(machine(key, of: node), remote: remote, lastArrival: remoteIsReady)
+        let connection = VirtualConnection(makeConnection(key, of: node), remote: remote, lastArrival: remoteIsReady)
         node.connections[id] = connection
         if id.isAccepted {
             let other = simulation.nodes[Int(remote.node)]
@@ -56,7 +52,7 @@ extension Lane {
         flush(id, connection, of: node)
     }
 
-    private func machine(_ key: PublicKey?, of node: SimulatedNode) -> PeerConnection {
+    private func makeConnection(_ key: PublicKey?, of node: SimulatedNode) -> PeerConnection {
         let identity = node.configuration.key
         let hello = node.core.localHello
         let local = node.clock.local(now)
@@ -75,24 +71,24 @@ extension Lane {
 
     // MARK: Bytes
 
-    func bytes(_ bytes: [UInt8], of id: ConnectionID, from: Remote, _ isThrough: Bool, at node: SimulatedNode) {
-        if !isThrough,
+    func receiveBytes(_ bytes: [UInt8], of id: ConnectionID, from: Remote, _ isPastLink: Bool, at node: SimulatedNode) {
+        if !isPastLink,
             case .later(let moment) = simulation.network.receive(
                 bytes.count, at: node.index, isDatagram: false, now: now)
         {
-            return schedule(.bytes(id, bytes, from: from, isThrough: true), at: moment, node)
+            return schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
         }
-        post(.trace(Trace.Event(kind: 2, bytes)), node)
+        enqueue(.trace(Trace.Event(.bytes, bytes)), node)
         node.traffic.bytesReceived &+= UInt64(bytes.count)
         guard let connection = node.connections[id] else {
             // The connection no longer exists here, which the far end may not know.
-            return post(.closed(from, after: nil), node)
+            return enqueue(.closed(from, after: nil), node)
         }
         connection.machine.receive(bytes[...], now: node.clock.local(now))
         flush(id, connection, of: node)
     }
 
-    /// Passes on what a connection has to send and to report, and schedules its deadline.
+    /// Sends a connection's output, passes its events to the node, and schedules its deadline.
     func flush(_ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
         while true {
             write(id, connection, of: node)
@@ -100,10 +96,10 @@ extension Lane {
             let events = isHeld ? [] : connection.machine.takeEvents(now: node.clock.local(now))
             if connection.machine.ending == .finished || connection.machine.wantsClose && !connection.machine.hasBytes {
                 if node.connections.removeValue(forKey: id) != nil {
-                    post(.closed(connection.remote, after: connection), node)
+                    enqueue(.closed(connection.remote, after: connection), node)
                 }
             } else if let deadline = connection.machine.deadline {
-                waitFor(deadline, id, connection, of: node)
+                scheduleDeadline(deadline, id, connection, of: node)
             }
             let control = connection.machine.takeControlBytes()
             if control > 0 { handle(.controlSent(control), at: node) }
@@ -120,8 +116,8 @@ extension Lane {
         let remote = connection.remote
         let far = Int(remote.node)
         guard !simulation.network.isBlocked(from: node.index, to: far) else { return }
-        let isUnheard = simulation.network.isBlocked(from: far, to: node.index)
-        guard !isUnheard || connection.unacknowledged < TCPModel.initialWindow else { return }
+        let acksAreBlocked = simulation.network.isBlocked(from: far, to: node.index)
+        guard !acksAreBlocked || connection.unacknowledged < TCPModel.initialWindow else { return }
         if let free = simulation.network.uploadFree(of: node.index, now: now)
             ?? simulation.network.linkFree(from: node.index, to: far, now: now)
         {
@@ -129,7 +125,7 @@ extension Lane {
             return schedule(.writable(id), at: max(free, now), node)
         }
         let bytes = connection.machine.takeBytes()
-        if isUnheard { connection.unacknowledged += bytes.count }
+        if acksAreBlocked { connection.unacknowledged += bytes.count }
         send(bytes, on: id, connection, of: node)
     }
 
@@ -139,14 +135,14 @@ extension Lane {
         let count = isMeasured ? TCPModel.withHeaders(bytes.count) : bytes.count
         var left = simulation.network.leave(count, from: node.index, to: far, now: now)
         if isMeasured {
-            left =
-                left
-                + simulation.network.wait(for: bytes.count, in: &connection.window, from: node.index, to: far, now: now)
+            let wait = simulation.network.wait(
+                for: bytes.count, in: &connection.window, from: node.index, to: far, now: now)
+            left = left + wait
         }
-        post(.bytes(bytes, id, connection, left: left), node)
+        enqueue(.bytes(bytes, id, connection, left: left), node)
     }
 
-    private func waitFor(
+    private func scheduleDeadline(
         _ deadline: Instant, _ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode
     ) {
         // A timer that fires too early checks again, so a deadline that moves later costs nothing.

@@ -12,16 +12,16 @@ extension Lane {
     func handle(_ input: NodeInput, at node: SimulatedNode) {
         guard node.isRunning else { return }
         simulation.inputObserver?(node, input, now)
-        if case .connection(_, let events) = input { node.count(events) }
-        let deeds = deeds(about: input, at: node)
+        if case .connection(_, let events) = input { node.recordMessages(events) }
+        let actions = reactions(to: input, at: node)
         node.core.handle(input, now: node.clock.local(now))
         drainEffects(of: node)
-        perform(deeds, by: node)
+        perform(actions, by: node)
     }
 
-    func happen(_ kind: Happening.Kind, to node: SimulatedNode, at moment: Instant) {
+    func dispatch(_ kind: ScheduledInput.Kind, to node: SimulatedNode, at moment: Instant) {
         switch kind {
-        case .datagram(let bytes, let from, let isThrough): datagram(bytes, from: from, isThrough, at: node)
+        case .datagram(let bytes, let from, let isPastLink): receiveDatagram(bytes, from: from, isPastLink, at: node)
         case .connected(let id, let remote, let key, let remoteIsReady):
             connected(id, to: remote, key: key, remoteIsReady: remoteIsReady, node)
         case .refused(let id): handle(.dialFailed(id), at: node)
@@ -29,11 +29,11 @@ extension Lane {
             let id = node.accept()
             handle(.accepted(id, from: Endpoint(ip: ip, port: .max)), at: node)
             handle(.connection(id, [.closed(.network)]), at: node)
-        case .repeated(let order, let attempt): post(.order(order, attempt: attempt), node)
-        case .bytes(let id, let bytes, let from, let isThrough):
-            self.bytes(bytes, of: id, from: from, isThrough, at: node)
+        case .punchRetry(let order, let attempt): enqueue(.reach(order, attempt: attempt), node)
+        case .bytes(let id, let bytes, let from, let isPastLink):
+            receiveBytes(bytes, of: id, from: from, isPastLink, at: node)
         case .remoteClosed(let id):
-            post(.trace(Trace.Event(kind: 3)), node)
+            enqueue(.trace(Trace.Event(.closed)), node)
             guard let connection = node.connections[id] else { return }
             connection.machine.remoteClosed(now: node.clock.local(now))
             flush(id, connection, of: node)
@@ -50,13 +50,13 @@ extension Lane {
             guard node.scheduledDeadline == moment else { return }
             node.scheduledDeadline = nil
             handle(.deadlineReached, at: node)
-        case .deeds(let count): doDeeds(count, of: node)
+        case .behaviourTimer(let generation): runBehaviour(generation, of: node)
         case .jobCompleted(let id): handle(.jobCompleted(id), at: node)
         case .socket(let arrival):
             guard let input = node.sockets?.receive(arrival) else { return }
-            post(.trace(Trace.Event(kind: 7, input.payload)), node)
+            enqueue(.trace(Trace.Event(.socket, input.payload)), node)
             handle(.kernel(.socket(input)), at: node)
-        case .start: simulation.start(node)
+        case .start: simulation.restartOrRetry(node)
         case .resolved(let lookup, let addresses): handle(.resolved(lookup, addresses), at: node)
         case .textsResolved(let lookup, let texts): handle(.textsResolved(lookup, texts), at: node)
         case .multicast(let bytes, let ip):
@@ -69,7 +69,7 @@ extension Lane {
             simulation.observer?(node, NodeEffect(effect), now)
             switch effect {
             case .sendDatagram(let bytes, let to): sendDatagram(outgoing(bytes, by: node), to: to, from: node)
-            case .dial(let id, let to, let key): post(.dial(id, to: to, key), node)
+            case .dial(let id, let to, let key): enqueue(.dial(id, to: to, key), node)
             case .send(let id, let messages):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.send(outgoing(messages, on: id, by: node), now: node.clock.local(now))
@@ -93,10 +93,10 @@ extension Lane {
             case .resolveTexts(let lookup):
                 let found = simulation.texts.map { $0[lookup.name] ?? [] }
                 schedule(.textsResolved(lookup, found), at: now + Self.resolutionTime, node)
-            case .sendMulticast(let bytes): post(.multicast(bytes), node)
+            case .sendMulticast(let bytes): enqueue(.multicast(bytes), node)
             case .run(let id, let job): schedule(.jobCompleted(id), at: now + run(job, of: node), node)
-            case .reply(let reply): post(.reply(reply), node)
-            case .reach(let order): post(.order(order, attempt: 0), node)
+            case .reply(let reply): enqueue(.reply(reply), node)
+            case .reach(let order): enqueue(.reach(order, attempt: 0), node)
             case .socket(let effect):
                 if node.sockets == nil { node.sockets = VirtualSockets(of: node, in: simulation) }
                 node.sockets?.perform(effect)
@@ -108,22 +108,22 @@ extension Lane {
     }
 
     private func emit(_ event: NodeEvent, of node: SimulatedNode) {
-        node.keep(event)
-        post(.event(event), node)
+        node.record(event)
+        enqueue(.event(event), node)
     }
 
-    /// Does a job at once, and returns the virtual time that it takes.
+    /// Runs a job inline, and returns its virtual duration.
     private func run(_ job: Job, of node: SimulatedNode) -> Duration {
         let recoveries = shared.recoveries
         Simulation.jobTime.withValue(now, operation: job.work)
-        if node.disk?.halt != nil { post(.halted, node) }
+        if node.disk?.halt != nil { enqueue(.halted, node) }
         guard simulation.network.model.isMeasured else { return simulation.network.model.jobDuration }
         var work = node.disk?.takeWork() ?? JobWork()
         work.recoveries = shared.recoveries - recoveries
         return work.duration
     }
 
-    /// The time that a lookup of a host name takes.
+    /// The latency of a DNS lookup.
     private static var resolutionTime: Duration { .milliseconds(20) }
 
     /// Schedules a wake-up at a node's deadline.

@@ -5,58 +5,62 @@ import Primitives
 import Reach
 import SansIO
 
-/// Runs nodes on one thread. It changes only the node whose turn it is; what concerns others, it posts.
+/// Runs nodes on one thread. It mutates only the current node; any change to shared state is an `Effect`.
 ///
-/// Outside of a window the simulation carries each post at once. In a window the lane keeps its posts, and the simulation carries
-/// those of all lanes afterwards, in the order in which one thread would have made them.
+/// Outside a window, the simulation performs each effect immediately. Inside one, effects are buffered, and the simulation
+/// performs those of all lanes afterwards, in single-threaded order.
 final class Lane {
-    /// What a node does to the network, to the queue, or to those who watch.
-    enum Post {
-        case schedule(Happening.Kind, at: Instant)
-        /// In the place of `schedule` for what happens in the same window: the lane has kept it.
-        case kept
+    /// An operation on shared state: the network, the event queue, the trace or an observer.
+    enum Effect {
+        case schedule(ScheduledInput.Kind, at: Instant)
+        /// Replaces `schedule` for an input that is due in the same window, and therefore stays in the window's local queue.
+        case scheduledLocally
         case datagram([UInt8], to: Int, left: Instant)
         indirect case dial(ConnectionID, to: Endpoint, PublicKey)
-        indirect case order(ReachOrder, attempt: Int)
+        indirect case reach(ReachOrder, attempt: Int)
         case bytes([UInt8], ConnectionID, VirtualConnection, left: Instant)
-        /// Closes the far end, after the bytes of the connection that are under way.
+        /// Closes the remote end after the connection's in-flight bytes have arrived.
         case closed(Remote, after: VirtualConnection?)
         case multicast([UInt8])
         case trace(Trace.Event)
         indirect case event(NodeEvent)
         case reply(Reply)
-        /// Its disk has ended the node.
+        /// The node had a fatal disk failure or a power cut.
         case halted
     }
 
-    /// It owns the lane.
+    /// The simulation owns the lane, and so outlives it.
     unowned(unsafe) var simulation: Simulation! = nil
     var now: Instant
     let shared: SharedResults
     var window: Window?
 
-    init(now: Instant, shared: SharedResults) { (self.now, self.shared) = (now, shared) }
+    init(now: Instant, shared: SharedResults) {
+        self.now = now
+        self.shared = shared
+    }
 
     /// Calls `body` with the results that the nodes of this lane share.
-    func sharing(_ body: () -> Void) { SharedResults.current.withValue(shared, operation: body) }
+    func withSharedResults(_ body: () -> Void) { SharedResults.current.withValue(shared, operation: body) }
 
-    /// Lets something happen, unless it was meant for an earlier life of its node.
-    func take(_ happening: Happening, at moment: Instant) {
+    /// Advances the clock and dispatches an input. Drops it if it is for an earlier incarnation, and defers it if the node is paused.
+    func deliver(_ input: ScheduledInput, at moment: Instant) {
         now = max(now, moment)
-        let node = simulation.nodes[Int(happening.node)]
-        let isStart = if case .start = happening.kind { true } else { false }
-        guard node.isRunning != isStart, node.life == happening.life else { return }
-        guard !node.isPaused else { return node.missed.append((happening.kind, moment)) }
-        happen(happening.kind, to: node, at: moment)
+        let node = simulation.nodes[Int(input.node)]
+        let isStart = if case .start = input.kind { true } else { false }
+        guard node.isRunning != isStart, node.incarnation == input.incarnation else { return }
+        guard !node.isPaused else { return node.deferredInputs.append((input.kind, moment)) }
+        dispatch(input.kind, to: node, at: moment)
     }
 
-    func post(_ post: Post, _ node: SimulatedNode) {
-        if let window { window.posts.append(post) } else { simulation.carry(post, of: node) }
+    /// Buffers an effect until the window ends, or performs it immediately outside a window.
+    func enqueue(_ effect: Effect, _ node: SimulatedNode) {
+        if let window { window.effects.append(effect) } else { simulation.perform(effect, of: node) }
     }
 
-    /// Schedules an input for the node whose turn it is.
-    func schedule(_ kind: Happening.Kind, at moment: Instant, _ node: SimulatedNode) {
-        guard let window, moment < window.end else { return post(.schedule(kind, at: moment), node) }
-        window.keep(Happening(node: Int32(node.index), life: node.life, kind: kind), at: moment)
+    /// Schedules an input for the current node.
+    func schedule(_ kind: ScheduledInput.Kind, at moment: Instant, _ node: SimulatedNode) {
+        guard let window, moment < window.end else { return enqueue(.schedule(kind, at: moment), node) }
+        window.schedule(ScheduledInput(node: Int32(node.index), incarnation: node.incarnation, kind: kind), at: moment)
     }
 }

@@ -1,88 +1,88 @@
 import Links
 import SansIO
 
-/// A lane's part of a span of time in which no node can reach another: what happens to its nodes, and what they post.
+/// One lane's inputs and buffered effects for an interval that is too short for any node to affect another.
 final class Window {
-    /// Where a happening stands among those of its moment, in all lanes.
+    /// The position of an input among simultaneous ones, across all lanes.
     enum Rank {
-        /// It comes from the simulation's queue.
+        /// An input from the simulation's queue, with its rank.
         case queued(Int)
-        /// It is the lane's own with this number. Its rank is known once the post that has caused it is carried.
-        case kept(Int)
+        /// An input from the local queue, with its sequence number. It gets its rank when the step that scheduled it is committed.
+        case local(Int)
     }
 
-    /// A happening that was taken.
+    /// A delivered input.
     struct Step {
         let at: Instant
         let rank: Rank
         let node: Int32
-        /// The index after its last post.
-        let postsEnd: Int
+        /// The end index of its effects in `effects`.
+        let effectsEnd: Int
     }
 
     /// The first moment after the window.
     let end: Instant
     /// From the simulation's queue, in order.
-    var queued: [(at: Instant, rank: Int, happening: Happening)] = []
-    var posts: [Lane.Post] = []
-    private var kept = EventQueue<(number: Int, happening: Happening)>()
-    private var keptCount = 0
-    private var keptRanks: [Int] = []
+    var queued: [(at: Instant, rank: Int, input: ScheduledInput)] = []
+    var effects: [Lane.Effect] = []
+    private var local = EventQueue<(number: Int, input: ScheduledInput)>()
+    private var localCount = 0
+    private var localRanks: [Int] = []
     private var steps: [Step] = []
-    /// The number of steps whose posts are carried.
-    private var carried = 0
+    /// The number of steps whose effects have been performed.
+    private var committed = 0
 
     init(end: Instant) { self.end = end }
 
-    func keep(_ happening: Happening, at moment: Instant) {
-        kept.insert((keptCount, happening), at: moment)
-        keptCount += 1
-        posts.append(.kept)
+    func schedule(_ input: ScheduledInput, at moment: Instant) {
+        local.insert((localCount, input), at: moment)
+        localCount += 1
+        effects.append(.scheduledLocally)
     }
 
-    /// Lets all happen. Of one moment, what was queued comes before what is kept, because it is older.
+    /// Delivers all inputs. On a tie, those from the simulation's queue precede local ones, because they were scheduled earlier.
     func run(in lane: Lane) {
-        func take(_ happening: Happening, at moment: Instant, _ rank: Rank) {
-            lane.take(happening, at: moment)
-            steps.append(Step(at: moment, rank: rank, node: happening.node, postsEnd: posts.count))
+        func deliver(_ input: ScheduledInput, at moment: Instant, _ rank: Rank) {
+            lane.deliver(input, at: moment)
+            steps.append(Step(at: moment, rank: rank, node: input.node, effectsEnd: effects.count))
         }
-        func takeKept(before moment: Instant) {
-            while kept.nextMoment ?? moment < moment, let (at, own) = kept.next() {
-                take(own.happening, at: at, .kept(own.number))
+        func deliverLocal(before moment: Instant) {
+            while local.nextMoment ?? moment < moment, let (at, entry) = local.next() {
+                deliver(entry.input, at: at, .local(entry.number))
             }
         }
-        for (at, rank, happening) in queued {
-            takeKept(before: at)
-            take(happening, at: at, .queued(rank))
+        for (at, rank, input) in queued {
+            deliverLocal(before: at)
+            deliver(input, at: at, .queued(rank))
         }
-        takeKept(before: end)
+        deliverLocal(before: end)
         // Frees the bytes on this thread.
         queued = []
     }
 
-    /// The moment and rank of the first step whose posts aren't carried; nil after the last.
+    /// The time and rank of the first uncommitted step; nil if there is none.
     var next: (at: Instant, rank: Int)? {
-        guard carried < steps.count else { return nil }
-        return switch steps[carried].rank {
-        case .queued(let rank): (steps[carried].at, rank)
-        case .kept(let number): (steps[carried].at, keptRanks[number])
+        guard committed < steps.count else { return nil }
+        return switch steps[committed].rank {
+        case .queued(let rank): (steps[committed].at, rank)
+        case .local(let number): (steps[committed].at, localRanks[number])
         }
     }
 
-    /// Carries the posts of that step.
+    /// Performs the effects of the first uncommitted step.
     ///
-    /// - Parameter ranks: the number of ranks given so far, in all lanes.
-    func carryNext(in simulation: Simulation, ranks: inout Int) {
-        let step = steps[carried]
+    /// - Parameter ranks: the number of ranks assigned so far, across all lanes.
+    func commitNext(in simulation: Simulation, ranks: inout Int) {
+        let step = steps[committed]
         let node = simulation.nodes[Int(step.node)]
         simulation.lane.now = max(simulation.now, step.at)
-        for index in (carried == 0 ? 0 : steps[carried - 1].postsEnd)..<step.postsEnd {
-            if case .kept = posts[index] {
-                keptRanks.append(ranks)
+        for index in (committed == 0 ? 0 : steps[committed - 1].effectsEnd)..<step.effectsEnd {
+            if case .scheduledLocally = effects[index] {
+                localRanks.append(ranks)
                 ranks += 1
             }
-            simulation.carry(posts[index], of: node)
+            simulation.perform(effects[index], of: node)
         }
-        carried += 1
+        committed += 1
     }
 }

@@ -6,11 +6,10 @@
 public struct DiskFaults: Sendable, Hashable {
     /// The write throws `diskFull`, and changes nothing. The next one may succeed.
     public var failedWrite: Double
-    /// This write and all later ones fail. The node's process ends, as `starling node` does then, and starts again after
-    /// `outage`.
+    /// This write and all later ones fail. The node exits, as `starling node` does, and restarts after `outage`.
     public var breakdown: Double
-    /// The node loses power during the write, and starts again after `outage`. Of the unsynced batches, this one included,
-    /// the disk keeps a random number of the first ones.
+    /// The node loses power during the write, and restarts after `outage`. The disk keeps a random prefix of the unsynced
+    /// batches, which include this one.
     public var powerCut: Double
     /// How long a node is down after `breakdown` or `powerCut`.
     public var outage: Duration

@@ -1,14 +1,14 @@
-/// What a job has done, and how long that takes on the machine of docs/FIGURES.md.
+/// The cost model of a job, calibrated on the machine of docs/FIGURES.md.
 struct JobWork {
     /// The number of keys recovered from signatures.
     var recoveries = 0
-    /// The number of records written or deleted. They stand for the execution that has led to them too.
+    /// The number of entries written or deleted. It also approximates the cost of the execution that produced them.
     var changes = 0
-    /// The number of writes that wait for the disk, and their size.
+    /// The number of durable writes, and their total size.
     var syncs = 0
     var syncedBytes = 0
 
-    /// The first 150 us are the way to the worker thread and back.
+    /// The constant 150 us is the round trip to the worker thread.
     var duration: Duration {
         .microseconds(150 + 50 * recoveries + 4 * changes + 2_000 * syncs + syncedBytes / 1_400)
     }

@@ -5,25 +5,18 @@ public import SansIO
 public struct NodeClock: Sendable {
     private var anchor: Instant
     /// The offset at the anchor.
-    private var offset: Duration
+    private var offset: Duration = .zero
     /// The drift, in parts per million.
-    private var partsPerMillion: Int64
+    private var partsPerMillion: Int64 = 0
 
-    init(_ anchor: Instant) {
-        self.anchor = anchor
-        offset = .zero
-        partsPerMillion = 0
-    }
+    init(_ anchor: Instant) { self.anchor = anchor }
 
     /// The time on this clock at a moment of the simulation.
     public func local(_ moment: Instant) -> Instant {
         if partsPerMillion == 0 { return moment + offset }
-        return moment + offset + gain(moment)
-    }
-
-    private func gain(_ moment: Instant) -> Duration {
         let microseconds = (moment - anchor).nanoseconds / 1000
-        return .nanoseconds(microseconds.multipliedReportingOverflow(by: partsPerMillion).partialValue / 1000)
+        let drift = microseconds.multipliedReportingOverflow(by: partsPerMillion).partialValue / 1000
+        return moment + offset + .nanoseconds(drift)
     }
 
     /// The first moment of the simulation at which this clock shows at least `local`.

@@ -2,7 +2,7 @@ import Discovery
 import EthCrypto
 import Primitives
 
-/// Discovery packets of the usual size without a valid signature: the sender's key takes its place. They prove nothing.
+/// Unauthenticated discv4 packets of the usual size: the sender's public key replaces the signature.
 struct PlainSealV4: PacketSealV4 {
     func signature(of content: ArraySlice<UInt8>, by key: PrivateKey) -> [UInt8] {
         let bytes = key.publicKey.bytes
@@ -17,7 +17,7 @@ struct PlainSealV4: PacketSealV4 {
 }
 
 extension SimulatedNode {
-    /// A datagram with a packet from any key, sealed in the simulation's way.
+    /// Encodes a packet from any key with the simulation's seal.
     func datagram(_ packet: PacketV4, by key: PrivateKey) -> [UInt8] {
         EnvelopeV4.seal(packet, by: key, with: seal).datagram
     }

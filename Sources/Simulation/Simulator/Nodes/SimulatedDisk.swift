@@ -2,24 +2,24 @@ public import KeyValue
 import SansIO
 import Synchronization
 
-/// A store in memory that fails like RocksDB on a real disk.
+/// An in-memory store that fails like RocksDB on a real disk.
 ///
 /// RocksDB appends each batch to a log, one for all tables. So after a power cut the disk has every batch up to some point
 /// after the last durable one. A batch that is written in part is dropped as a whole.
 public final class SimulatedDisk: KeyValueStore {
     fileprivate typealias Undo = (column: Column, key: [UInt8], value: [UInt8]?)
 
-    /// What ends the node's process.
+    /// A fault that crashes the node.
     enum Halt {
         case breakdown
         case powerCut
     }
 
     fileprivate struct State {
-        /// For each batch since the last durable one, the values before it; the newest batch last.
+        /// The undo log: the previous values for each batch since the last durable one, oldest batch first.
         var unsynced: [[Undo]] = []
-        /// The bytes that can still be written; nil for any number.
-        var room: Int?
+        /// Nil if unlimited.
+        var freeBytes: Int?
         var faults: DiskFaults
         var random: NodeRandom
         var halt: Halt?
@@ -34,14 +34,15 @@ public final class SimulatedDisk: KeyValueStore {
     /// - Parameters:
     ///   - shared: stores equal values of many disks only once.
     ///   - faults: see `faults`.
-    ///   - seed: the seed of the disk's randomness. Give each disk of a simulation another one.
+    ///   - seed: the seed of the disk's randomness. Use a different one for each disk of a simulation.
     public convenience init(sharing shared: SharedBytes? = nil, faults: DiskFaults = DiskFaults(), seed: UInt64 = 0) {
         self.init(sharing: shared, faults: faults, seed: seed, mayLosePower: true)
     }
 
-    /// - Parameter mayLosePower: false saves the memory of all that was overwritten; a power cut then loses nothing.
+    /// - Parameter mayLosePower: false saves the memory of the undo log; a power cut then loses nothing.
     package init(sharing shared: SharedBytes?, faults: DiskFaults = DiskFaults(), seed: UInt64, mayLosePower: Bool) {
-        (self.shared, self.mayLosePower) = (shared, mayLosePower)
+        self.shared = shared
+        self.mayLosePower = mayLosePower
         state = Mutex(State(faults: faults, random: NodeRandom(seed: seed, stream: 0x6469_736b)))
     }
 
@@ -51,11 +52,11 @@ public final class SimulatedDisk: KeyValueStore {
         set { state.withLock { $0.faults = newValue } }
     }
 
-    /// The number of bytes that can still be written; nil for any number. The first write that is larger fills the disk: all
-    /// writes throw `diskFull` until there is room again, which means that `room` is set.
+    /// The free space in bytes; nil if unlimited. The first write that exceeds it fills the disk, and all writes then throw
+    /// `diskFull` until `room` is set again.
     public var room: Int? {
-        get { state.withLock { $0.room } }
-        set { state.withLock { $0.room = newValue } }
+        get { state.withLock { $0.freeBytes } }
+        set { state.withLock { $0.freeBytes = newValue } }
     }
 
     /// Whether the disk is full.
@@ -70,14 +71,14 @@ public final class SimulatedDisk: KeyValueStore {
 
     // MARK: Power cuts
 
-    /// Loses power: of the batches since the last durable one, the disk keeps a random number of the first ones.
+    /// Simulates a power cut: the disk keeps a random prefix of the batches since the last durable one.
     ///
-    /// Call it between a crash and a restart of the node. `Simulation.cutPower` does all of it.
+    /// Call it between a crash and a restart of the node. `Simulation.cutPower` crashes the node and calls it.
     public func losePower() {
         lose { unsynced, random in Int.random(in: 0...unsynced, using: &random) }
     }
 
-    /// Loses power, and all batches since the last durable one.
+    /// Simulates a power cut that loses all batches since the last durable one.
     public func loseUnsynced() { lose { _, _ in 0 } }
 
     private func lose(_ keptCount: (_ unsynced: Int, _ random: inout NodeRandom) -> Int) {
@@ -93,7 +94,6 @@ public final class SimulatedDisk: KeyValueStore {
         memory.write(batch, durable: true)
     }
 
-    /// Loses everything in these tables.
     func erase(_ columns: [Column]) {
         var batch = WriteBatch()
         for column in columns { batch.delete(column, from: [], to: nil) }
@@ -101,10 +101,10 @@ public final class SimulatedDisk: KeyValueStore {
         state.withLock { $0.unsynced = [] }
     }
 
-    /// Why the node's process must end now; nil if it may go on.
+    /// The fault that must crash the node, if any.
     var halt: Halt? { state.withLock { $0.halt } }
 
-    /// What was written since the last call.
+    /// Returns the write counters and resets them.
     func takeWork() -> JobWork {
         state.withLock { state in
             defer { state.work = JobWork() }
@@ -112,19 +112,19 @@ public final class SimulatedDisk: KeyValueStore {
         }
     }
 
-    /// The node starts again.
+    /// Clears `halt` for a restart.
     func repair() { state.withLock { $0.halt = nil } }
 
-    // MARK: As a store
+    // MARK: KeyValueStore
 
     public func get(_ key: [UInt8], in column: Column) -> [UInt8]? { memory.get(key, in: column) }
 
     public func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
-        let fate = state.withLock { $0.fate(of: batch) }
-        if case .refused(let error) = fate { throw error }
-        let batch = shared?.one(batch) ?? batch
-        let isSynced = durable && fate == .written || !mayLosePower
-        let undo = isSynced ? [] : batch.changes.flatMap(before)
+        let outcome = state.withLock { $0.outcome(of: batch) }
+        if case .refused(let error) = outcome { throw error }
+        let batch = shared?.intern(batch) ?? batch
+        let isSynced = durable && outcome == .written || !mayLosePower
+        let undo = isSynced ? [] : batch.changes.flatMap(undoEntries)
         memory.write(batch, durable: durable)
         state.withLock { state in
             if isSynced { state.unsynced = [] } else { state.unsynced.append(undo) }
@@ -132,11 +132,11 @@ public final class SimulatedDisk: KeyValueStore {
             state.work.syncs += durable ? 1 : 0
             state.work.syncedBytes += durable ? batch.byteCount : 0
         }
-        if fate == .cut { throw .closed }
+        if outcome == .interrupted { throw .closed }
     }
 
     /// The values that a change replaces.
-    private func before(_ change: WriteBatch.Change) -> [Undo] {
+    private func undoEntries(_ change: WriteBatch.Change) -> [Undo] {
         switch change {
         case .put(let column, let key, _), .delete(let column, let key): [(column, key, memory.get(key, in: column))]
         case .deleteRange(let column, let start, let end):
@@ -146,7 +146,6 @@ public final class SimulatedDisk: KeyValueStore {
 
     public func loader(for column: Column) -> any SortedLoader { Loader(self, column) }
 
-    /// Sorted entries to load.
     private final class Loader: SortedLoader {
         private let disk: SimulatedDisk
         private let column: Column
@@ -163,15 +162,15 @@ public final class SimulatedDisk: KeyValueStore {
         func finish() throws(StorageError) { try disk.load(batch, keys, into: column) }
     }
 
-    /// The entries are in a file of their own, so they stay even if earlier batches are lost.
+    /// RocksDB ingests the entries as a separate file, so they survive even if earlier batches are lost.
     private func load(_ batch: WriteBatch, _ keys: Set<[UInt8]>, into column: Column) throws(StorageError) {
-        switch state.withLock({ $0.fate(of: batch) }) {
+        switch state.withLock({ $0.outcome(of: batch) }) {
         case .refused(let error): throw error
-        // Without its record in the database, the file counts for nothing.
-        case .cut: throw .closed
+        // RocksDB ignores a file that isn't in its manifest.
+        case .interrupted: throw .closed
         case .written: break
         }
-        memory.write(shared?.one(batch) ?? batch, durable: true)
+        memory.write(shared?.intern(batch) ?? batch, durable: true)
         state.withLock { state in
             for index in state.unsynced.indices {
                 state.unsynced[index].removeAll { $0.column == column && keys.contains($0.key) }
@@ -187,38 +186,35 @@ public final class SimulatedDisk: KeyValueStore {
     ) {
         memory.scan(column, from: start, reverse: reverse, limit: limit, body)
     }
-}
 
-extension SimulatedDisk {
-    /// What becomes of a batch.
-    fileprivate enum Fate: Equatable {
+    fileprivate enum WriteOutcome: Equatable {
         case written
         /// Nothing changes.
         case refused(StorageError)
         /// The power fails when the batch is in the log and not synced.
-        case cut
+        case interrupted
     }
 }
 
 extension SimulatedDisk.State {
-    fileprivate mutating func fate(of batch: WriteBatch) -> SimulatedDisk.Fate {
+    fileprivate mutating func outcome(of batch: WriteBatch) -> SimulatedDisk.WriteOutcome {
         guard halt == nil else { return .refused(.closed) }
-        if let room, room == 0 || batch.byteCount > room {
-            self.room = 0
+        if let freeBytes, freeBytes == 0 || batch.byteCount > freeBytes {
+            self.freeBytes = 0
             return .refused(SimulatedDisk.full)
         }
-        if happens(faults.failedWrite) { return .refused(SimulatedDisk.full) }
-        if happens(faults.breakdown) {
+        if occurs(faults.failedWrite) { return .refused(SimulatedDisk.full) }
+        if occurs(faults.breakdown) {
             halt = .breakdown
             return .refused(.failed(reason: "simulated"))
         }
-        room = room.map { $0 - batch.byteCount }
-        guard happens(faults.powerCut) else { return .written }
+        freeBytes = freeBytes.map { $0 - batch.byteCount }
+        guard occurs(faults.powerCut) else { return .written }
         halt = .powerCut
-        return .cut
+        return .interrupted
     }
 
-    private mutating func happens(_ probability: Double) -> Bool {
+    private mutating func occurs(_ probability: Double) -> Bool {
         probability > 0 && Double.random(in: 0..<1, using: &random) < probability
     }
 }
@@ -250,14 +246,14 @@ public final class SharedBytes: Sendable {
 
     public init() {}
 
-    /// The same batch, of the strings that are there already.
-    func one(_ batch: WriteBatch) -> WriteBatch {
+    /// Returns an equal batch whose inserted keys and values share storage with earlier equal ones.
+    func intern(_ batch: WriteBatch) -> WriteBatch {
         known.withLock { known in
-            func one(_ bytes: [UInt8]) -> [UInt8] { known.insert(Bytes(all: bytes)).memberAfterInsert.all }
+            func intern(_ bytes: [UInt8]) -> [UInt8] { known.insert(Bytes(all: bytes)).memberAfterInsert.all }
             var shared = WriteBatch()
             for change in batch.changes {
                 switch change {
-                case .put(let column, let key, let value): shared.put(column, one(key), one(value))
+                case .put(let column, let key, let value): shared.put(column, intern(key), intern(value))
                 case .delete(let column, let key): shared.delete(column, key)
                 case .deleteRange(let column, let start, let end): shared.delete(column, from: start, to: end)
                 }

@@ -8,7 +8,7 @@ public import Primitives
 import RLP
 import SansIO
 
-/// A whole node in the simulator, with the same `NodeCore` and connections as on real sockets.
+/// A complete node in the simulator, with the same `NodeCore` and connections as on real sockets.
 public final class SimulatedNode {
     /// The index in `Simulation.nodes`.
     public let index: Int
@@ -24,7 +24,7 @@ public final class SimulatedNode {
     public internal(set) var isRunning = false
     /// The node's own clock. Its events and its store have times of this clock, not of the simulation.
     public internal(set) var clock: NodeClock
-    /// The node's latest events, the newest last: at least `eventLimit`, and slightly more at times.
+    /// The node's latest events, the newest last. They are trimmed to `eventLimit` when there are twice as many.
     public internal(set) var events: [NodeEvent] = []
     /// The number of events to keep; 0 for none, if an observer handles them.
     public var eventLimit = 10_000
@@ -43,12 +43,13 @@ public final class SimulatedNode {
     let disk: SimulatedDisk?
     /// Which of its capabilities are versions of `eth`.
     private let isEth: [Bool]
-    /// What has happened while it was paused.
-    var missed: [(kind: Happening.Kind, at: Instant)] = []
+    /// The inputs that became due while the node was paused.
+    var deferredInputs: [(kind: ScheduledInput.Kind, at: Instant)] = []
     let seal: any PacketSealV4
     let hosts: [any HostConfiguration]
-    var life: Int32 = 0
-    var behaviourCount = 0
+    /// The number of crashes so far.
+    var incarnation: Int32 = 0
+    var behaviourGeneration = 0
     var random: NodeRandom
     var connections: [ConnectionID: VirtualConnection] = [:]
     /// Nil until the node's `SocketProtocol` has its first effect.
@@ -56,7 +57,7 @@ public final class SimulatedNode {
     private var acceptedCount: UInt64 = 0
     /// In the simulation's time.
     var scheduledDeadline: Instant?
-    /// The far ends of closed connections whose last bytes are still on their way, with the arrival of those bytes.
+    /// The remote ends of closed connections that still have bytes in flight, with the arrival time of the last ones.
     var draining: [(far: Remote, arrival: Instant)] = []
 
     init(
@@ -84,32 +85,31 @@ public final class SimulatedNode {
         return chain
     }
 
-    /// The node in its present life, as others see it.
+    /// Returns the address of the node's current incarnation.
     func remote(_ connection: ConnectionID = ConnectionID(rawValue: 0)) -> Remote {
-        Remote(node: Int32(index), life: life, connection: connection)
+        Remote(node: Int32(index), incarnation: incarnation, connection: connection)
     }
 
-    /// Returns a number for a command to a capability that is unique at this node.
+    /// Returns an ID for a capability command, unique within this node.
     package func nextTicket() -> UInt64 {
         lastTicket += 1
         return lastTicket
     }
 
-    /// Numbers a connection that the node hasn't dialed.
+    /// Allocates the ID of an inbound connection.
     func accept() -> ConnectionID {
         acceptedCount += 1
         return ConnectionID(accepted: acceptedCount)
     }
 
-    func count(_ events: [ConnectionEvent]) {
+    func recordMessages(_ events: [ConnectionEvent]) {
         for case .message(let index, let id, let payload) in events {
             messageCount += 1
             if isEth.indices.contains(index), isEth[index] { transactionCount += Self.transactions(id: id, payload) }
         }
     }
 
-    /// The number of transactions in a message of `eth`. Transactions is a list of them; in PooledTransactions the list follows
-    /// an id.
+    /// Counts the transactions in an `eth` message: Transactions is a list, and PooledTransactions a request ID and a list.
     private static func transactions(id: UInt8, _ payload: [UInt8]) -> UInt64 {
         guard id == 0x02 || id == 0x0a else { return 0 }
         var reader = RLPReader(payload)
@@ -121,7 +121,7 @@ public final class SimulatedNode {
         return UInt64((try? list.countItems()) ?? 0)
     }
 
-    func keep(_ event: NodeEvent) {
+    func record(_ event: NodeEvent) {
         guard eventLimit > 0 else { return }
         events.append(event)
         if events.count >= 2 * eventLimit { events.removeFirst(events.count - eventLimit) }

@@ -1,4 +1,4 @@
-/// What has passed a node's access link since the start of the simulation, across restarts.
+/// The traffic counters of a node's access link since the start of the simulation, across restarts.
 public struct Traffic: Sendable, Hashable {
     /// Bytes sent in datagrams and connections, without the headers of UDP, TCP and IP.
     public var bytesSent: UInt64 = 0

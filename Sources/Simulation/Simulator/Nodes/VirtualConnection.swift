@@ -7,7 +7,7 @@ import SansIO
 final class VirtualConnection {
     var machine: PeerConnection
     let remote: Remote
-    /// When all bytes sent so far have arrived. Later ones don't overtake them. Only the network uses it, and no lane.
+    /// The arrival time of the last bytes sent, which later ones can't overtake. Lanes must not access it.
     var lastArrival: Instant
     var window = CongestionWindow()
     /// The deadline that is already scheduled.

@@ -4,7 +4,7 @@ import Primitives
 import SansIO
 import StarlingSockets
 
-/// The ports and TCP connections of a simulated node's `SocketProtocol`, for one life of the node.
+/// The ports and TCP connections of a simulated node's `SocketProtocol`, for one incarnation of the node.
 final class VirtualSockets {
     /// An event on the way to a node.
     enum Arrival {
@@ -19,9 +19,9 @@ final class VirtualSockets {
         let node: Remote
         let id: StreamID
         var unsent: Deque<[UInt8]> = []
-        /// When all bytes sent so far have arrived. Later ones don't overtake them.
+        /// The arrival time of the last bytes sent, which later ones can't overtake.
         var lastArrival: Instant
-        var window: CongestionWindow = CongestionWindow()
+        var window = CongestionWindow()
     }
 
     private unowned let simulation: Simulation
@@ -30,13 +30,13 @@ final class VirtualSockets {
     private var datagramPort: UInt16?
     private var streams: [StreamID: Stream] = [:]
     private var acceptedCount: UInt64 = 0
-    /// The streams that have unsent bytes. They take turns on the uplink.
+    /// The streams that have unsent bytes. They share the uplink round-robin.
     private var ready: Deque<StreamID> = []
-    /// Those that a partition holds back.
+    /// The streams that a partition blocks.
     private var stalled: [StreamID] = []
-    private var isWaiting: Bool = false
+    private var isWaiting = false
 
-    /// The port that a protocol gets when it requests any.
+    /// The port that a protocol gets when it requests port 0.
     private static let defaultPort: UInt16 = 6881
     private static let fetchTime: Duration = .milliseconds(50)
 
@@ -76,7 +76,7 @@ final class VirtualSockets {
             write()
             return nil
         case .packet(let input, let bytes, let sender):
-            let isDatagram: Bool = if case .datagram = input { true } else { false }
+            let isDatagram = if case .datagram = input { true } else { false }
             guard !isDatagram || simulation.network.admits(from: sender, to: node.index, now: now) else { return nil }
             switch simulation.network.receive(bytes, at: node.index, isDatagram: isDatagram, now: now) {
             case .now: deliver(input, at: now, to: node.remote())
@@ -94,7 +94,7 @@ final class VirtualSockets {
 
     func closeAll() { for id in streams.keys.sorted() { close(id) } }
 
-    /// Sends what a partition has held back.
+    /// Resumes the streams that a partition blocked.
     func releaseStreams() {
         ready += stalled
         stalled = []
@@ -109,25 +109,25 @@ final class VirtualSockets {
         guard let index = simulation.nodeByAddress[endpoint.ip],
             let arrival = simulation.network.dial(from: node.index, to: index, now: now)
         else { return deliver(.closed(id), at: now + simulation.links.connectTimeout, to: node.remote()) }
-        let target: SimulatedNode = simulation.nodes[index]
-        let answer: Instant = arrival + simulation.network.delay(index, node.index)
+        let target = simulation.nodes[index]
+        let established = arrival + simulation.network.delay(index, node.index)
         guard let far = target.sockets, far.streamPort == endpoint.port else {
-            return deliver(.closed(id), at: answer, to: node.remote())
+            return deliver(.closed(id), at: established, to: node.remote())
         }
         far.acceptedCount += 1
         let accepted: StreamID = .accepted(far.acceptedCount)
         streams[id] = Stream(node: target.remote(), id: accepted, lastArrival: arrival)
-        far.streams[accepted] = Stream(node: node.remote(), id: id, lastArrival: answer)
-        let source: Endpoint = Endpoint(ip: node.endpoint.ip, port: UInt16(32_768 + id.rawValue % 28_000))
+        far.streams[accepted] = Stream(node: node.remote(), id: id, lastArrival: established)
+        let source = Endpoint(ip: node.endpoint.ip, port: UInt16(32_768 + id.rawValue % 28_000))
         deliver(.accepted(accepted, from: source), at: arrival, to: target.remote())
-        deliver(.connected(id), at: answer, to: node.remote())
+        deliver(.connected(id), at: established, to: node.remote())
     }
 
     private func close(_ id: StreamID) {
         guard let stream = streams.removeValue(forKey: id) else { return }
-        let far: Int = Int(stream.node.node)
+        let far = Int(stream.node.node)
         guard !simulation.network.isBlocked(from: node.index, to: far) else { return }
-        let arrival: Instant = max(now + simulation.network.delay(node.index, far), stream.lastArrival)
+        let arrival = max(now + simulation.network.delay(node.index, far), stream.lastArrival)
         simulation.schedule(.socket(.packet(.closed(stream.id), bytes: 0, from: node.index)), at: arrival, stream.node)
     }
 
@@ -139,7 +139,7 @@ final class VirtualSockets {
             }
             ready.removeFirst()
             guard var stream = streams.removeValue(forKey: id) else { continue }
-            let far: Int = Int(stream.node.node)
+            let far = Int(stream.node.node)
             if simulation.network.isBlocked(from: node.index, to: far) {
                 stalled.append(id)
             } else if let bytes = stream.unsent.popFirst() {
@@ -150,17 +150,17 @@ final class VirtualSockets {
         }
     }
 
-    /// Returns when the bytes have left the node.
+    /// Returns the time at which the bytes leave the node.
     private func transmit(_ bytes: [UInt8], on stream: inout Stream) -> Instant {
-        let far: Int = Int(stream.node.node)
+        let far = Int(stream.node.node)
         node.traffic.bytesSent &+= UInt64(bytes.count)
-        var left: Instant = simulation.network.leave(bytes.count, from: node.index, to: far, now: now)
+        var left = simulation.network.leave(bytes.count, from: node.index, to: far, now: now)
         if simulation.network.model.isMeasured {
-            left =
-                left
-                + simulation.network.wait(for: bytes.count, in: &stream.window, from: node.index, to: far, now: now)
+            let wait = simulation.network.wait(
+                for: bytes.count, in: &stream.window, from: node.index, to: far, now: now)
+            left = left + wait
         }
-        let arrival: Instant = simulation.network.carryStream(bytes.count, from: node.index, to: far, left: left)
+        let arrival = simulation.network.carryStream(bytes.count, from: node.index, to: far, left: left)
         stream.lastArrival = max(arrival, stream.lastArrival)
         let packet: Arrival = .packet(.received(stream.id, bytes), bytes: bytes.count, from: node.index)
         simulation.schedule(.socket(packet), at: stream.lastArrival, stream.node)
