@@ -80,7 +80,7 @@ struct Desk: Codable {
     }
 
     @discardableResult
-    func replay(_ adder: Adder? = Adder(), consensus: (any ConsensusDriver)? = nil) throws(RecordError) -> Outcome {
+    func replay(_ adder: Adder? = Adder(), consensus: (any ConsensusDriver)? = nil) throws(RecordingError) -> Outcome {
         var replay = try NodeReplay(
             StepReader(path: path), key: Self.key, consensus: consensus,
             own: adder.map { [CapabilityConfiguration($0)] } ?? [])

@@ -44,13 +44,13 @@ struct FieldTests {
     }
 
     private static func check(_ inputs: [NodeInput]) throws {
-        var open = OpenEffects()
+        var pending = PendingEffects()
         for input in inputs {
             let bytes = try bytes(input.write)
             var (whole, cut) = (FieldReader(bytes), FieldReader(bytes.dropLast()))
-            let read = try NodeInput.read(from: &whole, answering: &open)
+            let read = try NodeInput.read(from: &whole, pending: &pending)
             #expect("\(read)" == "\(input)")
-            #expect(throws: MalformedField.self) { try NodeInput.read(from: &cut, answering: &open) }
+            #expect(throws: MalformedField.self) { try NodeInput.read(from: &cut, pending: &pending) }
         }
     }
 
@@ -183,7 +183,7 @@ struct FieldTests {
         again.genesis = chain.genesis
         #expect("\(again)" == "\(chain)")
         chain.executor = TransferExecutor()
-        #expect(throws: RecordError.unrecordable("the executor TransferExecutor")) { try RecordedChain(chain) }
+        #expect(throws: RecordingError.unrecordable("the executor TransferExecutor")) { try RecordedChain(chain) }
     }
 
     /// The compiler finds a new case of an enum, but not a new property.
@@ -201,7 +201,7 @@ struct FieldTests {
         for (value, count) in counts {
             #expect(
                 Mirror(reflecting: value).children.count == count,
-                "record the new property of \(type(of: value)), and raise RecordFormat.version")
+                "record the new property of \(type(of: value)), and raise RecordingFormat.version")
         }
     }
 
@@ -209,7 +209,7 @@ struct FieldTests {
         func digest(_ keys: [UInt8]) -> UInt64 {
             var batch = WriteBatch()
             for key in keys { batch.put(.capabilities, [key], [key]) }
-            return Question.write(batch, durable: true).digest
+            return IORequest.write(batch, durable: true).digest
         }
         #expect(digest([1, 2]) == digest([2, 1]) && digest([1, 2]) != digest([0, 3]))
     }

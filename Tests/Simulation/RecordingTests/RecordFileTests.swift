@@ -12,7 +12,7 @@ final class RecordFileTests {
     deinit { desk.remove() }
 
     private func write(_ bodies: [[UInt8]] = [], crashes: Bool = false) throws {
-        var file = try RecordFile(path: desk.path, maxBytes: 1 << 24)
+        var file = try RecordingFile(path: desk.path, maxBytes: 1 << 24)
         for body in bodies { #expect(body.withUnsafeBytes { file.append($0) } == nil) }
         let unclosed = try desk.bytes
         [UInt8(9)].withUnsafeBytes { file.end(with: $0) }
@@ -42,12 +42,12 @@ final class RecordFileTests {
         try write([Array(10..<117)])
         let whole = try desk.bytes
         #expect(try firstBytes() == [10, 9])
-        for index in whole.indices where index != RecordFormat.closedOffset {
+        for index in whole.indices where index != RecordingFormat.closedOffset {
             var changed = whole
             changed[index] ^= 0x80
             for bytes in [changed, whole.prefix(index)] {
                 try replace(bytes)
-                #expect(throws: RecordError.self, "byte \(index)") { try self.firstBytes() }
+                #expect(throws: RecordingError.self, "byte \(index)") { try self.firstBytes() }
             }
         }
     }
@@ -55,7 +55,7 @@ final class RecordFileTests {
     @Test func aHoleInAClosedRecordIsNoCrash() throws {
         try write([[1], [2]])
         try replace(desk.bytes.prefix(27) + Data(count: 18))
-        #expect(throws: RecordError.damaged(path: desk.path, offset: 27)) { try self.firstBytes() }
+        #expect(throws: RecordingError.damaged(path: desk.path, offset: 27)) { try self.firstBytes() }
     }
 
     @Test func aCrashOutlivesManyRestarts() throws {
@@ -70,15 +70,15 @@ final class RecordFileTests {
 
     @Test func otherFilesAreLeftAlone() throws {
         try replace(Data("a key".utf8))
-        #expect(throws: RecordError.noRecord(path: desk.path)) { try self.write() }
+        #expect(throws: RecordingError.notARecording(path: desk.path)) { try self.write() }
         try FileManager.default.moveItem(atPath: desk.path, toPath: desk.path + ".1")
         for _ in 1...12 { try write() }
         #expect(try String(contentsOfFile: desk.path + ".1", encoding: .utf8) == "a key")
     }
 
     @Test func twoNodesShareNoRecord() throws {
-        var file = try RecordFile(path: desk.path, maxBytes: 1 << 20)
-        #expect(throws: RecordError.inUse(path: desk.path)) { try self.write() }
+        var file = try RecordingFile(path: desk.path, maxBytes: 1 << 20)
+        #expect(throws: RecordingError.inUse(path: desk.path)) { try self.write() }
         [UInt8(9)].withUnsafeBytes { file.end(with: $0) }
     }
 }

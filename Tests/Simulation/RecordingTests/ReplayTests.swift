@@ -42,7 +42,7 @@ final class ReplayTests: Sendable {
     ])
     func theFirstDifferenceIsNamed(change: Adder.Change, words: String) async throws {
         try await desk.record()
-        let error = try #require(throws: RecordError.self) { try self.desk.replay(Adder(change: change)) }
+        let error = try #require(throws: RecordingError.self) { try self.desk.replay(Adder(change: change)) }
         #expect("\(error)".hasPrefix("step ") && "\(error)".contains(words), "\(error)")
     }
 
@@ -102,7 +102,7 @@ final class ReplayTests: Sendable {
             StepReader(path: desk.path), key: Desk.key, consensus: nil, own: [Scanning(rows: rows)])
         let step = try #require(try replay.next())
         let how = "it scans rows of the table capabilities, which the recorded step didn't"
-        let expected: RecordError =
+        let expected: RecordingError =
             rows == 3 ? .notOpened("[2, 4, 6] true") : .differs(step: 1, what: "opening", how: how)
         #expect(throws: expected) { try replay.run(step) }
     }
@@ -145,7 +145,7 @@ final class ReplayTests: Sendable {
 
     @Test func aMissingCapabilityIsNamed() async throws {
         try await desk.record()
-        #expect(throws: RecordError.lacking("the capability adder/1")) { try self.desk.replay(nil) }
+        #expect(throws: RecordingError.missingComponent("the capability adder/1")) { try self.desk.replay(nil) }
     }
 
     @Test(arguments: [false, true])

@@ -13,7 +13,7 @@ extension AdmissionRules: Field {
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        var rules: AdmissionRules = AdmissionRules()
+        var rules = AdmissionRules()
         rules.networks = try fields.take([String]?.self)?.map { text throws(MalformedField) in
             try required(AddressRange(text))
         }
@@ -32,7 +32,7 @@ extension AdmissionOptions: Field {
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        var options: AdmissionOptions = try Self(
+        var options = try Self(
             policy: required(fields.take(AdmissionRules?.self)), network: fields.take())
         if let encoded = try fields.optionalBytes() {
             options.credential = try required(try? Credential(encoded: encoded))

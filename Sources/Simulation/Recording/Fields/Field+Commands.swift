@@ -7,7 +7,7 @@ import Primitives
 import RLP
 import Storage
 
-// The commands to a chain, and those of sidecars. In a replay nobody waits for their replies.
+// Commands to the chain and from external plugins. A replay discards their replies.
 
 extension Block: Field {}
 extension Withdrawal: Field {}
@@ -25,14 +25,14 @@ extension PooledTransaction: Field {
 
 extension Submission.Check: Field {
     func write(to out: FieldWriter) {
-        let account: PoolAccount = candidate.account
+        let account = candidate.account
         out.put(candidate.pooled).put(candidate.sender)
         out.put(account.nonce).put(account.balance).put(account.isDelegated)
         out.put(head).byte(fork.rawValue)
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        let candidate: PoolCandidate = try PoolCandidate(
+        let candidate = try PoolCandidate(
             fields.take(PooledTransaction.self), sender: fields.take(),
             account: PoolAccount(nonce: fields.take(), balance: fields.take(), isDelegated: fields.take()))
         return try Self(candidate, head: fields.take(), fork: required(Fork(rawValue: fields.byte())))

@@ -3,7 +3,7 @@ import Primitives
 import RLP
 import RLPx
 
-// What a connection tells its node.
+// Connection events and errors.
 
 extension DisconnectReason: Field {}
 extension CloseCause.Phase: Field {}

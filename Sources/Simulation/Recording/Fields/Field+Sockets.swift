@@ -72,8 +72,8 @@ extension SocketInput: Field {
 }
 
 extension SocketEffect {
-    /// Writes what an `EffectMark` digests.
-    func mark(in out: FieldWriter) -> FieldWriter {
+    /// Writes what an `EffectDigest` digests.
+    func writeDigestInput(to out: FieldWriter) -> FieldWriter {
         switch self {
         case .listen(let port): out.byte(0).put(port)
         case .bind(let port): out.byte(1).put(port)
@@ -171,7 +171,7 @@ extension DHTItem: Field {
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
-        let bencoded: [UInt8] = try fields.bytes()
+        let bencoded = try fields.bytes()
         guard try fields.take(Bool.self) else { return .immutable(bencoded: bencoded) }
         return try .signed(
             SignedValue(

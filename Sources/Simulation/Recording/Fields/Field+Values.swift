@@ -4,7 +4,7 @@ import Primitives
 import RLP
 import SansIO
 
-// Numbers, texts, lists, keys and addresses.
+// Numbers, strings, arrays, keys and addresses.
 
 extension UInt64: Field {
     func write(to out: FieldWriter) { out.number(self) }
@@ -130,7 +130,7 @@ extension Duration: Field {
     }
 }
 
-// Not by its bytes, which lack the zone of a link-local address.
+// Doesn't use the address's bytes, because they omit the zone of a link-local address.
 extension IPAddress: Field {
     func write(to out: FieldWriter) {
         switch self {

@@ -1,13 +1,13 @@
-/// A value in an entry of a record. The cases of an enum begin with a byte, their tag.
+/// A value that can be encoded in a recording entry. An enum's encoding begins with a tag byte.
 protocol Field {
     func write(to out: FieldWriter)
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self
 }
 
-/// Bytes that aren't the value that belongs there.
+/// The bytes don't decode as the expected type.
 struct MalformedField: Error {}
 
-/// The value, which must be there.
+/// Unwraps a value, or throws if it is nil.
 func required<Value>(_ value: Value?) throws(MalformedField) -> Value {
     guard let value else { throw MalformedField() }
     return value

@@ -3,7 +3,7 @@ struct FieldReader: Sendable {
     private var rest: ArraySlice<UInt8>
     private var depth = 0
 
-    /// Values within values. JSON-RPC takes no arguments that are nested as deeply.
+    /// The nesting limit. It exceeds that of JSON-RPC arguments.
     private static let maxDepth = 512
 
     init(_ bytes: ArraySlice<UInt8>) { rest = bytes }

@@ -1,4 +1,4 @@
-/// Collects the fields of one entry. It keeps its memory for the next one, so that an entry needs no allocation.
+/// Encodes the fields of one entry. It reuses its buffer, so that an entry needs no allocation.
 ///
 /// It is `@unchecked Sendable`: its owner uses it under a lock, or on one thread.
 final class FieldWriter: @unchecked Sendable {
@@ -8,7 +8,7 @@ final class FieldWriter: @unchecked Sendable {
 
     deinit { memory.deallocate() }
 
-    /// What was written. It is valid until the next write.
+    /// The encoded bytes, valid until the next write.
     var written: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: memory, count: count) }
 
     func clear() { count = 0 }
@@ -21,11 +21,11 @@ final class FieldWriter: @unchecked Sendable {
 
     @discardableResult
     func byte(_ value: UInt8) -> FieldWriter {
-        room(1).storeBytes(of: value, as: UInt8.self)
+        reserve(1).storeBytes(of: value, as: UInt8.self)
         return self
     }
 
-    /// Seven bits a byte, the lowest first (LEB128).
+    /// Writes an unsigned LEB128 integer.
     @discardableResult
     func number(_ value: UInt64) -> FieldWriter {
         var rest = value
@@ -42,14 +42,14 @@ final class FieldWriter: @unchecked Sendable {
     @discardableResult
     func bytes(_ value: UnsafeRawBufferPointer) -> FieldWriter {
         number(UInt64(value.count))
-        if let start = value.baseAddress { room(value.count).copyMemory(from: start, byteCount: value.count) }
+        if let start = value.baseAddress { reserve(value.count).copyMemory(from: start, byteCount: value.count) }
         return self
     }
 
     @discardableResult
     func optionalBytes(_ value: [UInt8]?) -> FieldWriter { if let value { byte(1).bytes(value) } else { byte(0) } }
 
-    private func room(_ size: Int) -> UnsafeMutableRawPointer {
+    private func reserve(_ size: Int) -> UnsafeMutableRawPointer {
         if count + size > capacity { grow(to: max(2 * capacity, count + size)) }
         defer { count += size }
         return memory + count

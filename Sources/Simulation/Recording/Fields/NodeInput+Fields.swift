@@ -37,7 +37,7 @@ extension NodeInput {
         }
     }
 
-    static func read(from fields: inout FieldReader, answering open: inout OpenEffects) throws(MalformedField) -> Self {
+    static func read(from fields: inout FieldReader, pending: inout PendingEffects) throws(MalformedField) -> Self {
         switch try fields.byte() {
         case 0: .start
         case 1: try .datagram(fields.bytes(), from: fields.take())
@@ -47,8 +47,8 @@ extension NodeInput {
         case 5: try .connection(fields.take(), fields.take())
         case 6: try .congested(fields.take(), fields.take())
         case 7: try .jobCompleted(JobID(rawValue: fields.take()))
-        case 8: try .resolved(open.takeLookup(fields.take()), fields.take())
-        case 9: try .textsResolved(open.takeLookup(fields.take(), name: fields.take()), fields.take([String]?.self))
+        case 8: try .resolved(pending.takeLookup(fields.take()), fields.take())
+        case 9: try .textsResolved(pending.takeLookup(fields.take(), name: fields.take()), fields.take([String]?.self))
         case 10: try .multicast(fields.bytes(), from: fields.take())
         case 11: try .addPeer(fields.take())
         case 12: try .removePeer(fields.take())

@@ -1,58 +1,60 @@
 import Files
 
-/// Reads the entries of a record one after the other, from a file that may be packed, or a pipe.
+/// Reads the entries of a recording sequentially, from a pipe or a possibly compressed file.
 struct EntryReader {
     private let path: String
     private var file: FileReader
-    private var waiting: ArraySlice<UInt8> = []
+    private var buffer: ArraySlice<UInt8> = []
     private var position = 0
-    /// Where the last entry begins.
+    /// The offset of the current entry.
     private var offset = 0
     private var isClosed = false
 
-    init(path: String) throws(RecordError) {
+    init(path: String) throws(RecordingError) {
         self.path = path
         do throws(InputError) { file = try FileReader(path, .record) } catch { throw .unreadable("\(error)") }
-        guard try read(RecordFormat.magic.count) == RecordFormat.magic else { throw .noRecord(path: path) }
-        guard try read(1).contains(where: RecordFormat.readableVersions.contains) else {
-            throw .otherFormat(path: path)
+        guard try read(RecordingFormat.magic.count) == RecordingFormat.magic else { throw .notARecording(path: path) }
+        guard try read(1).contains(where: RecordingFormat.readableVersions.contains) else {
+            throw .unsupportedFormat(path: path)
         }
         isClosed = try read(1) != [0]
     }
 
-    /// The share of the file that was read; nil for a pipe.
+    /// The fraction of the file that has been read; nil for a pipe.
     var progress: Double? { file.progress }
 
-    /// The error for a last entry that makes no sense.
-    var damage: RecordError { .damaged(path: path, offset: offset) }
+    /// The error to throw if the current entry is malformed.
+    var corruptionError: RecordingError { .damaged(path: path, offset: offset) }
 
-    /// The body of the next entry; nil where the process has died. Zeros follow there, so a file that just ends was cut off.
-    mutating func next() throws(RecordError) -> FieldReader? {
+    /// Returns the next entry's body; nil at the point of a crash. A crash leaves zeros, so a file that simply ends is truncated.
+    mutating func next() throws(RecordingError) -> FieldReader? {
         offset = position
-        let prefix = try read(RecordFormat.prefixBytes)
-        guard prefix.count == RecordFormat.prefixBytes else { throw damage }
+        let prefix = try read(RecordingFormat.prefixBytes)
+        guard prefix.count == RecordingFormat.prefixBytes else { throw corruptionError }
         let word = UInt64(littleEndian: prefix.withUnsafeBytes { $0.loadUnaligned(as: UInt64.self) })
         let count = Int(word & 0xffff_ffff)
         if count == 0, !isClosed { return nil }
-        guard count > 0, count <= RecordFormat.maxBodyBytes else { throw damage }
+        guard count > 0, count <= RecordingFormat.maxBodyBytes else { throw corruptionError }
         let body = try read(count)
-        guard body.count == count, body.withUnsafeBytes(RecordFormat.checksum) == word >> 32 else { throw damage }
+        guard body.count == count, body.withUnsafeBytes(RecordingFormat.checksum) == word >> 32 else {
+            throw corruptionError
+        }
         return FieldReader(body[...])
     }
 
-    /// Fewer bytes only at the end of the file.
-    private mutating func read(_ count: Int) throws(RecordError) -> [UInt8] {
+    /// Returns fewer bytes only at the end of the file.
+    private mutating func read(_ count: Int) throws(RecordingError) -> [UInt8] {
         var bytes: [UInt8] = []
         while bytes.count < count {
-            if waiting.isEmpty {
-                do throws(InputError) { waiting = try file.read(upTo: 1 << 16)[...] } catch {
+            if buffer.isEmpty {
+                do throws(InputError) { buffer = try file.read(upTo: 1 << 16)[...] } catch {
                     throw .unreadable("\(error)")
                 }
-                if waiting.isEmpty { break }
+                if buffer.isEmpty { break }
             }
-            let piece = waiting.prefix(count - bytes.count)
+            let piece = buffer.prefix(count - bytes.count)
             bytes += piece
-            waiting = waiting.dropFirst(piece.count)
+            buffer = buffer.dropFirst(piece.count)
         }
         position += bytes.count
         return bytes

@@ -10,7 +10,7 @@ import Reach
 import StarlingAdmission
 
 extension NodeConfiguration {
-    /// All but the key.
+    /// The encoded configuration, without the private key.
     var recorded: [UInt8] {
         let out = FieldWriter()
         out.put(clientID).put(advertisedIP).put(udpPort).put(tcpPort)

@@ -6,7 +6,7 @@ import Gossip
 import Networks
 import Primitives
 
-/// An `EthConfiguration` without its consensus, which the program makes of the genesis and the signer's key.
+/// An `EthConfiguration` without its consensus engine, which the caller recreates from the genesis and the validator key.
 struct RecordedChain {
     /// The handling of blob transactions.
     private enum Blobs: UInt8, Field {
@@ -16,7 +16,7 @@ struct RecordedChain {
     let genesis: Genesis
     private let networkID: UInt64
     private let executes: Bool
-    /// Whether the executor looks at the clock while it makes a block.
+    /// Whether block building has a time limit.
     private let isTimed: Bool
     private let blobs: Blobs
     private let trust: TrustSource?
@@ -29,7 +29,7 @@ struct RecordedChain {
     private let pool: PoolLimits
     private let isPrivate: Bool
 
-    /// - Parameter isLate: says whether the time for a new block is over.
+    /// - Parameter isLate: returns whether the time limit for building a block has expired.
     func configuration(_ consensus: any ConsensusDriver, isLate: @escaping @Sendable () -> Bool) -> EthConfiguration {
         var executor = EVMExecutor()
         if isTimed { executor.timer = { _ in isLate } }
@@ -46,8 +46,8 @@ struct RecordedChain {
 }
 
 extension RecordedChain: Field {
-    /// - Throws: if a replay couldn't make the same chain.
-    init(_ chain: EthConfiguration) throws(RecordError) {
+    /// - Throws: if a replay couldn't reconstruct the configuration.
+    init(_ chain: EthConfiguration) throws(RecordingError) {
         if let executor = chain.executor, !(executor is EVMExecutor) {
             throw .unrecordable("the executor \(type(of: executor))")
         }

@@ -6,13 +6,13 @@ import StarlingContent
 /// A host of the recorded node.
 indirect enum RecordedHost: Field {
     case chain(RecordedChain)
-    /// A capability that a program outside the node serves. What it did is among the inputs.
+    /// A capability that an external plugin serves. The plugin's commands are recorded as inputs.
     case sidecar(CapabilityName, messageCount: UInt8)
-    /// A host whose code and settings the replaying program must have.
+    /// A custom host, whose code and settings the replaying binary must provide.
     case own([CapabilityName])
     case content(ContentProtocol)
 
-    init(_ host: any HostConfiguration) throws(RecordError) {
+    init(_ host: any HostConfiguration) throws(RecordingError) {
         switch host {
         case let chain as EthConfiguration: self = .chain(try RecordedChain(chain))
         case let relay as CapabilityConfiguration<Relay<RawMessage>> where relay.capability.attachment == nil:

@@ -8,7 +8,7 @@ import NodeNIO
 import Primitives
 package import SansIO
 
-/// Writes the record of one node, from its opening on.
+/// Records one node from the moment it is opened.
 ///
 /// It is `@unchecked Sendable`: its variables and `scratch` are only used on the node's home loop.
 package final class Recorder: NodeRecorder, @unchecked Sendable {
@@ -16,9 +16,9 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         package let path: String
         /// Recording stops when the file has this size.
         package let maxBytes: Int
-        /// Name and version of this program.
+        /// The name and version of this binary.
         package let program: String
-        /// The key with which the node's consensus was made.
+        /// The consensus engine's validator key.
         package var signer: PrivateKey?
         /// Whether the private keys of node and signer are written.
         package var includesKeys = false
@@ -34,7 +34,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     private var start = Instant(nanoseconds: 0)
     private var effects: [KernelEffect] = []
 
-    /// - Parameter onStop: gets the reason, on any thread, if recording stops. The node goes on.
+    /// - Parameter onStop: called with the reason, on any thread, if recording stops. The node keeps running.
     package init(_ options: Options, onStop: @escaping @Sendable (String) -> Void) {
         self.options = options
         entries = EntryWriter(onStop: onStop)
@@ -43,27 +43,27 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     package func open(_ node: NodeConfiguration, hosts: [any HostConfiguration], store: any KeyValueStore, now: Instant)
         throws(NodeError) -> NodeCore
     {
-        let header: RecordHeader
-        do throws(RecordError) {
-            header = RecordHeader(
+        let header: RecordingHeader
+        do throws(RecordingError) {
+            header = RecordingHeader(
                 program: options.program, start: now, node: node.key.publicKey, signer: options.signer?.publicKey,
                 keys: options.includesKeys ? [node.key, options.signer].compactMap(\.self) : [],
                 salt: Hash32(filledBy: { for index in $0.indices { $0[index] = .random(in: 0 ... .max) } }),
                 configuration: node.recorded, hosts: try hosts.map(RecordedHost.init))
-            entries.begin(try RecordFile(path: options.path, maxBytes: options.maxBytes))
+            entries.begin(try RecordingFile(path: options.path, maxBytes: options.maxBytes))
         } catch {
             throw .storage("\(error)")
         }
         start = now
         entries.append(.header) { $0.put(header) }
-        entries.asker = RecordFormat.home
-        defer { handled([], deadline: nil) }
+        entries.requester = RecordingFormat.home
+        defer { recordEffects([], deadline: nil) }
         return try NodeCore(
             node, hosts: hosts.map(recordingClock).map(recordingFiles), store: RecordingStore(store, to: entries),
             random: header.random(node.key), now: now)
     }
 
-    /// The maker of a block asks before each transaction whether its time is over: the only clock that a job reads.
+    /// Records the time limit check that block building makes before each transaction. Jobs read no other clock.
     private func recordingClock(of host: any HostConfiguration) -> any HostConfiguration {
         guard var chain = host as? EthConfiguration, var executor = chain.executor as? EVMExecutor,
             let timer = executor.timer
@@ -71,9 +71,11 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         executor.timer = { [entries] time in
             let isLate = timer(time)
             return {
-                let answer = isLate()
-                if let asker = entries.asker { entries.answer(Question.isLate.digest, of: asker) { $0.put(answer) } }
-                return answer
+                let response = isLate()
+                if let requester = entries.requester {
+                    entries.recordResponse(IORequest.isLate.digest, of: requester) { $0.put(response) }
+                }
+                return response
             }
         }
         chain.executor = executor
@@ -82,7 +84,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
 
     private func recordingFiles(of host: any HostConfiguration) -> any HostConfiguration {
         guard var sockets = host as? any SocketHosting else { return host }
-        sockets.files = RecordingFiles(files: sockets.files, entries: entries)
+        sockets.files = RecordingFileAccess(files: sockets.files, entries: entries)
         return sockets
     }
 
@@ -91,25 +93,25 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
             entries.append(.input) { try input.write(to: $0.put(now.nanoseconds &- start.nanoseconds)) }
         }
         guard entries.isRecording else { return core.handle(input, now: now) }
-        entries.asker = RecordFormat.home
+        entries.requester = RecordingFormat.home
         core.handle(input, now: now)
         let new = core.takeKernelEffects()
-        handled(new, deadline: core.deadline)
+        recordEffects(new, deadline: core.deadline)
         if effects.isEmpty { effects = new } else { effects += new }
     }
 
-    private func handled(_ effects: [KernelEffect], deadline: Instant?) {
-        entries.asker = nil
+    private func recordEffects(_ effects: [KernelEffect], deadline: Instant?) {
+        entries.requester = nil
         entries.append(.handled) { out in
             out.put(effects.count)
-            for effect in effects { EffectMark(effect, using: scratch).write(to: out) }
+            for effect in effects { EffectDigest(effect, using: scratch).write(to: out) }
             (deadline ?? .distantFuture).write(to: out)
         }
     }
 
     package func takeEffects(of core: inout NodeCore) -> [KernelEffect] {
         defer { effects = [] }
-        // The node has some only after recording has stopped.
+        // The core has pending effects only after recording has stopped.
         let later = core.takeKernelEffects()
         return later.isEmpty ? effects : effects + later
     }
@@ -117,12 +119,12 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     package func run(_ job: Job, _ id: JobID) {
         guard entries.isRecording else { return job.work() }
         entries.append(.jobBegan) { $0.number(id.rawValue) }
-        entries.asker = id.rawValue
+        entries.requester = id.rawValue
         job.work()
-        entries.asker = nil
+        entries.requester = nil
         entries.append(.jobEnded) { $0.number(id.rawValue) }
     }
 
-    /// Ends the record, after the node has stopped.
+    /// Closes the recording after the node has stopped.
     package func finish() { entries.end(nil) }
 }

@@ -1,13 +1,14 @@
 import KeyValue
 
-/// A store whose answers to the steps of a node are recorded. `ReplayedStore` gives them again.
+/// Records the results of a node's store calls, for `ReplayedStore` to return.
 final class RecordingStore: KeyValueStore {
     private let store: any KeyValueStore
     private let reader: Reader
     private let entries: EntryWriter
 
     init(_ store: any KeyValueStore, to entries: EntryWriter) {
-        (self.store, self.entries) = (store, entries)
+        self.store = store
+        self.entries = entries
         reader = Reader(tables: store, entries: entries)
     }
 
@@ -20,27 +21,28 @@ final class RecordingStore: KeyValueStore {
     }
 
     func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
-        try entries.ask(.write(batch, durable: durable)) { () throws(StorageError) in
+        try entries.record(.write(batch, durable: durable)) { () throws(StorageError) in
             try store.write(batch, durable: durable)
         }
     }
 
     func snapshot() throws(StorageError) -> any KeyValueReader {
-        Reader(tables: try entries.ask(.snapshot) { () throws(StorageError) in try store.snapshot() }, entries: entries)
+        Reader(
+            tables: try entries.record(.snapshot) { () throws(StorageError) in try store.snapshot() }, entries: entries)
     }
 
     func loader(for column: Column) throws(StorageError) -> any SortedLoader {
-        let loader = try entries.ask(.loader(column)) { () throws(StorageError) in try store.loader(for: column) }
+        let loader = try entries.record(.loader(column)) { () throws(StorageError) in try store.loader(for: column) }
         return Loader(loader, column, entries)
     }
 
     func compact(_ column: Column) throws(StorageError) {
-        try entries.ask(.compact(column)) { () throws(StorageError) in try store.compact(column) }
+        try entries.record(.compact(column)) { () throws(StorageError) in try store.compact(column) }
     }
 
     var failure: StorageError? {
         let failure = store.failure
-        try? entries.ask(.failure) { () throws(StorageError) in if let failure { throw failure } }
+        try? entries.record(.failure) { () throws(StorageError) in if let failure { throw failure } }
         return failure
     }
 
@@ -51,9 +53,9 @@ final class RecordingStore: KeyValueStore {
         let entries: EntryWriter
 
         func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-            try entries.ask(.get(column, key: key)) { () throws(StorageError) in
+            try entries.record(.get(column, key: key)) { () throws(StorageError) in
                 try tables.get(key, in: column)
-            } keeping: {
+            } encoding: {
                 $1.optionalBytes($0)
             }
         }
@@ -61,23 +63,23 @@ final class RecordingStore: KeyValueStore {
         func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool)
             throws(StorageError)
         {
-            guard let asker = entries.asker else {
+            guard let requester = entries.requester else {
                 return try tables.scan(column, from: start, reverse: reverse, limit: limit, body)
             }
-            let question = Question.scan(column, start: start, reverse: reverse, limit: limit).digest
+            let request = IORequest.scan(column, start: start, reverse: reverse, limit: limit).digest
             var wantsMore = true
             do throws(StorageError) {
                 try tables.scan(column, from: start, reverse: reverse, limit: limit) { key, value in
-                    // Before the step sees the row, which may be the one that makes it trap.
-                    entries.answer(question, of: asker) { $0.put(ScanAnswer.row).bytes(key).bytes(value) }
+                    // Record the row first, because the step may trap on it.
+                    entries.recordResponse(request, of: requester) { $0.put(ScanResponse.row).bytes(key).bytes(value) }
                     wantsMore = body(key, value)
                     return wantsMore
                 }
             } catch {
-                entries.answer(question, of: asker, failure: error)
+                entries.recordResponse(request, of: requester, failure: error)
                 throw error
             }
-            entries.answer(question, of: asker) { $0.put(wantsMore ? ScanAnswer.end : .enough) }
+            entries.recordResponse(request, of: requester) { $0.put(wantsMore ? ScanResponse.end : .stopped) }
         }
     }
 
@@ -91,30 +93,30 @@ final class RecordingStore: KeyValueStore {
         }
 
         func add(_ key: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>) throws(StorageError) {
-            try entries.ask(.load(column, key: key, value: value)) { () throws(StorageError) in
+            try entries.record(.load(column, key: key, value: value)) { () throws(StorageError) in
                 try loader.add(key, value)
             }
         }
 
         func finish() throws(StorageError) {
-            try entries.ask(.finishLoading(column)) { () throws(StorageError) in try loader.finish() }
+            try entries.record(.finishLoading(column)) { () throws(StorageError) in try loader.finish() }
         }
     }
 }
 
 extension EntryWriter {
-    /// Calls the store, and records the result if this thread is in a step.
-    func ask<Value>(
-        _ question: @autoclosure () -> Question, _ call: () throws(StorageError) -> Value,
-        keeping write: (Value, FieldWriter) -> Void = { _, _ in }
+    /// Performs an I/O call, and records its result if this thread is running a step.
+    func record<Value>(
+        _ request: @autoclosure () -> IORequest, _ call: () throws(StorageError) -> Value,
+        encoding write: (Value, FieldWriter) -> Void = { _, _ in }
     ) throws(StorageError) -> Value {
-        guard let asker else { return try call() }
+        guard let requester else { return try call() }
         do throws(StorageError) {
             let value = try call()
-            answer(question().digest, of: asker) { write(value, $0) }
+            recordResponse(request().digest, of: requester) { write(value, $0) }
             return value
         } catch {
-            answer(question().digest, of: asker, failure: error)
+            recordResponse(request().digest, of: requester, failure: error)
             throw error
         }
     }

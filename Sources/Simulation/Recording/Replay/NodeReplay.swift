@@ -8,12 +8,12 @@ import Primitives
 import SansIO
 import StarlingContent
 
-/// Runs a recorded node again, on one thread, without sockets, clock and database.
+/// Replays a recorded node on one thread, without sockets, clock or database.
 ///
 ///     while let step = try replay.next() { let effects = try replay.run(step) }
 package struct NodeReplay {
     package private(set) var steps: StepReader
-    /// The number of effects that were equal to the record's.
+    /// The number of effects that matched the recording.
     package private(set) var effectCount = 0
     private let configuration: NodeConfiguration
     private var hosts: [any HostConfiguration] = []
@@ -23,21 +23,21 @@ package struct NodeReplay {
     private var digest = Digest()
 
     /// - Parameters:
-    ///   - key: the node's.
-    ///   - consensus: made of the header's genesis and the signer's key; nil for a node without a chain.
-    ///   - own: the other hosts of this program, as they are before a start.
+    ///   - key: the node key.
+    ///   - consensus: the engine for the header's genesis and the validator key; nil for a node without a chain.
+    ///   - own: this binary's custom hosts, in their initial state.
     package init(_ steps: StepReader, key: PrivateKey, consensus: (any ConsensusDriver)?, own: [any HostConfiguration])
-        throws(RecordError)
+        throws(RecordingError)
     {
         self.steps = steps
         guard let configuration = try? NodeConfiguration(recorded: steps.header.configuration, key: key) else {
-            throw steps.entries.damage
+            throw steps.entries.corruptionError
         }
         self.configuration = configuration
         for host in steps.header.hosts {
             switch host {
             case .chain(let chain):
-                guard let consensus else { throw .lacking("a consensus") }
+                guard let consensus else { throw .missingComponent("a consensus") }
                 hosts.append(chain.configuration(consensus) { [store] in store.isLate })
             case .sidecar(let name, let count):
                 let descriptor = CapabilityDescriptor(name: name, messageCount: count, limits: .standard)
@@ -45,7 +45,7 @@ package struct NodeReplay {
             case .content(let hosted): hosts.append(SocketHostConfiguration(hosted, files: store))
             case .own(let names):
                 guard let host = own.first(where: { $0.capabilities == names }) else {
-                    throw .lacking("the capability " + names.map(\.description).joined(separator: ", "))
+                    throw .missingComponent("the capability " + names.map(\.description).joined(separator: ", "))
                 }
                 hosts.append(host)
             }
@@ -55,15 +55,17 @@ package struct NodeReplay {
     /// A digest of all effects of the replay so far.
     package var trace: UInt64 { digest.value }
 
-    /// The next step, which must be run before the one after it is read; nil at the end of the record.
-    package mutating func next() throws(RecordError) -> RecordedStep? { try steps.next() }
+    /// Returns the next step, which must be run before another is read; nil at the end of the recording.
+    package mutating func next() throws(RecordingError) -> RecordedStep? { try steps.next() }
 
-    /// Runs a step, and compares it with the record if that has its end.
+    /// Runs a step, and compares it with the recording unless the step is unfinished.
     ///
     /// - Throws: `differs`; `notOpened`.
-    package mutating func run(_ step: RecordedStep) throws(RecordError) -> [KernelEffect] {
-        store.begin(step.answers)
-        var (effects, deadline, failure): ([KernelEffect], Instant?, NodeError?) = ([], nil, nil)
+    package mutating func run(_ step: RecordedStep) throws(RecordingError) -> [KernelEffect] {
+        store.begin(step.responses)
+        var effects: [KernelEffect] = []
+        var deadline: Instant?
+        var failure: NodeError?
         switch step.work {
         case .opening:
             do throws(NodeError) {
@@ -79,25 +81,25 @@ package struct NodeReplay {
             deadline = core?.deadline
         case .job(_, let job): job.work()
         }
-        // Beyond the end of its answers a step meets a closed store, and what it does then never happened.
+        // A step that runs out of responses sees a closed store, so its effects aren't those of the recorded node.
         guard step.isFinished else { return store.difference == nil ? effects : [] }
         if let how = store.difference ?? compare(effects, with: step.effects) ?? compare(deadline, with: step) {
             throw .differs(step: step.number, what: summary(of: step), how: how)
         }
         if let failure { throw .notOpened("\(failure)") }
-        for effect in effects { steps.open.note(effect) }
+        for effect in effects { steps.pending.record(effect) }
         return effects
     }
 
-    private mutating func compare(_ effects: [KernelEffect], with recorded: [EffectMark]) -> String? {
+    private mutating func compare(_ effects: [KernelEffect], with recorded: [EffectDigest]) -> String? {
         for (index, effect) in effects.enumerated() {
-            let mark = EffectMark(effect, using: scratch)
+            let actual = EffectDigest(effect, using: scratch)
             let expected = index < recorded.count ? recorded[index] : nil
-            guard mark == expected else {
-                let other = expected.map { "'\($0.kind)'" + ($0.kind == mark.kind ? " with other content" : "") }
+            guard actual == expected else {
+                let other = expected.map { "'\($0.kind)'" + ($0.kind == actual.kind ? " with other content" : "") }
                 return "effect \(index + 1) is '\(summary(of: effect))', but the recording has \(other ?? "none")"
             }
-            digest = digest.adding(UInt64(mark.kind.rawValue)).adding(mark.digest)
+            digest = digest.adding(UInt64(actual.kind.rawValue)).adding(actual.digest)
             effectCount += 1
         }
         return recorded.dropFirst(effects.count).first.map {
@@ -112,7 +114,7 @@ package struct NodeReplay {
             ? nil : "the next deadline is \(text(deadline)), but in the recording it is \(text(step.deadline))"
     }
 
-    /// The step in one line, which may have text of peers.
+    /// Returns a one-line summary, which may contain untrusted text from peers.
     package func summary(of step: RecordedStep) -> String {
         switch step.work {
         case .opening: "opening"
@@ -121,7 +123,6 @@ package struct NodeReplay {
         }
     }
 
-    /// The effect in one line.
     package func summary(of effect: KernelEffect) -> String { NodeEffect(effect).summary(names) }
 
     private var names: [CapabilityName] { core?.localHello.capabilities.map(\.name) ?? [] }

@@ -2,7 +2,7 @@ import DevP2P
 import NodeCore
 package import SansIO
 
-/// What a node has done in one piece: its opening, an input, or a job.
+/// A unit of a node's work: opening the node, handling an input, or running a job.
 package struct RecordedStep {
     enum Work {
         case opening
@@ -10,14 +10,14 @@ package struct RecordedStep {
         case job(UInt64, Job)
     }
 
-    /// Its place in the record, from 1 on. Steps are in the order of their ends.
+    /// The position in the recording, starting at 1. Steps are ordered by completion.
     package internal(set) var number = 0
     /// The node's time at the last input.
     package internal(set) var time: Instant
-    /// False if the record ends within it.
+    /// False if the recording ends during this step.
     package internal(set) var isFinished = false
     let work: Work
-    var answers = Answers()
-    var effects: [EffectMark] = []
+    var responses = RecordedResponses()
+    var effects: [EffectDigest] = []
     var deadline = Instant.distantFuture
 }

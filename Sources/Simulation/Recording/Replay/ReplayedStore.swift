@@ -2,33 +2,33 @@ import KeyValue
 import StarlingSockets
 import Synchronization
 
-/// The world of a replayed node. It has no tables, only the recorded answers to the step that runs.
+/// The store and file system of a replayed node. It holds only the recorded responses of the current step.
 ///
-/// To a question without an answer it is a closed store, which every step must be able to meet.
+/// A request without a recorded response fails with `closed`, which every step must be able to handle.
 final class ReplayedStore: KeyValueStore, FileAccess {
     private struct State {
-        var answers = Answers()
-        /// The first question that the recorded step didn't ask.
-        var unanswered: Question?
+        var responses = RecordedResponses()
+        /// The first request that has no matching response.
+        var unmatched: IORequest?
     }
 
     private let state = Mutex(State())
 
-    func begin(_ answers: Answers) { state.withLock { $0 = State(answers: answers) } }
+    func begin(_ responses: RecordedResponses) { state.withLock { $0 = State(responses: responses) } }
 
-    /// How the step's questions differ from the recorded ones; nil if they don't.
+    /// How the step's requests differ from the recorded ones; nil if they match.
     var difference: String? {
         state.withLock { state in
-            if let question = state.unanswered { return "it \(question), which the recorded step didn't" }
-            return state.answers.count > 0
-                ? "it skips \(state.answers.count) of the recorded reads and writes" : nil
+            if let request = state.unmatched { return "it \(request), which the recorded step didn't" }
+            return state.responses.count > 0
+                ? "it skips \(state.responses.count) of the recorded reads and writes" : nil
         }
     }
 
-    var isLate: Bool { (try? answer(.isLate) { try $0.take(Bool.self) }) ?? true }
+    var isLate: Bool { (try? response(.isLate) { try $0.take(Bool.self) }) ?? true }
 
     func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-        try answer(.get(column, key: key)) { try $0.optionalBytes() }
+        try response(.get(column, key: key)) { try $0.optionalBytes() }
     }
 
     func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool)
@@ -36,11 +36,11 @@ final class ReplayedStore: KeyValueStore, FileAccess {
     {
         var wantsMore = true
         func row(_ fields: inout FieldReader) throws -> (key: [UInt8], value: [UInt8])? {
-            let kind: ScanAnswer = try fields.take()
-            guard wantsMore == (kind != .enough) else { throw MalformedField() }
+            let kind: ScanResponse = try fields.take()
+            guard wantsMore == (kind != .stopped) else { throw MalformedField() }
             return kind == .row ? try (fields.bytes(), fields.bytes()) : nil
         }
-        while let row = try answer(.scan(column, start: start, reverse: reverse, limit: limit), row) {
+        while let row = try response(.scan(column, start: start, reverse: reverse, limit: limit), row) {
             wantsMore = body(row.key, row.value)
         }
     }
@@ -65,15 +65,15 @@ final class ReplayedStore: KeyValueStore, FileAccess {
     }
 
     func read(_ path: String, at offset: UInt64, count: Int) throws(StorageError) -> [UInt8] {
-        try answer(.readFile(path, offset: offset, count: count)) { try $0.bytes() }
+        try response(.readFile(path, offset: offset, count: count)) { try $0.bytes() }
     }
 
     func status(of path: String, below root: String) throws(StorageError) -> FileStatus {
-        try answer(.fileStatus(root + path)) { try $0.take(FileStatus.self) }
+        try response(.fileStatus(root + path)) { try $0.take(FileStatus.self) }
     }
 
     func list(_ directory: String) throws(StorageError) -> [String] {
-        try answer(.listFiles(directory)) { try $0.take([String].self) }
+        try response(.listFiles(directory)) { try $0.take([String].self) }
     }
 
     func write(_ bytes: ArraySlice<UInt8>, to path: String, below root: String, at offset: UInt64) throws(StorageError)
@@ -85,19 +85,19 @@ final class ReplayedStore: KeyValueStore, FileAccess {
 
     func remove(_ path: String, below root: String) throws(StorageError) { try expect(.removeFile(root + path)) }
 
-    private func expect(_ question: Question) throws(StorageError) { try answer(question) { _ in } }
+    private func expect(_ request: IORequest) throws(StorageError) { try response(request) { _ in } }
 
-    /// - Throws: the recorded error; `closed` if there is no answer, or `read` refuses it.
-    private func answer<Value>(_ question: Question, _ read: (inout FieldReader) throws -> Value) throws(StorageError)
+    /// - Throws: the recorded error; `closed` if there is no response, or `read` rejects it.
+    private func response<Value>(_ request: IORequest, _ read: (inout FieldReader) throws -> Value) throws(StorageError)
         -> Value
     {
         var failure: StorageError?
         do {
-            var fields = try required(state.withLock { $0.answers.take(question.digest) })
+            var fields = try required(state.withLock { $0.responses.take(request.digest) })
             failure = try fields.take(StorageError?.self)
             if failure == nil { return try read(&fields) }
         } catch {
-            state.withLock { $0.unanswered = $0.unanswered ?? question }
+            state.withLock { $0.unmatched = $0.unmatched ?? request }
         }
         throw failure ?? .closed
     }

@@ -1,5 +1,5 @@
-/// 64 bits that tell bytes apart, the same in every process. It finds accidents, not forgeries: Keccak of all that a node reads, writes and
-/// sends would cost more than the rest of recording.
+/// A non-cryptographic 64-bit hash that is stable across processes. It detects accidental differences only: hashing all of a
+/// node's I/O with Keccak would cost more than the rest of recording.
 struct Digest {
     private(set) var value: UInt64 = 0x243f_6a88_85a3_08d3
 

@@ -8,7 +8,7 @@ import NodeLists
 import NodeRecord
 import Primitives
 
-// Inputs and effects in one line each. `names` are the node's capabilities, to which messages refer by index.
+// One-line summaries of inputs and effects. `names` are the node's capabilities, to which messages refer by index.
 
 extension NodeInput {
     func summary(_ names: [CapabilityName]) -> String {
@@ -26,8 +26,7 @@ extension NodeInput {
             case .request, .follow, .development, .historyStored, nil: "command to \(name)"
             }
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
-            .removePeer, .trust,
-            .controlSent, .clockSet, .deadlineReached, .stop:
+            .removePeer, .trust, .controlSent, .clockSet, .deadlineReached, .stop:
             "\(self)"
         }
     }

@@ -10,8 +10,8 @@ import StarlingSockets
 import Storage
 import Sync
 
-/// What a record keeps of an effect: enough to see that the replay's is another one.
-struct EffectMark: Equatable {
+/// The recorded form of an effect, which is enough to detect a divergence.
+struct EffectDigest: Equatable {
     enum Kind: UInt8, Field {
         case sendDatagram, dial, send, disconnect, demandAnswer, pause, resume, resolve, resolveTexts, sendMulticast,
             run, reply, event
@@ -21,15 +21,15 @@ struct EffectMark: Equatable {
     let digest: UInt64
 }
 
-extension EffectMark: Field {
+extension EffectDigest: Field {
     func write(to out: FieldWriter) { out.byte(kind.rawValue).number(digest) }
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         try Self(kind: fields.take(), digest: fields.take())
     }
 }
 
-extension EffectMark {
-    /// - Parameter out: memory to work in.
+extension EffectDigest {
+    /// - Parameter out: a scratch buffer.
     init(_ effect: KernelEffect, using out: FieldWriter) {
         out.clear()
         switch effect {
@@ -51,7 +51,7 @@ extension EffectMark {
         // The format stores these as events.
         case .notice(let notice): self.init(.event, Self.write(NodeEvent(notice), to: out))
         case .reach: self.init(.event, out.byte(6).put(ReachCapability.name))
-        case .socket(let effect): self.init(.event, effect.mark(in: out.byte(13)))
+        case .socket(let effect): self.init(.event, effect.writeDigestInput(to: out.byte(13)))
         }
     }
 
@@ -65,7 +65,7 @@ extension EffectMark {
         return digest.value
     }
 
-    /// Sentences for people are left out, so that a record stays valid when somebody adds a detail to one while debugging.
+    /// Omits human-readable messages, so that editing one while debugging doesn't invalidate a recording.
     private static func write(_ event: NodeEvent, to out: FieldWriter) -> FieldWriter {
         switch event {
         case .peerConnected(let peer, let names): out.byte(0).put(peer.id).put(names)

@@ -1,47 +1,47 @@
 import KeyValue
 import StarlingSockets
 
-/// Files whose responses to a node's jobs are recorded. A replay gets them from `ReplayedStore`, and opens no file.
-struct RecordingFiles: FileAccess {
+/// Records the results of a node's file operations. A replay gets them from `ReplayedStore`, and opens no file.
+struct RecordingFileAccess: FileAccess {
     let files: any FileAccess
     let entries: EntryWriter
 
     func read(_ path: String, at offset: UInt64, count: Int) throws(StorageError) -> [UInt8] {
-        try entries.ask(.readFile(path, offset: offset, count: count)) { () throws(StorageError) in
+        try entries.record(.readFile(path, offset: offset, count: count)) { () throws(StorageError) in
             try files.read(path, at: offset, count: count)
-        } keeping: {
+        } encoding: {
             $1.bytes($0)
         }
     }
 
     func status(of path: String, below root: String) throws(StorageError) -> FileStatus {
-        try entries.ask(.fileStatus(root + path)) { () throws(StorageError) in
+        try entries.record(.fileStatus(root + path)) { () throws(StorageError) in
             try files.status(of: path, below: root)
-        } keeping: {
+        } encoding: {
             $1.put($0)
         }
     }
 
     func list(_ directory: String) throws(StorageError) -> [String] {
-        try entries.ask(.listFiles(directory)) { () throws(StorageError) in
+        try entries.record(.listFiles(directory)) { () throws(StorageError) in
             try files.list(directory)
-        } keeping: {
+        } encoding: {
             $1.put($0)
         }
     }
 
     func write(_ bytes: ArraySlice<UInt8>, to path: String, below root: String, at offset: UInt64) throws(StorageError)
     {
-        try entries.ask(.writeFile(root + path, offset: offset, bytes: bytes)) { () throws(StorageError) in
+        try entries.record(.writeFile(root + path, offset: offset, bytes: bytes)) { () throws(StorageError) in
             try files.write(bytes, to: path, below: root, at: offset)
         }
     }
 
     func sync(_ path: String) throws(StorageError) {
-        try entries.ask(.syncFile(path)) { () throws(StorageError) in try files.sync(path) }
+        try entries.record(.syncFile(path)) { () throws(StorageError) in try files.sync(path) }
     }
 
     func remove(_ path: String, below root: String) throws(StorageError) {
-        try entries.ask(.removeFile(root + path)) { () throws(StorageError) in try files.remove(path, below: root) }
+        try entries.record(.removeFile(root + path)) { () throws(StorageError) in try files.remove(path, below: root) }
     }
 }

@@ -3,12 +3,12 @@ import NodeCore
 import NodeLists
 
 /// The effects of a replayed node to which later entries refer by number.
-struct OpenEffects {
+struct PendingEffects {
     private var jobs: [UInt64: Job] = [:]
     private var names: [UInt64: NameLookup] = [:]
     private var texts: [TextLookup] = []
 
-    mutating func note(_ effect: KernelEffect) {
+    mutating func record(_ effect: KernelEffect) {
         if case .run(let id, let job) = effect { jobs[id.rawValue] = job }
         if case .resolve(let lookup) = effect { names[lookup.number] = lookup }
         if case .resolveTexts(let lookup) = effect { texts.append(lookup) }

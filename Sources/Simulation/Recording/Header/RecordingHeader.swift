@@ -3,16 +3,16 @@ package import EthCrypto
 package import Primitives
 package import SansIO
 
-/// The first entry of a record: all that is needed to open the same node, except keys that weren't asked for.
-package struct RecordHeader {
-    /// Name and version of the program that has recorded.
+/// The first entry of a recording: everything needed to open the same node. Private keys are included only on request.
+package struct RecordingHeader {
+    /// The name and version of the binary that wrote the recording.
     package let program: String
     /// When the node was opened.
     package let start: Instant
     package let node: PublicKey
-    /// The key with which the node made blocks; nil if it made none.
+    /// The validator key; nil if the node didn't produce blocks.
     package let signer: PublicKey?
-    /// The private keys of both, or none.
+    /// The private keys of node and validator; empty unless requested.
     package let keys: [PrivateKey]
     let salt: Hash32
     /// `NodeConfiguration.recorded`.
@@ -25,14 +25,14 @@ package struct RecordHeader {
         return nil
     }
 
-    /// The node's randomness. A seed in the file would give its reader the keys of discv5's sessions, and each choice that the
-    /// running node will make. So the file has a salt, which is of no use without the node's key.
+    /// Derives the node's random generator. A stored seed would reveal the discv5 session keys and every future random choice
+    /// of the running node, so the file contains only a salt, which is useless without the node key.
     func random(_ key: PrivateKey) -> NodeRandom {
         NodeRandom(key: Keccak256.hash(Array("starling record seed".utf8) + key.bytes + salt.bytes).bytes)
     }
 }
 
-extension RecordHeader: Field {
+extension RecordingHeader: Field {
     func write(to out: FieldWriter) {
         out.put(program).put(start).put(node).put(signer).put(keys).put(salt).bytes(configuration).put(hosts)
     }

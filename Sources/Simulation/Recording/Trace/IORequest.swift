@@ -1,11 +1,10 @@
 import KeyValue
 import Primitives
 
-/// What a step asks of the world outside the machine: the store, files, and the clock of a block's maker. A record has the digest of each
-/// question, and its answer.
-enum Question: CustomStringConvertible {
+/// A step's call to the store, the file system or the block building timer. A recording contains its digest and its response.
+enum IORequest: CustomStringConvertible {
     case get(Column, key: [UInt8])
-    /// It has an answer for each row, and one for its end.
+    /// Has one response for each row, and one for the end of the scan.
     case scan(Column, start: [UInt8]?, reverse: Bool, limit: Int)
     case write(WriteBatch, durable: Bool)
     case snapshot
@@ -66,7 +65,7 @@ enum Question: CustomStringConvertible {
         return sum
     }
 
-    /// What the step does, after its subject.
+    /// A verb phrase whose subject is the step.
     var description: String {
         switch self {
         case .get(let column, let key): "reads the key \(Hex.encode(key)) of the table \(column.name)"
@@ -88,11 +87,11 @@ enum Question: CustomStringConvertible {
     }
 }
 
-/// How an answer to `Question.scan` begins.
-enum ScanAnswer: UInt8, Field {
+/// The tag of a response to `IORequest.scan`.
+enum ScanResponse: UInt8, Field {
     case row
     /// There are no more rows.
     case end
-    /// The step wanted no more rows.
-    case enough
+    /// The step ended the scan early.
+    case stopped
 }

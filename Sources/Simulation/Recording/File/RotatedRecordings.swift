@@ -1,20 +1,20 @@
 import Files
 import Foundation
 
-/// The records of earlier starts: NAME.1, NAME.2 and so on, the newest with the highest number.
-struct EarlierRecords {
+/// The rotated recordings of earlier runs: NAME.1, NAME.2 and so on, the newest with the highest number.
+struct RotatedRecordings {
     let path: String
 
-    /// A node that is restarted again and again must not fill the disk.
+    /// Keeps a node in a restart loop from filling the disk.
     static let maxCount = 9
 
     private enum State { case absent, foreign, inUse, closed, crashed }
 
-    /// Gives the record at `path` the next number. Nothing but records is ever renamed or removed.
-    func makeWay() throws(RecordError) {
+    /// Renames the recording at `path` to the next number. Other kinds of files are never renamed or removed.
+    func rotate() throws(RecordingError) {
         switch Self.state(of: path) {
         case .absent: return
-        case .foreign: throw .noRecord(path: path)
+        case .foreign: throw .notARecording(path: path)
         case .inUse: throw .inUse(path: path)
         case .closed, .crashed: break
         }
@@ -26,14 +26,13 @@ struct EarlierRecords {
             [.closed, .crashed].contains($0.state)
         }
         guard older.count >= Self.maxCount else { return }
-        // Of a series of crashes, the first ones have the cause and the last ones the present state.
+        // In a series of crashes, the first recordings show the cause and the last ones the current state.
         unlink((older.first { $0.state == .closed } ?? older[older.count / 2]).path)
     }
 
-    private func numbers() throws(RecordError) -> [Int] {
+    private func numbers() throws(RecordingError) -> [Int] {
         let file = UserPath(path)
-        guard let names = try? FileManager.default.contentsOfDirectory(atPath: file.directory)
-        else {
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: file.directory) else {
             throw .unwritable(path: path, reason: "its directory can't be listed")
         }
         let prefix = file.name + "."
@@ -48,10 +47,10 @@ struct EarlierRecords {
         guard descriptor >= 0 else { return .foreign }
         defer { close(descriptor) }
         if flock(descriptor, LOCK_SH | LOCK_NB) != 0, errno == EWOULDBLOCK { return .inUse }
-        var start = [UInt8](repeating: 0, count: RecordFormat.closedOffset + 1)
-        let count = read(descriptor, &start, RecordFormat.closedOffset + 1)
-        // An empty file is what a death right after its creation leaves.
-        guard count == 0 || start.starts(with: RecordFormat.magic) else { return .foreign }
-        return count > 0 && start[RecordFormat.closedOffset] == 0 ? .crashed : .closed
+        var start = [UInt8](repeating: 0, count: RecordingFormat.closedOffset + 1)
+        let count = read(descriptor, &start, RecordingFormat.closedOffset + 1)
+        // A crash right after creating the file leaves it empty.
+        guard count == 0 || start.starts(with: RecordingFormat.magic) else { return .foreign }
+        return count > 0 && start[RecordingFormat.closedOffset] == 0 ? .crashed : .closed
     }
 }
