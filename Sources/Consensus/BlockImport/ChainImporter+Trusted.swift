@@ -49,13 +49,25 @@ extension ChainImporter {
             }
             let limit = UInt64(isExecuted ? Self.maxExecutedBlocks : Self.maxTrustedBlocks)
             let last = min(stretch.last, first + max(limit, dropped))
+            if dropped > 0 { try checkReorg(to: first...last) }
             guard !isExecuted else { return try execute(first...last, now: now) }
             try move(first...last, from: current, &outcome, &number, now: now)
         } catch {
             let hash: Hash32 = (try? chain.trustedHash(number)) ?? .zero
+            // The batch wasn't written.
+            outcome = ImportOutcome()
             outcome.failure = ImportFailure(index: 0, error: ImportError(number: number, hash: hash, reason: error))
         }
         return outcome
+    }
+
+    private func checkReorg(to numbers: ClosedRange<UInt64>) throws(ImportError.Reason) {
+        guard let reexecution = Reexecution(self) else { return }
+        let number = numbers.lowerBound - 1
+        let (hash, branch) = try reading { () throws(StorageError) in
+            (try chain.canonicalHash(number), try chain.trustedHashes(from: number + 1, limit: numbers.count))
+        }
+        if let hash { try reexecution.checkReorg(at: BlockID(number: number, hash: hash), branch: branch) }
     }
 
     /// The number of the first block of the trusted chain that the local one lacks.
@@ -115,6 +127,9 @@ extension ChainImporter {
         batch.putHead(parent.hash)
         try reading { () throws(StorageError) in
             if let gap { try ChainHistory(chain).addGap(gap, to: &batch) }
+            if parent.number < current.number {
+                try ChainHistory(chain).endPrunedRange(at: parent.number + 1, in: &batch)
+            }
             try chain.store.write(batch, durable: false)
         }
         outcome.newHead = parent
@@ -142,19 +157,29 @@ extension ChainImporter {
 
     /// Imports the blocks like any others, and prefers them to the present branch, whatever the rules say.
     private func execute(_ numbers: ClosedRange<UInt64>, now: Instant) throws(ImportError.Reason) -> ImportOutcome {
-        let blocks = try reading { () throws(StorageError) in
-            var blocks: [Block] = []
-            for (index, hash) in try chain.trustedHashes(from: numbers.lowerBound, limit: numbers.count).enumerated() {
-                let number = numbers.lowerBound + UInt64(index)
-                guard let header = try chain.header(number: number, hash: hash),
-                    let body = try chain.body(number: number, hash: hash)
-                else { break }
-                blocks.append(Block(header: header, body: body))
-            }
-            return blocks
+        let hashes = try reading { () throws(StorageError) in
+            try chain.trustedHashes(from: numbers.lowerBound, limit: numbers.count)
         }
-        var outcome = importBlocks(blocks, known: .checkedBodies, now: now)
-        guard outcome.failure == nil, let last = blocks.last, outcome.newHead?.hash != last.hash else { return outcome }
+        var run = ImportRun(importer: self, known: .checkedBodies, now: now)
+        // One block at a time, because a branch can be too long to fit in memory.
+        for (index, hash) in hashes.enumerated() {
+            let number = numbers.lowerBound + UInt64(index)
+            do throws(ImportError.Reason) {
+                let (header, body) = try reading { () throws(StorageError) in
+                    (try chain.header(number: number, hash: hash), try chain.body(number: number, hash: hash))
+                }
+                guard let header, let body else { break }
+                try run.add(Block(header: header, body: body), durable: false)
+            } catch {
+                let error = ImportError(number: number, hash: hash, reason: error)
+                run.outcome.failure = ImportFailure(index: index, error: error)
+                break
+            }
+        }
+        var outcome = run.finish()
+        guard outcome.failure == nil, let last = outcome.imported.last, outcome.newHead?.hash != last.hash else {
+            return outcome
+        }
         let move = setHead(last.hash, now: now)
         outcome.newHead = move.newHead ?? outcome.newHead
         outcome.droppedBlocks += move.droppedBlocks

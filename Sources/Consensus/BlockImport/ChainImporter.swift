@@ -31,8 +31,10 @@ public struct ChainImporter: Sendable {
     public let executor: (any BlockExecutor)?
     /// What the driver has told the rules: its `ChainPort.forkChoice`.
     public var forkChoice = ForkChoice()
-    /// Whether the chain may move to a branch that the state can't reach. Set it where a trusted source decides on the chain.
+    /// Whether the chain may move to a branch that forks below the state history. Set it where a trusted source decides on the chain.
     package var mayLeaveState: Bool = false
+    /// How the state reaches such a branch.
+    package var stateRecovery: StateRecovery = .download
     /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. Once the tries
     /// alone exceed it, the next block reads the upper trie again. On a side branch, it replays all changes since the fork.
     var maxCachedState: Int = 500_000
@@ -105,15 +107,20 @@ public struct ChainImporter: Sendable {
     /// Makes a stored block the head, even if the rules prefer another one. With `ForkChoice.preferred` the rules choose among
     /// the head and the blocks with votes.
     ///
-    /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain.
+    /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain, and
+    ///   `stateNotKept` if the change needs a state or body that is pruned. After a failure, nothing has changed.
     public func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome { setHead(hash, pendingDiff: nil, now: now) }
 
-    func setHead(_ hash: Hash32, pendingDiff: PendingDiff?, now: Instant) -> ImportOutcome {
+    func setHead(_ hash: Hash32, pendingDiff: PendingDiff?, checksRewind: Bool = true, now: Instant) -> ImportOutcome {
         var known: ImportKnowledge = ImportKnowledge()
         known.pendingDiff = pendingDiff
         var run = ImportRun(importer: self, known: known, now: now)
         do throws(ImportError.Reason) {
-            if hash == ForkChoice.preferred { try run.chooseHead() } else { try run.setHead(hash) }
+            if hash == ForkChoice.preferred {
+                try run.chooseHead()
+            } else {
+                try run.setHead(hash, checksRewind: checksRewind)
+            }
         } catch {
             run.outcome.failure = ImportFailure(index: 0, error: ImportError(number: 0, hash: hash, reason: error))
         }

@@ -17,6 +17,7 @@ public struct ImportOutcome: Sendable {
     /// now, by ascending block number. A pool adds them again. At most `maxDroppedTransactions`.
     public var droppedTransactions: [Transaction] = []
     /// The transactions of blocks that joined the canonical chain, by ascending block number. A pool removes them.
+    /// Once a reorganization has listed `maxDroppedTransactions`, it omits those of further blocks, except the new head's.
     public var addedTransactions: [Transaction] = []
     /// The failure at which the import stopped; nil if all blocks were imported.
     public var failure: ImportFailure?

@@ -95,13 +95,15 @@ struct ImportRun {
     }
 
     /// Makes a stored block the head.
-    mutating func setHead(_ hash: Hash32) throws(ImportError.Reason) {
+    ///
+    /// - Parameter checksRewind: false to remove an invalid block, which must leave the chain even if its parent is pruned.
+    mutating func setHead(_ hash: Hash32, checksRewind: Bool) throws(ImportError.Reason) {
         guard let head = try reading({ () throws(StorageError) in try chain.head(hash) }) else {
             throw .unknownParent(hash)
         }
         let current = try currentHead(for: head.header)
         guard current.hash != hash else { return }
-        if importer.executor != nil, head.number < current.number { try checkRewind(to: head) }
+        if checksRewind, head.number < current.number { try checkRewind(to: head) }
         let pending: PendingDiff? = try pendingDiff(of: head)
         var body: BlockBody? = pending?.body
         if body == nil { body = try reading { () throws(StorageError) in try chain.body(hash) } }
@@ -110,11 +112,11 @@ struct ImportRun {
         guard outcome.newHead != nil else { throw .finalized }
     }
 
-    /// Refuses a rewind that the state can't follow in one batch, before any dropped block is loaded.
+    /// Refuses a rewind to a pruned block, or one that the state can't follow in one batch, before any dropped block is loaded.
     private func checkRewind(to block: ChainHead) throws(ImportError.Reason) {
         let isTooDeep = try reading { () throws(StorageError) in
             try chain.isCanonical(block.hash)
-                ? try chain.lowestRewindTarget(toward: block.number) > block.number : false
+                ? try chain.rewindObstacle(to: block.number, movesState: importer.executor != nil) != nil : false
         }
         if isTooDeep { throw .execution(.stateNotKept(block.hash)) }
     }
@@ -139,7 +141,8 @@ struct ImportRun {
             outcome.state = KeptState(state, after: last, tables: tables, isPinned: isPinned)
         }
         guard outcome.droppedBlocks > 0 else { return outcome }
-        if outcome.imported.count == 1, outcome.failure == nil {
+        let listsAllAdded = outcome.addedTransactions.count < ImportOutcome.maxDroppedTransactions
+        if outcome.imported.count == 1, outcome.failure == nil, listsAllAdded {
             let added = Set(outcome.addedTransactions.lazy.map(\.hash))
             outcome.droppedTransactions.removeAll { added.contains($0.hash) }
             return outcome
@@ -253,8 +256,13 @@ struct ImportRun {
         let move = try current.flatMap { (current) throws(ImportError.Reason) in
             try self.move(from: current, to: candidate, body)
         }
+        var transactions = (dropped: [Transaction](), added: [Transaction]())
         if let move {
-            try reading { () throws(StorageError) in try move.write(into: &batch, chain) }
+            if diff == nil, !move.dropped.isEmpty, !move.added.isEmpty {
+                try Reexecution(importer)?.checkReorg(
+                    at: move.ancestor, branch: move.added.dropLast(body == nil ? 0 : 1).map(\.hash))
+            }
+            transactions = try reading { () throws(StorageError) in try move.write(into: &batch, chain) }
             if importer.rules.isFinalAtOnce { batch.put(.finalized, candidate.hash) }
             if let first = move.dropped.first,
                 let safe = try reading({ () throws(StorageError) in try chain.newest(.safe) }),
@@ -262,19 +270,19 @@ struct ImportRun {
             {
                 batch.put(.safe, move.ancestor.hash)
             }
-            outcome.droppedBlocks += move.dropped.count
-            let room = ImportOutcome.maxDroppedTransactions - outcome.droppedTransactions.count
-            outcome.droppedTransactions += move.dropped.lazy.flatMap(\.transactions).prefix(max(0, room))
-            outcome.addedTransactions += move.added.flatMap(\.transactions)
         }
         if importer.executor != nil { try moveState(to: candidate, diff, by: move, &batch) }
         if move != nil { nodeHistory.take()?.complete(&batch) }
         if !batch.isEmpty {
             try reading { () throws(StorageError) in try chain.store.write(batch, durable: durable) }
         }
-        if move != nil {
+        if let move {
             head = candidate
             outcome.newHead = candidate
+            outcome.droppedBlocks += move.dropped.count
+            let capacity = ImportOutcome.maxDroppedTransactions - outcome.droppedTransactions.count
+            outcome.droppedTransactions += transactions.dropped.prefix(capacity)
+            outcome.addedTransactions += transactions.added
         } else if let diff, !isPinned {
             var pending: PendingDiff = PendingDiff(block: candidate.hash, body: body, diff: diff)
             if !movesHead { pending.writeNodeHistory(number: candidate.number, to: chain.store) }

@@ -27,6 +27,8 @@ public struct StateAdvance: Sendable {
     /// What has changed in the chain: nothing, unless a block has turned out to be invalid, which is the failure then. The chain has
     /// left it, and ends with the block before.
     public internal(set) var outcome = ImportOutcome()
+    /// Whether the state was lost in a reorg, and execution has restarted at genesis.
+    package internal(set) var hasRestarted: Bool = false
 }
 
 /// Why no block leads on from a state.

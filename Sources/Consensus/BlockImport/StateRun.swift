@@ -13,6 +13,8 @@ struct StateRun {
     /// records.
     private static let maxBlocks = 64
     private static let maxWork = 16_384
+    /// The maximum number of blocks that one batch undoes.
+    private static let maxUndone: UInt64 = 1_024
 
     let importer: ChainImporter
     let now: Instant
@@ -55,18 +57,31 @@ struct StateRun {
         _ state: StateHead, _ head: ChainHead
     ) throws(StateAdvance.End) -> BlockID {
         var block = state.block
+        var stops: [BlockID] = []
         while try reading({ () throws(StorageError) in try chain.canonicalHash(block.number) }) != block.hash {
             let header = try reading { () throws(StorageError) in
                 block.number > state.rowsFrom ? try chain.header(number: block.number, hash: block.hash) : nil
             }
-            guard let header else {
-                // A state that peers have sent may be ahead of the chain.
-                throw state.block.number > head.number ? .waiting : .lost(.otherBranch)
-            }
+            guard let header else { return try recover(state, head) }
             block = BlockID(number: block.number - 1, hash: header.parentHash)
+            if (state.block.number - block.number).isMultiple(of: Self.maxUndone) { stops.append(block) }
         }
-        if block != state.block { try move(to: block) }
+        if block != stops.last ?? state.block { stops.append(block) }
+        for stop in stops { try move(to: stop) }
         return block
+    }
+
+    /// Replaces a state whose history has no canonical block by the genesis state, and returns the genesis block.
+    private mutating func recover(_ state: StateHead, _ head: ChainHead) throws(StateAdvance.End) -> BlockID {
+        guard importer.executor != nil, try reading({ () throws(StorageError) in try chain.contains(state.block.hash) })
+        else {
+            // A state that peers have sent may be ahead of the chain.
+            throw state.block.number > head.number ? .waiting : .lost(.otherBranch)
+        }
+        let genesis = try reading { () throws(StorageError) in try Reexecution(importer)?.resetStateToGenesis() }
+        guard let genesis else { throw .lost(.otherBranch) }
+        advance.hasRestarted = true
+        return genesis
     }
 
     private mutating func move(to block: BlockID) throws(StateAdvance.End) {
@@ -143,7 +158,7 @@ struct StateRun {
     /// Takes an invalid block out of the chain, with all that build on it. They joined it while blocks weren't executed. From now on
     /// they are, so whoever brings this one again is refused as always.
     private mutating func refuse(_ error: ImportError, on parent: BlockID) -> StateAdvance.End {
-        let outcome = importer.setHead(parent.hash, now: now)
+        let outcome = importer.setHead(parent.hash, pendingDiff: nil, checksRewind: false, now: now)
         // It may be finalized already. Then the state stays behind, and the node makes no blocks.
         guard outcome.newHead != nil else { return .failed(error) }
         advance.outcome = outcome

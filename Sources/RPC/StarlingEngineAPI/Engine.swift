@@ -138,9 +138,11 @@ package actor Engine {
         guard case .headSet(_, let error) = try await request(.setHead(state.head)) else { throw Self.isStopping }
         if let error {
             switch error.reason {
-            // The specification allows ignoring an ancestor of the head: here one that is finalized, or whose state is pruned.
+            // The specification allows ignoring an ancestor of the head: here one that is finalized, or whose state or body is pruned.
             case .finalized, .execution(.stateNotKept):
-                guard try await isCanonical(state.head, context) else { throw .invalidForkchoiceState("\(error)") }
+                guard try await isCanonical(state.head, context) else {
+                    throw .invalidForkchoiceState(error.reorgRefusal ?? "\(error)")
+                }
             default: throw .internalError("\(error)")
             }
             return Self.response(try await hasExecuted(state.head, context) ? .valid(state.head) : .syncing)

@@ -60,17 +60,13 @@ extension RPCMethod {
     ]
 }
 
-/// Refuses a rewind to a pruned block, or one that is too large, and names the lowest possible target.
+/// Explains a rewind that the importer would refuse, and names the lowest possible target.
 private func checkRewind(to number: UInt64, _ chain: ChainReader) throws(RPCError) {
-    let oldest = try chain.load { () throws(StorageError) in
-        max(try chain.store.stateHead()?.rowsFrom ?? 0, try chain.store.historyStart())
-    }
-    guard number >= oldest else {
+    switch try chain.load({ () throws(StorageError) in try chain.store.rewindObstacle(to: number) }) {
+    case .pruned(let oldest):
         throw .failed("the state or body of block \(number) isn't stored; rewind to block \(oldest) or later")
-    }
-    let lowest = try chain.load { () throws(StorageError) in try chain.store.lowestRewindTarget(toward: number) }
-    guard number >= lowest else {
-        throw .failed("the rewind is too large for one step; rewind to block \(lowest) first")
+    case .tooLarge(let lowest): throw .failed("the rewind is too large for one step; rewind to block \(lowest) first")
+    case nil: break
     }
 }
 

@@ -171,6 +171,21 @@ struct PublicSyncTests {
         try world.checkHistory()
     }
 
+    @Test(arguments: [false, true]) func aFullSyncFollowsOrRefusesAReorgBelowItsStates(isPruned: Bool) throws {
+        let world = try World(seed: 1, peerHistory: nil)
+        try world.grow(70)
+        try world.add(.full)
+        try #require(try world.follow())
+        let chain = world.node.chain.chainStore
+        let head = try #require(try chain.head())
+        try chain.pruneStates(keeping: 1)
+        if isPruned { _ = try chain.dropHistory(below: 5, limit: 5) }
+        try world.reorganize(depth: 20)
+        #expect(try world.follow(slots: 3) == !isPruned)
+        #expect(try chain.isCanonical(head.hash) == isPruned)
+        #expect(try chain.stateHead()?.block.hash == chain.head()?.hash)
+    }
+
     @Test func aFullSyncAmongPrunedPeersSaysWhatItWaitsFor() throws {
         let world = try World(seed: 1, peerHistory: 128)
         try world.grow(200)

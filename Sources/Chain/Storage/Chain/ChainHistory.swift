@@ -46,8 +46,45 @@ package struct ChainHistory: Sendable {
         batch.put(gaps)
     }
 
+    /// Returns whether blocks above the head count as pruned, as after a rewind by an earlier release.
+    package func isPrunedAboveHead() throws(StorageError) -> Bool {
+        let start = try chain.historyStart()
+        guard start > 1, let head = try chain.head() else { return false }
+        return start - 1 > head.number
+    }
+
+    /// Repairs a database that `isPrunedAboveHead`, and leaves any other unchanged. No node may be running.
+    package func repairPrunedRange() throws(StorageError) {
+        guard try isPrunedAboveHead(), let head = try chain.head() else { return }
+        var start = head.number + 1
+        // Blocks that were imported after the rewind have their history.
+        while start > 1, let hash = try chain.canonicalHash(start - 1),
+            try chain.hasRecord(in: .bodies, number: start - 1, hash: hash),
+            try chain.hasRecord(in: .receipts, number: start - 1, hash: hash)
+        {
+            start -= 1
+        }
+        var batch = WriteBatch()
+        try endPrunedRange(at: start, in: &batch)
+        if var gaps = try self.gaps() {
+            gaps.remove((head.number + 1)..<UInt64.max)
+            batch.put(gaps)
+        }
+        try chain.store.write(batch, durable: true)
+    }
+
+    /// Records that no block from `start` on is pruned, because other blocks take those numbers.
+    package func endPrunedRange(at start: UInt64, in batch: inout WriteBatch) throws(StorageError) {
+        guard try chain.historyStart() > start else { return }
+        batch.put(.metadata, Schema.historyKey, Schema.numberKey(start > 1 ? start : 0))
+        for column in [Column.bodies, .receipts, .accessLists] {
+            if try chain.firstMissing(in: column) > start { batch.put(firstMissing: start, in: column) }
+        }
+    }
+
     /// Turns the pruned blocks from `first` on into a gap, so that their history can be stored again. No node may be running.
     package func reopen(from first: UInt64) throws(StorageError) {
+        try repairPrunedRange()
         let (first, start): (UInt64, UInt64) = (max(1, first), try chain.historyStart())
         guard first < start, let head = try chain.head() else { return }
         var (gaps, batch): (HistoryGaps, WriteBatch) = (try adopt(head: head), WriteBatch())

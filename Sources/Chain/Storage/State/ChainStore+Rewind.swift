@@ -1,11 +1,30 @@
 import Chain
 package import KeyValue
 
+/// The reason why the head can't return to one of its ancestors.
+package enum RewindObstacle: Hashable, Sendable {
+    /// The target's state or body is pruned. `oldest` is the first block that has both.
+    case pruned(oldest: UInt64)
+    /// The rewind doesn't fit into one batch, which reaches only `lowest`.
+    case tooLarge(lowest: UInt64)
+}
+
 extension ChainStore {
     /// The most gas that one rewind undoes beyond the default state history: about a million transfers.
     package static let maxRewindGas: UInt64 = 20_000_000_000
     /// The gas that each block adds to a rewind, besides that of its transactions.
     private static let rewindGasPerBlock: UInt64 = 5_000
+
+    /// Returns why the head can't return to a canonical block; nil if it can.
+    ///
+    /// - Parameter movesState: whether the state must return in the same batch.
+    package func rewindObstacle(to target: UInt64, movesState: Bool = true) throws(StorageError) -> RewindObstacle? {
+        let oldestState = movesState ? try stateHead()?.rowsFrom ?? 0 : 0
+        let oldest = max(oldestState, try historyStart())
+        guard target >= oldest else { return .pruned(oldest: oldest) }
+        let lowest = movesState ? try lowestRewindTarget(toward: target) : target
+        return target < lowest ? .tooLarge(lowest: lowest) : nil
+    }
 
     /// Returns the lowest block, not below `target`, to which the state can return in one step.
     ///

@@ -9,6 +9,10 @@ import Sync
 ///
 /// On a chain that is executed block by block it is always at the head, and there is no work.
 struct StateCatchUp: Sendable {
+    /// The log message for `StateAdvance.hasRestarted`.
+    static let restartNotice: String =
+        "a reorg was deeper than the state history; executing the chain again from genesis to rebuild the state"
+
     /// The block after which the state is; nil if there is none, for example while peers send one.
     private(set) var block: BlockID?
     /// Whether peers are sending a state. What the tables hold meanwhile is no block's, and nothing is executed.
@@ -34,6 +38,12 @@ struct StateCatchUp: Sendable {
 
     /// Whether an archive node has states that a state download would delete.
     func isArchive(in store: ChainStore) -> Bool { store.statesKept == .max && block?.number ?? 0 > 0 }
+
+    /// How the state follows a reorg below the state history.
+    func recovery(_ configuration: EthConfiguration, _ store: ChainStore) -> StateRecovery {
+        let downloads = isUnfinished || configuration.sync == .snap && !isArchive(in: store)
+        return downloads || configuration.trust == nil ? .download : .reexecution(configuration.genesis)
+    }
 
     /// The number of its block and that of the head; nil if it stands still.
     func progress(to head: ChainHead) -> (done: UInt64, total: UInt64)? {
