@@ -285,7 +285,9 @@ let extensions = layer(
         .target(name: "CQUIC"),
         module(
             "StarlingQUIC",
-            "CQUIC CLibCrypto Primitives RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix"),
+            """
+            CQUIC CLibCrypto Primitives SansIO RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix
+            """),
         module("StarlingBencode", "CLibCrypto Primitives"),
         module(
             "StarlingTorrent",

@@ -13,6 +13,12 @@ public struct TokenBucket: Sendable {
         updated = now
     }
 
+    /// Whether `take` would succeed for one token.
+    package func hasToken(now: Instant) -> Bool {
+        var copy = self
+        return copy.take(now: now)
+    }
+
     /// Takes `amount` tokens. Returns false, and takes nothing, if fewer are available.
     public mutating func take(_ amount: Double = 1, now: Instant) -> Bool {
         if now > updated {

@@ -1,5 +1,6 @@
 package import NIOCore
 package import Primitives
+import SansIO
 
 /// Counts inbound connections by stage and kind, so that neither floods nor browsers use up the capacity for nodes.
 ///
@@ -19,7 +20,7 @@ package struct ConnectionSlots {
 
     private struct Usage {
         let limit: QUICLimits.Slots
-        var rate: RateLimit
+        var rate: TokenBucket
         var total: Int = 0
         var byAddress: [IPAddress: Int] = [:]
     }
@@ -40,19 +41,21 @@ package struct ConnectionSlots {
                 case .nodes: limits.nodes
                 case .browsers: limits.browsers
                 }
-            return Usage(limit: limit, rate: RateLimit(perSecond: limit.perSecond))
+            return Usage(limit: limit, rate: TokenBucket(perSecond: limit.perSecond))
         }
     }
 
     func hasCapacity(in pool: Pool, for ip: IPAddress, now: NIODeadline) -> Bool {
         let usage: Usage = pools[pool.rawValue]
-        guard usage.total < usage.limit.total, usage.rate.allows(now: now) else { return false }
+        guard usage.total < usage.limit.total, usage.rate.hasToken(now: Instant(uptime: now)) else { return false }
         return (exemptsLAN && ip.isLAN) || usage.byAddress[Self.holder(of: ip), default: 0] < usage.limit.perAddress
     }
 
     /// Takes a slot, or returns false if there is none for this address.
     package mutating func take(_ pool: Pool, for ip: IPAddress, now: NIODeadline) -> Bool {
-        guard hasCapacity(in: pool, for: ip, now: now), pools[pool.rawValue].rate.take(now: now) else { return false }
+        guard hasCapacity(in: pool, for: ip, now: now), pools[pool.rawValue].rate.take(now: Instant(uptime: now)) else {
+            return false
+        }
         pools[pool.rawValue].total += 1
         pools[pool.rawValue].byAddress[Self.holder(of: ip), default: 0] += 1
         return true

@@ -2,6 +2,7 @@ import CQUIC
 import Logging
 import NIOCore
 import Primitives
+import SansIO
 import StarlingRuntime
 
 /// Routes the socket's packets to connections by connection ID, and accepts and dials connections.
@@ -27,7 +28,7 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
     /// The connections that have input or output to process.
     private var pending: [QUICConnection] = []
     private var willProcess: Bool = false
-    private var resetRate: RateLimit
+    private var resetRate: TokenBucket
     private let systemTime: @Sendable () -> Int64
     private var rotation: RepeatedTask?
     /// Set while stopping; succeeds when the last connection has ended.
@@ -42,7 +43,7 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
         self.systemTime = systemTime
         boundAddress = quic_address(SocketAddress(socket.local))
         slots = ConnectionSlots(limits)
-        resetRate = RateLimit(perSecond: limits.resetsPerSecond)
+        resetRate = TokenBucket(perSecond: limits.resetsPerSecond)
         certificateSchedule = CertificateSchedule(secret: secret, limits: limits)
         epochs = certificateSchedule.announcedEpochs(at: systemTime())
         certificates = try epochs.map(certificateSchedule.certificate)
@@ -146,14 +147,14 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
         switch header {
         case .QUIC_HEADER_INVALID: return false
         case .QUIC_HEADER_OTHER_VERSION:
-            if resetRate.take(now: now) { quic_send_versions(socket.handle, &packet) }
+            if resetRate.take(now: Instant(uptime: now)) { quic_send_versions(socket.handle, &packet) }
             return false
         case .QUIC_HEADER_LONG:
             guard let connection = routes[Route(key)] else { return accept(&packet, now: now) }
             connection.receive(&packet, now: now)
         case .QUIC_HEADER_SHORT:
             guard let connection = routes[Route(key)] ?? routes[Route(quic_packet_reset_route(&packet))] else {
-                if resetRate.take(now: now) { quic_send_reset(socket.handle, &packet) }
+                if resetRate.take(now: Instant(uptime: now)) { quic_send_reset(socket.handle, &packet) }
                 return false
             }
             connection.receive(&packet, now: now)
