@@ -8,19 +8,18 @@ struct Connection: Sendable {
     let endpoint: Endpoint
     let isInbound: Bool
     let since: Instant
-    /// Whether it counts as inbound although this node sought it: by hole punching or through a relay.
+    /// Whether it counts as inbound although this node initiated it, by hole punching or through a relay.
     var isIntroduced: Bool = false
     /// The peer's public key, once the RLPx handshake is done.
     var key: PublicKey?
-    /// The result of the exchange of Hello messages.
     var hello: PeerHello?
     /// The session that is being opened; nil before Hello, and once the session is open.
     var session: PendingSession?
     /// The peer, once its session is open and it has a slot.
     var peer: Peer?
-    /// The responses that wait until the peer has read the earlier ones.
-    var owed: [(host: HostID, job: ServingJob)] = []
-    /// The limit for requests of an ignored peer.
+    /// Serving jobs that are deferred while the connection is congested.
+    var deferredJobs: [(host: HostID, job: ServingJob)] = []
+    /// The rate limit for an ignored peer's requests.
     var requestBudget: TokenBucket?
     /// Whether a Disconnect was sent. All further messages of the peer are dropped.
     var isClosing = false
@@ -32,12 +31,12 @@ struct Connection: Sendable {
         _ id: ConnectionID, _ key: PublicKey, _ hello: PeerHello, isConfigured: Bool, _ node: NodeConfiguration,
         now: Instant
     ) -> Peer {
-        var traits: PeerTraits = PeerTraits()
+        var traits = PeerTraits()
         (traits.isConfigured, traits.isPrivate) = (isConfigured, node.privatePeers.contains(key))
         (traits.isInitiator, traits.timeoutScale) = (!isInbound || isIntroduced, node.timeoutScale)
         // A dial includes the TCP handshake.
         traits.roundTrip = (now - since) / (isInbound ? 1 : 2)
-        var peer: Peer = Peer(
+        var peer = Peer(
             connection: id, id: key.nodeID, publicKey: key, isInbound: isInbound, clientID: hello.clientID,
             endpoint: endpoint)
         peer.traits = traits
@@ -50,7 +49,7 @@ struct Connection: Sendable {
         switch use {
         case .gossip: return false
         case .request:
-            var budget: TokenBucket = requestBudget ?? TokenBucket(burst: 2, perSecond: 0.5, now: now)
+            var budget = requestBudget ?? TokenBucket(burst: 2, perSecond: 0.5, now: now)
             defer { requestBudget = budget }
             return budget.take(now: now)
         case .other: return true
@@ -58,9 +57,9 @@ struct Connection: Sendable {
     }
 }
 
-// These are asked for each message.
+// These run for each message, so they avoid copying the connection.
 extension [ConnectionID: Connection] {
-    /// Whether the connection is there, and no Disconnect was sent.
+    /// Whether the connection exists, and no Disconnect was sent.
     func isOpen(_ id: ConnectionID) -> Bool { index(forKey: id).map { !values[$0].isClosing } ?? false }
 
     /// Whether the session of the connection is being opened.
@@ -69,12 +68,12 @@ extension [ConnectionID: Connection] {
     /// Whether the session is open, and no Disconnect was sent.
     func isEstablished(_ id: ConnectionID) -> Bool { index(forKey: id).map { values[$0].isEstablished } ?? false }
 
-    /// The node at the connection, once its session is open.
-    func member(_ id: ConnectionID) -> NodeID? { index(forKey: id).flatMap { values[$0].peer?.id } }
+    /// The peer's node ID, once its session is open.
+    func peerID(_ id: ConnectionID) -> NodeID? { index(forKey: id).flatMap { values[$0].peer?.id } }
 }
 
-/// A session that waits for admission, or for the handshake of a capability. The other capabilities don't know the
-/// peer yet, so messages to them are kept until they do.
+/// A session that awaits admission or a capability's handshake. Messages for the other capabilities are buffered until
+/// those are notified of the peer.
 struct PendingSession: Sendable {
     struct Message: Sendable {
         let capability: Int
@@ -94,14 +93,14 @@ struct PendingSession: Sendable {
 
     init(_ peer: Peer) { self.peer = peer }
 
-    /// Records the peer's admission. Removes and returns the messages that were kept so far.
+    /// Records the peer's admission. Removes and returns the buffered messages.
     mutating func admit() -> [Message] {
         defer { (messages, bytes, isAdmitted) = ([], 0, true) }
         return messages
     }
 
-    /// Keeps a message. Returns false if there are too many.
-    mutating func keep(_ message: Message) -> Bool {
+    /// Buffers a message. Returns false if the buffer is full.
+    mutating func enqueue(_ message: Message) -> Bool {
         bytes += message.payload.count
         guard messages.count < Self.maxMessages, bytes <= Self.maxBytes else { return false }
         messages.append(message)

@@ -1,7 +1,7 @@
 public import DevP2P
 
-// The node numbers the connections that it dials, and the driver those that it accepts. The ranges are separate, so
-// neither has to ask the other.
+// The node assigns even IDs to dialed connections, and the driver odd IDs to accepted ones, so they need not
+// coordinate.
 extension ConnectionID {
     /// Creates the id of the n-th connection that the node dials.
     public init(dialed n: UInt64) { self.init(rawValue: 2 &* n) }

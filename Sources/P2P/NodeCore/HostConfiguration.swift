@@ -17,7 +17,7 @@ public protocol HostConfiguration: Sendable {
 
     /// Opens the host, on the thread that opens the node.
     ///
-    /// - Throws: if the store can't be read, or has data of something else, such as another chain.
+    /// - Throws: if the store can't be read, or contains incompatible data, such as another chain's.
     func open(
         _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
     ) throws(NodeError) -> Host

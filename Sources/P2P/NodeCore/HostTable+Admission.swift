@@ -25,7 +25,7 @@ extension HostTable {
         withGate(&node) { $0.greeted(peer, &$1) }
     }
 
-    /// Whether a capability already knows a peer whose session isn't open yet, and so takes its messages.
+    /// Whether a capability receives a peer's messages before the session is open.
     func isActive(_ capability: Int, _ isAdmitted: Bool) -> Bool {
         isAdmitted && roster.hasHandshake(at: capability) || capability == gate?.index
     }

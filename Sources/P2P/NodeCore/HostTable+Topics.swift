@@ -20,8 +20,7 @@ extension HostTable {
             guard let open = topics.capability.subscription(to: topic, owner: owner), !open.publishers.isEmpty else {
                 return
             }
-            let publishers: Set<Address> = Set(
-                open.publishers.compactMap { Address($0.bytes.suffix(Address.byteCount)) })
+            let publishers = Set(open.publishers.compactMap { Address($0.bytes.suffix(Address.byteCount)) })
             withPieces(&node) {
                 $0.subscribe(to: PieceChannel(topic: topic), publishers: publishers, owner: .topic(topic), &$1)
             }
@@ -30,7 +29,7 @@ extension HostTable {
             withTopics(&node) { $0.unsubscribe(from: topic, owner: owner, &$1) }
             withPieces(&node) { $0.unsubscribe(from: PieceChannel(topic: topic), &$1) }
         case .publish(let topic, let bytes):
-            let timestamp: UInt64 = node.wall.unixTime(at: node.now).unixSeconds
+            let timestamp = node.wall.unixTime(at: node.now).unixSeconds
             if let manifest = topics.capability.manifest(
                 for: bytes, on: topic, owner: owner, key: key, timestamp: timestamp)
             {

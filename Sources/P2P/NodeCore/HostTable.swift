@@ -81,7 +81,7 @@ struct HostTable: Sendable {
     }
 
     /// Counts a message that is sent to one peer.
-    mutating func sent(_ message: OutboundMessage) {
+    mutating func recordSent(_ message: OutboundMessage) {
         switch roster.owner(of: message.capability) {
         case .reach: reach?.sent(message)
         case .registered(let index): registered[index].sent(message)
@@ -93,8 +93,8 @@ struct HostTable: Sendable {
 
     var capabilityStatuses: [CapabilityStatus] {
         all.flatMap { host in
-            zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, counted in
-                CapabilityStatus(name: descriptor.name, peerCount: counted.0, metrics: counted.1)
+            zip(host.descriptors, zip(host.peerCounts, host.metrics)).map { descriptor, statistics in
+                CapabilityStatus(name: descriptor.name, peerCount: statistics.0, metrics: statistics.1)
             }
         }
     }

@@ -5,18 +5,17 @@ import SansIO
 enum JobOwner: Sendable {
     case host(HostID, ticket: UInt64)
     /// A host that builds a response for a peer.
-    case serving(HostID, ticket: UInt64, Served)
+    case serving(HostID, ticket: UInt64, PendingResponse)
     case archive(ticket: UInt64)
     case nodeLists(ticket: UInt64)
 }
 
 /// A response that is being built.
-struct Served: Sendable {
+struct PendingResponse: Sendable {
     let connection: ConnectionID
-    /// The number of upload bytes that were reserved for it.
-    let bytes: Int
-    /// When the job began.
-    let since: Instant
+    /// The upload capacity to refund when the job completes.
+    let reservedBytes: Int
+    let startedAt: Instant
 }
 
 /// The owners of the jobs that are running.

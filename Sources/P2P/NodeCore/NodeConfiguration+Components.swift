@@ -12,10 +12,10 @@ import Topics
 extension NodeConfiguration {
     private var privateIDs: Set<NodeID> { Set(privatePeers.map(\.nodeID)) }
 
-    /// Topics ignore peers beyond their table's capacity, so tabs must leave room there for nodes, including trusted ones.
+    /// Topics ignore peers beyond their table's capacity, so tabs must leave entries for nodes, including trusted ones.
     package static let maxPeersWithBrowsers: Int = TopicMesh.maxPeers - 12
 
-    func check() throws(NodeError) {
+    func validate() throws(NodeError) {
         guard Self.timeoutScales.contains(timeoutScale) else {
             throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
         }
@@ -37,7 +37,7 @@ extension NodeConfiguration {
     }
 
     func makePeerBook(random: NodeRandom, now: Instant) -> PeerBook {
-        var limits: PeerLimits = PeerLimits(maxPeers: maxPeers)
+        var limits = PeerLimits(maxPeers: maxPeers)
         (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = reach != nil
         (limits.minNodeIDWork, limits.maxBrowsers) = (minNodeIDWork, browsers?.maxPeers ?? 0)
@@ -47,16 +47,16 @@ extension NodeConfiguration {
 
     func makeDiscovery(seal: any PacketSealV4, random: NodeRandom, now: Instant) throws(NodeError) -> NodeDiscovery {
         do throws(NodeRecordError) {
-            var made: NodeDiscovery = try NodeDiscovery(
+            var service = try NodeDiscovery(
                 key: key, versions: discovery, ip: advertisedIP, ip6: addresses.ipv6, learning: addresses.learned,
                 udpPort: udpPort, tcpPort: tcpPort,
                 bootnodes: bootnodes.compactMap { $0.contact?.preferring(addresses.reachable) }, excluded: privateIDs,
                 timeoutScale: timeoutScale, sealV4: seal,
                 random: random, now: now)
-            made.reachable = addresses.reachable
-            made.verifiesAll = maxPeers > 0
-            if made.verifiesAll { made.sample = CandidateSample() }
-            return made
+            service.reachable = addresses.reachable
+            service.verifiesAll = maxPeers > 0
+            if service.verifiesAll { service.sample = CandidateSample() }
+            return service
         } catch {
             throw .record("the node record can't be created: \(error)")
         }

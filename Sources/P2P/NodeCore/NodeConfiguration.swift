@@ -80,7 +80,7 @@ public struct NodeConfiguration: Sendable {
     }
 
     /// The maximum number of bootnodes and static peers given by host name. Any beyond this limit are ignored.
-    public static let maxNames = NodeNames.maxCount
+    public static let maxNames = HostNames.maxCount
 
     /// Creates a configuration with discv4 and discv5 enabled, up to 50 peers, and no bootnodes or NAT traversal.
     public init(

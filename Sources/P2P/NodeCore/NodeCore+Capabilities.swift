@@ -11,7 +11,7 @@ import StarlingAdmission
 import StarlingSockets
 import Topics
 
-// Calls the hosts of capabilities, and carries out their effects.
+// Calls the hosts of capabilities, and performs their effects.
 extension NodeCore {
     /// Calls a host. `drainHosts` performs its effects.
     mutating func call(_ host: HostID, _ call: HostCall) {
@@ -26,7 +26,6 @@ extension NodeCore {
         if hosts.hasQueuedMessages { withHosts { $0.deliverMessages(&$1) } }
     }
 
-    /// Calls all hosts.
     mutating func callAll(_ call: HostCall) {
         for host in hosts.roster.hosts { self.call(host, call) }
     }
@@ -34,7 +33,7 @@ extension NodeCore {
     mutating func withHosts(_ body: (inout HostTable, inout HostContext<any Sendable>) -> Void) {
         var context = HostContext<any Sendable>(
             now: now, wall: time.wall, random: random,
-            availableUploadBytes: upload.isLimited ? upload.relayRoom(now: now) : .max,
+            availableUploadBytes: upload.relayCapacity(now: now),
             store: archive.store)
         context.congested = upload.congested
         body(&hosts, &context)
@@ -47,10 +46,9 @@ extension NodeCore {
         call(.registered(index), .command(command))
     }
 
-    /// Carries out the effects of hosts in order. An effect may lead to the call of another host, whose effects
-    /// follow.
+    /// Performs the hosts' effects in order. If one calls another host, that host's effects are queued last.
     ///
-    /// - Parameter budget: the number of effects that may still be carried out for the current input.
+    /// - Parameter budget: the number of effects that may still be performed for the current input.
     mutating func drainHosts(_ budget: inout Int) {
         while budget > 0, let (host, effect) = hosts.roster.effects.popFirst() {
             budget -= 1
@@ -71,7 +69,7 @@ extension NodeCore {
             peers.credit(merit, to: id, bytes: bytes, latency: latency, now: now)
         case .run(let job): run(job, for: .host(host, ticket: job.ticket))
         case .serve(let job): serve(job, for: host)
-        case .heldBack: upload.noteAnnouncedOnly()
+        case .heldBack: upload.recordAnnouncedOnly()
         case .topic(let request):
             withHosts { [key = configuration.key] in $0.perform(request, of: host, key: key, &$1) }
         case .recordEntry(let key, let rlp):
@@ -79,16 +77,16 @@ extension NodeCore {
             try? discovery.setEntry(key, rlp: rlp)
         case .talk(let contact, let name, let message, let ticket):
             talk(message, name, to: contact, ticket: ticket, of: host)
-        case .talkResponse(let number, let message): answerTalk(number, with: message)
+        case .talkResponse(let number, let message): respondToTalk(number, with: message)
         case .candidateFilter(let filter): peers.candidateFilter = filter
         case .keepPeer(let contact): peers.addStatic(contact, now: now)
         case .dropPeer(let id): peers.removeStatic(id, now: now)
         case .heard(let contacts, let id):
-            if let peer = connections[id]?.peer { addHearsay(contacts, from: peer) }
+            if let peer = connections[id]?.peer { addUnverified(contacts, from: peer) }
         case .progress(let progress):
             peers.isSyncing = progress.isSyncing
             peers.setHeldUp(progress.expectsDeliveries ? progress.isHeldUp : nil, now: now)
-        case .clockDifference(let id, let difference): noteClock(difference, of: id)
+        case .clockDifference(let id, let difference): recordClockDifference(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event): handle(event, of: host)
         }
@@ -102,7 +100,7 @@ extension NodeCore {
             let advertised = contacts.map {
                 NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
             }
-            addHearsay(advertised, from: peer)
+            addUnverified(advertised, from: peer)
         case .pieces(let event): withHosts { $0.deliver(event, &$1) }
         case .admission(.admitted(let id)): admitted(id)
         case .admission(.mayRetry(let ids)): for id in ids { peers.retry(id, now: now) }
@@ -110,7 +108,7 @@ extension NodeCore {
         case .admission(.storageFailed(let text)): append(.notice(.storageFailed(text)))
         case .pieceRequest(let request): withHosts { $0.perform(request, of: host, &$1) }
         case .socketRequest(let effect):
-            upload.note(effect, now: now)
+            upload.handle(effect, now: now)
             if case .requestUpload = effect { drainUploads() } else { append(.socket(effect)) }
         case .application(let payload): if let name = hosts[host]?.eventName { emit(.capability(name, payload)) }
         }

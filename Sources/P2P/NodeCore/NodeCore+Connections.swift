@@ -7,7 +7,7 @@ import Reach
 import SansIO
 import StarlingAdmission
 
-// The life of a connection: TCP, RLPx handshake, Hello, session, end.
+// The connection lifecycle: TCP, RLPx handshake, Hello, session, close.
 extension NodeCore {
     mutating func accepted(_ id: ConnectionID, from endpoint: Endpoint) {
         if !id.isRelayed, !id.isOffTCP, withReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
@@ -34,7 +34,7 @@ extension NodeCore {
         peers.dialPostponed(id, now: now)
     }
 
-    mutating func connectionEvents(_ id: ConnectionID, _ events: [ConnectionEvent]) {
+    mutating func handleEvents(_ id: ConnectionID, _ events: [ConnectionEvent]) {
         enqueue(events, of: id)
         deliverMessages()
     }
@@ -50,7 +50,7 @@ extension NodeCore {
                 continue
             }
             deliverMessages()
-            connectionEvent(id, event)
+            handle(event, of: id)
             // A batch may contain the message that opens the session and the messages after it. The session must be
             // open before these are handled.
             guard connections.isOpening(id) || hosts.isManifest(event) else { continue }
@@ -62,10 +62,10 @@ extension NodeCore {
     /// The maximum number of effects of one event while the session is being opened.
     private static let maxOpeningEffects = 1_024
 
-    private mutating func connectionEvent(_ id: ConnectionID, _ event: ConnectionEvent) {
+    private mutating func handle(_ event: ConnectionEvent, of id: ConnectionID) {
         switch event {
         case .identified(let key): identified(id, key)
-        case .ready(let hello): greeted(id, hello)
+        case .ready(let hello): helloReceived(id, hello)
         case .message(let index, let message, let payload):
             received(PendingSession.Message(capability: index, id: message, payload: payload), from: id)
         case .closed(let cause): closed(id, cause)
@@ -79,10 +79,10 @@ extension NodeCore {
     }
 
     /// Called after the exchange of Hello, which is the first proof that the key exchange wasn't a replay.
-    private mutating func greeted(_ id: ConnectionID, _ hello: PeerHello) {
+    private mutating func helloReceived(_ id: ConnectionID, _ hello: PeerHello) {
         guard let connection = connections[id], !connection.isClosing, let key = connection.key else { return }
         if let reason = peers.greeted(id, now: now) { return refuse(id, connection, reason) }
-        var peer: Peer = connection.makePeer(
+        var peer = connection.makePeer(
             id, key, hello, isConfigured: peers.isOperatorPeer(key.nodeID), configuration, now: now)
         peer.shared = hello.shared.map { hosts.roster.descriptors[$0].name }
         connections[id]?.hello = hello
@@ -94,12 +94,12 @@ extension NodeCore {
     /// of the peer now. After its handshake, the session opens and the peer gets a slot.
     mutating func admitted(_ id: ConnectionID) {
         guard connections.isOpen(id), let peer = connections[id]?.session?.peer, let hello = connections[id]?.hello,
-            let kept = connections[id]?.session?.admit()
+            let buffered = connections[id]?.session?.admit()
         else { return }
-        let first = hello.shared.filter { hosts.roster.hasHandshake(at: $0) }
-        for index in first { call(at: index, .joined(peer, index: index)) }
-        if first.isEmpty { openSession(id) }
-        for message in kept { received(message, from: id) }
+        let handshaking = hello.shared.filter { hosts.roster.hasHandshake(at: $0) }
+        for index in handshaking { call(at: index, .joined(peer, index: index)) }
+        if handshaking.isEmpty { openSession(id) }
+        for message in buffered { received(message, from: id) }
     }
 
     /// Opens a session, because its handshake is done or it needs none. The peer book gives the peer a slot, and the
@@ -126,10 +126,9 @@ extension NodeCore {
     private mutating func received(_ message: PendingSession.Message, from id: ConnectionID) {
         guard connections.isOpen(id) else { return }
         if let isAdmitted = connections[id]?.session?.isAdmitted, !hosts.isActive(message.capability, isAdmitted) {
-            if connections[id]?.session?.keep(message) != true { close(id, .subprotocolError) }
+            if connections[id]?.session?.enqueue(message) != true { close(id, .subprotocolError) }
         } else if admitMessage(message.id, of: message.capability, from: id) {
-            let call = HostCall.received(
-                id, index: message.capability, id: message.id, payload: message.payload)
+            let call = HostCall.received(id, index: message.capability, id: message.id, payload: message.payload)
             self.call(at: message.capability, call)
         }
     }
@@ -169,7 +168,7 @@ extension NodeCore {
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
         let connection = connections[id]
-        let verdict: Verdict = peers.report(offence, by: id, now: now)
+        let verdict = peers.report(offence, by: id, now: now)
         guard verdict != .excused else { return }
         if let peer = connection?.peer ?? connection?.session?.peer { emit(.offence(peer, offence)) }
         if case .disconnect(let reason) = verdict { close(id, reason) }

@@ -23,7 +23,7 @@ extension KernelEffect {
     }
 }
 
-// Joins `Reach` to discovery, the peer book and the connections.
+// Connects `Reach` to discovery, the peer book and the connections.
 extension NodeCore {
     /// `reach/1` is the first capability in the node's list.
     private static let reachIndex = 0
@@ -33,18 +33,18 @@ extension NodeCore {
         if reach != nil, configuration.discovery.contains(.v5) { try? discovery.setEntry(Reach.talkProtocol, rlp: [1]) }
     }
 
-    /// Calls `Reach` with what the node knows; nil if there is none.
+    /// Calls `Reach` with a view of the node's state. Returns nil if NAT traversal is disabled.
     @discardableResult
     mutating func withReach<Result>(_ body: (inout Reach, Reach.Node, Instant) -> Result) -> Result? {
-        guard var own = reach.take() else { return nil }
-        defer { reach = own }
+        guard var state = reach.take() else { return nil }
+        defer { reach = state }
         let node = Reach.Node(
             book: peers, record: discovery.localRecord,
-            availableUploadBytes: upload.isLimited ? upload.relayRoom(now: now) : .max
+            availableUploadBytes: upload.relayCapacity(now: now)
         ) { [table = discovery.table] peer in
             table[peer.id].flatMap { $0.contact.ip == peer.endpoint.ip ? $0.contact.udpPort : nil }
         }
-        return body(&own, node, now)
+        return body(&state, node, now)
     }
 
     mutating func handle(_ input: ReachInput) {
@@ -65,7 +65,7 @@ extension NodeCore {
         if configuration.discoveryEnabled { discovery.networkChanged(now: now) }
     }
 
-    /// - Returns: whether there was anything to do, from which more may follow.
+    /// Performs the pending effects of `Reach`. Returns whether there were any, since they may cause others.
     mutating func drainReach() -> Bool {
         if reach?.hasTunnels == true { divertToTunnels() }
         let effects = reach?.takeEffects(now: time.now) ?? []
@@ -74,7 +74,7 @@ extension NodeCore {
         return !effects.isEmpty
     }
 
-    /// No driver knows the connections that go through relays.
+    /// Redirects the effects on relayed connections to `Reach`, because the driver has no socket for them.
     private mutating func divertToTunnels() {
         for effect in takeKernelEffects() {
             if let (id, order) = effect.asTunnelOrder, id.isRelayed {
@@ -89,11 +89,11 @@ extension NodeCore {
         switch effect {
         case .send(let message, let id): send(OutboundMessage(message, capability: Self.reachIndex), to: id)
         case .talk(let request, let helper):
-            guard let number = hosts.talks.begin(.reach(helper.id)) else { return }
+            guard let number = hosts.talks.addOutbound(.reach(helper.id)) else { return }
             discovery.talk(request, protocolID: Array(Reach.talkProtocol.utf8), to: helper, ticket: number, now: now)
         case .ping(let contact): discovery.meet(contact, now: now)
         case .accept(let id): accepted(id, from: Endpoint(ip: .unspecified, port: 0))
-        case .connection(let id, let events): connectionEvents(id, events)
+        case .connection(let id, let events): handleEvents(id, events)
         case .congested(let id, let isCongested): congested(id, isCongested)
         case .order(let order):
             guard !isStopping else { return }

@@ -4,35 +4,35 @@ import StarlingSockets
 
 // Sends messages and runs serving jobs within the upload limits.
 extension NodeCore {
-    /// The uploaded bytes, and what the limits have delayed or dropped.
+    /// Upload statistics, including the traffic that the limits have delayed or dropped.
     public var uploadStatus: UploadStatus { upload.status }
 
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        if upload.take(message, to: id, now: now) { transmit(message, to: id) }
+        if upload.admit(message, to: id, now: now) { transmit(message, to: id) }
     }
 
-    /// Runs a job that builds a response for a peer, or queues it until the upload limits allow it and a thread is free for it.
+    /// Runs a job that builds a response, or queues it until upload capacity and a worker thread are available.
     mutating func serve(_ job: ServingJob, for host: HostID) {
         guard let connection = connections[job.connection], !connection.isClosing else { return }
-        guard !upload.congested.contains(job.connection) || connection.owed.count >= Self.maxOwed else {
-            connections[job.connection]?.owed.append((host, job))
+        guard !upload.congested.contains(job.connection) || connection.deferredJobs.count >= Self.maxDeferredJobs else {
+            connections[job.connection]?.deferredJobs.append((host, job))
             return
         }
-        if let release = upload.take(ServingQueue.Entry(job: job, host: host), now: now) { perform(release) }
+        if let release = upload.schedule(ServingQueue.Entry(job: job, host: host), now: now) { perform(release) }
     }
 
     /// The maximum number of jobs that wait for a congested connection. `eth` has one at a time, other capabilities a
     /// few. Further ones run at once, and the limit of the connection's output applies.
-    private static let maxOwed = 64
+    private static let maxDeferredJobs = 64
 
     mutating func congested(_ id: ConnectionID, _ isCongested: Bool) {
         guard connections[id] != nil else { return }
         if isCongested { upload.congested.insert(id) } else { upload.congested.remove(id) }
-        guard !isCongested, let owed = connections[id]?.owed, !owed.isEmpty else { return }
-        connections[id]?.owed = []
-        for (host, job) in owed { serve(job, for: host) }
+        guard !isCongested, let deferredJobs = connections[id]?.deferredJobs, !deferredJobs.isEmpty else { return }
+        connections[id]?.deferredJobs = []
+        for (host, job) in deferredJobs { serve(job, for: host) }
     }
 
     /// Runs the queued jobs and sends the queued messages that the upload limits allow now.
@@ -45,14 +45,14 @@ extension NodeCore {
         case .send(let id, let message): transmit(message, to: id)
         case .grant(let bytes): deliver(.socket(.uploadGranted(bytes: bytes)), to: .sockets)
         case .serve(let entry, let bytes):
-            let served = Served(connection: entry.job.connection, bytes: bytes, since: now)
-            run(entry.job.job(bytes: bytes), for: .serving(entry.host, ticket: entry.job.ticket, served))
+            let response = PendingResponse(connection: entry.job.connection, reservedBytes: bytes, startedAt: now)
+            run(entry.job.job(bytes: bytes), for: .serving(entry.host, ticket: entry.job.ticket, response))
         }
     }
 
     private mutating func transmit(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        hosts.sent(message)
+        hosts.recordSent(message)
         appendSend(message, to: id)
     }
 }

@@ -37,11 +37,11 @@ public struct NodeCore: Sendable {
     public internal(set) var journal = PeerJournal()
     /// If discovery is off, this only keeps the node's record.
     var discovery: NodeDiscovery
-    var dns: DomainNames
+    var dns: DNSSources
     var hosts: HostTable
     var archive: PeerArchive
     var upload: Upload
-    /// Nil unless the configuration wants it, and before the start.
+    /// Nil before the start, and if NAT traversal is disabled.
     var reach: Reach?
     private var jobs = JobOwners()
 
@@ -60,20 +60,19 @@ public struct NodeCore: Sendable {
             configuration: configuration, store: store, seal: SignatureSealV4(), random: seed, now: now)
     }
 
-    /// - Parameter seal: signs and verifies packets of discovery. Only simulations replace the signature of the
-    ///   protocol.
+    /// - Parameter seal: signs and verifies discovery packets. Only simulations replace the standard signature.
     package init(
         configuration: NodeConfiguration, store: any KeyValueStore, seal: any PacketSealV4, random seed: NodeRandom,
         now: Instant
     ) throws(NodeError) {
-        try configuration.check()
+        try configuration.validate()
         var random = seed
         hosts = HostTable(configuration)
         peers = configuration.makePeerBook(random: random.fork(), now: now)
         archive = PeerArchive(store, now: now)
         discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
         peers.setUnfiltered(configuration.bootnodes.map(\.publicKey.nodeID))
-        dns = DomainNames(configuration.peerSources, now: now)
+        dns = DNSSources(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
         time = NodeTime(now: now, timeoutScale: configuration.timeoutScale)
@@ -110,11 +109,11 @@ public struct NodeCore: Sendable {
         time.now = now
         switch input {
         case .start: start()
-        case .datagram(let bytes, let from): datagram(bytes, from: from)
+        case .datagram(let bytes, let from): handleDatagram(bytes, from: from)
         case .accepted(let id, let from): accepted(id, from: from)
         case .dialFailed(let id): dialFailed(id)
         case .dialPostponed(let id): dialPostponed(id)
-        case .connection(let id, let events): connectionEvents(id, events)
+        case .connection(let id, let events): handleEvents(id, events)
         case .congested(let id, let isCongested): congested(id, isCongested)
         case .jobCompleted(let id): jobCompleted(id)
         case .addPeer(let peer): addPeer(peer)
@@ -123,17 +122,17 @@ public struct NodeCore: Sendable {
         case .trust(let id, false): peers.removeTrusted(id)
         case .resolved(let lookup, let addresses): resolved(lookup, addresses)
         case .textsResolved(let lookup, let texts): textsResolved(lookup, texts)
-        case .multicast(let bytes, let source): multicast(bytes, from: source)
+        case .multicast(let bytes, let source): handleMulticast(bytes, from: source)
         case .command(let name, let payload): handle(KernelCommand(payload, to: name))
         case .clockSet(let offset): clockSet(offset)
-        case .controlSent(let bytes): upload.note(control: bytes, now: now)
+        case .controlSent(let bytes): upload.recordControl(bytes: bytes, now: now)
         case .deadlineReached: deadlineReached()
         case .stop: stop()
         }
         drainEffects()
     }
 
-    /// Handles what several connections have received in one event loop tick, with one pass over the resulting effects.
+    /// Handles the events of several connections from one event loop tick, with one pass over the resulting effects.
     package mutating func handle(_ tick: [ConnectionBatch], now: Instant) {
         time.now = now
         for batch in tick { enqueue(batch.events, of: batch.connection) }
@@ -148,14 +147,14 @@ public struct NodeCore: Sendable {
             guard phase != .new else { return nil }
             if !hosts.roster.effects.isEmpty { return now }
             var earliest = Instant.distantFuture
-            func note(_ deadline: Instant?) { if let deadline, deadline < earliest { earliest = deadline } }
-            note(hosts.roster.deadline)
-            if configuration.discoveryEnabled { note(discovery.deadline) }
-            note(dns.deadline)
-            note(peers.deadline)
-            note(archive.nextWrite)
-            note(upload.deadline)
-            note(reach?.deadline)
+            func include(_ deadline: Instant?) { if let deadline, deadline < earliest { earliest = deadline } }
+            include(hosts.roster.deadline)
+            if configuration.discoveryEnabled { include(discovery.deadline) }
+            include(dns.deadline)
+            include(peers.deadline)
+            include(archive.nextWrite)
+            include(upload.deadline)
+            include(reach?.deadline)
             return earliest < .distantFuture ? earliest : nil
         }
     }
@@ -190,7 +189,7 @@ public struct NodeCore: Sendable {
 
     private mutating func stop() {
         phase = .stopping
-        dns = DomainNames(PeerSourceOptions(), now: now)
+        dns = DNSSources(PeerSourceOptions(), now: now)
         callAll(.stopping)
         // The records need the connected peers, so they are saved before the connections close.
         savePeers(isLast: true)
@@ -202,7 +201,7 @@ public struct NodeCore: Sendable {
             discovery.deadlineReached(now: now)
         }
         resolveNames()
-        followLists()
+        crawlLists()
         searchLocalNetwork()
         peers.deadlineReached(now: now)
         if reach?.deadline ?? .distantFuture <= now { withReach { $0.deadlineReached($1, now: $2) } }
@@ -214,8 +213,8 @@ public struct NodeCore: Sendable {
     /// the node.
     private static let maxHostEffects = 65_536
 
-    /// Carries out the consequences of an input. If the maximum is reached, the next call continues with the
-    /// remaining effects, and `deadline` is now.
+    /// Performs the components' pending effects. If `maxHostEffects` is reached, `deadline` is now, and the next call
+    /// continues with the remainder.
     private mutating func drainEffects() {
         var budget = Self.maxHostEffects
         repeat { drainEffects(&budget) } while reach != nil && drainReach()
@@ -224,7 +223,7 @@ public struct NodeCore: Sendable {
     private mutating func drainEffects(_ budget: inout Int) {
         drainHosts(&budget)
         drainDiscovery()
-        // What hosts do about nodes that discovery has found, and their responses to requests over discv5.
+        // The hosts' reactions to discovered nodes, and their TALKRESP messages.
         if !hosts.roster.effects.isEmpty, budget > 0 {
             drainHosts(&budget)
             drainDiscovery()
@@ -260,9 +259,9 @@ public struct NodeCore: Sendable {
         guard let owner = jobs.remove(id) else { return }
         switch owner {
         case .host(let host, let ticket): call(host, .jobCompleted(ticket: ticket))
-        case .serving(let host, let ticket, let served):
-            upload.settle(granted: served.bytes, now: now)
-            upload.charge(now - served.since, to: served.connection)
+        case .serving(let host, let ticket, let response):
+            upload.finishResponse(reserved: response.reservedBytes, now: now)
+            upload.charge(now - response.startedAt, to: response.connection)
             call(host, .jobCompleted(ticket: ticket))
         case .archive(let ticket): peersSaved(ticket)
         case .nodeLists(let ticket): listsSaved(ticket)

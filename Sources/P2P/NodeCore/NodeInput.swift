@@ -30,7 +30,7 @@ public enum NodeInput: Sendable {
     /// A datagram to `LocalSearch.group` on the local network. It may be this node's own.
     case multicast([UInt8], from: Endpoint)
     /// Add a static peer, like `admin_addPeer`. A node given by host name is ignored once the limit on names is reached
-    /// (`NodeCore.hasRoom`).
+    /// (`NodeConfiguration.maxNames`).
     case addPeer(NodeReference)
     /// Remove a static peer, revoke any trust in it, and disconnect it.
     case removePeer(NodeID)

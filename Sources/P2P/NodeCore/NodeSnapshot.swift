@@ -31,7 +31,7 @@ public struct NodeSnapshot: Sendable {
     public package(set) var upload = UploadStatus(limits: [])
     /// The most recent peer management decisions, and counts by reason.
     public package(set) var journal = PeerJournal()
-    /// Whether others can reach the node; nil for one that doesn't find that out.
+    /// The node's reachability; nil if NAT traversal is disabled.
     package var reach: ReachStatus?
     /// The nodes that the admission policy refused most recently, the oldest first.
     package var refusals: [RefusalLog.Entry] = []

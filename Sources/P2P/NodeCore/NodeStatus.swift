@@ -67,7 +67,7 @@ public struct CapabilityStatus: Sendable, Hashable {
     }
 }
 
-// The state of a running node, for other rooms. `snapshot` has all of it.
+// The state of a running node, for other modules. `snapshot` has all of it.
 extension NodeCore {
     /// The capabilities in the order of registration, followed by the built-in ones.
     public var capabilityStatuses: [CapabilityStatus] { hosts.capabilityStatuses }
@@ -111,12 +111,12 @@ extension NodeCore {
     ///
     /// A node behind a NAT can only be introduced by peers that have seen the mapping of its TCP port.
     package func contactForTransports(_ id: NodeID) -> NodeContact? {
-        let needsMapping: Bool =
+        let needsMapping =
             peers.isUnreachable && configuration.reach?.punchesHoles == true && !peers.isOperatorPeer(id)
         return peers.contact(of: id).flatMap { needsMapping && !$0.ip.isLAN ? nil : $0 }
     }
 
-    /// The table of discovery; nil if discovery is off.
+    /// The Kademlia table; nil if discovery is off.
     package var discoveryTable: KademliaTable? { configuration.discoveryEnabled ? discovery.table : nil }
 
     /// The number of accepted connections whose session isn't open yet.

@@ -23,7 +23,7 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
     package func sent(_ message: OutboundMessage) {}
 
     package mutating func take(_ call: HostCall, _ node: inout HostContext<any Sendable>) {
-        var context: SocketContext<Hosted.Event> = SocketContext(now: node.now, random: node.random, files: files)
+        var context = SocketContext<Hosted.Event>(now: node.now, random: node.random, files: files)
         switch call {
         case .started: hosted.handle(.started, &context)
         case .deadlineReached: hosted.handle(.deadlineReached, &context)
@@ -51,5 +51,5 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
 
 extension CapabilityName {
     /// The name under which a node's `SocketHost` receives and emits. It isn't advertised to peers.
-    package static let sockets: CapabilityName = CapabilityName("sockets", version: 1)
+    package static let sockets = CapabilityName("sockets", version: 1)
 }

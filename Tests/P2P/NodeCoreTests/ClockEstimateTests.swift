@@ -4,52 +4,52 @@ import Testing
 
 @testable import NodeCore
 
-@Suite("What others' clocks say of this node's")
+@Suite("Clock skew estimation")
 struct ClockEstimateTests {
     private let start = Instant(unixSeconds: 1_760_000_000)
 
-    private func ip(_ range: UInt32, _ host: UInt32 = 1) -> IPAddress { .v4(0x0800_0000 + range << 8 + host) }
+    private func ip(_ subnet: UInt32, _ host: UInt32 = 1) -> IPAddress { .v4(0x0800_0000 + subnet << 8 + host) }
 
-    @Test("a range has one voice, the newest, and the median counts")
+    @Test("the estimate is the median of each subnet's newest sample")
     func median() {
         var clocks = ClockEstimate()
         for host in 1...20 as ClosedRange<UInt32> {
-            clocks.note(.seconds(500), from: ip(1, host), by: .peer, now: start)
+            clocks.record(.seconds(500), from: ip(1, host), by: .peer, now: start)
         }
-        clocks.note(.seconds(1), from: ip(2), by: .peer, now: start)
-        clocks.note(.seconds(-1), from: ip(3), by: .peer, now: start)
+        clocks.record(.seconds(1), from: ip(2), by: .peer, now: start)
+        clocks.record(.seconds(-1), from: ip(3), by: .peer, now: start)
         #expect(clocks.takeWarning(now: start) == nil)
-        clocks.note(.seconds(20), from: ip(2), by: .peer, now: start)
+        clocks.record(.seconds(20), from: ip(2), by: .peer, now: start)
         let warning = clocks.takeWarning(now: start)
         #expect(warning?.difference == .seconds(20) && warning?.subnets == 3)
         #expect(clocks.takeWarning(now: start + .seconds(299)) == nil)
         #expect(clocks.takeWarning(now: start + .seconds(300)) != nil)
     }
 
-    @Test("few voices are believed when they have said the same for a while")
-    func patience() {
+    @Test("with few subnets, a warning requires a persistent skew")
+    func gracePeriod() {
         var clocks = ClockEstimate()
-        clocks.note(.seconds(60), from: ip(1), by: .peer, now: start)
+        clocks.record(.seconds(60), from: ip(1), by: .peer, now: start)
         #expect(clocks.takeWarning(now: start) == nil && clocks.takeWarning(now: start + .seconds(9)) == nil)
         #expect(clocks.takeWarning(now: start + .seconds(10))?.difference == .seconds(60))
     }
 
-    @Test("datagrams, whose addresses anybody may write, say nothing where peers do")
+    @Test("samples from peers override those from spoofable datagrams")
     func sources() {
         var clocks = ClockEstimate()
-        for range in 1...9 as ClosedRange<UInt32> {
-            clocks.note(.seconds(100), from: ip(range), by: .datagram, now: start)
+        for subnet in 1...9 as ClosedRange<UInt32> {
+            clocks.record(.seconds(100), from: ip(subnet), by: .datagram, now: start)
         }
         #expect(clocks.takeWarning(now: start) != nil)
         clocks.clear()
-        clocks.note(.zero, from: ip(1), by: .peer, now: start)
-        for range in 1...9 as ClosedRange<UInt32> {
-            clocks.note(.seconds(100), from: ip(range), by: .datagram, now: start)
+        clocks.record(.zero, from: ip(1), by: .peer, now: start)
+        for subnet in 1...9 as ClosedRange<UInt32> {
+            clocks.record(.seconds(100), from: ip(subnet), by: .datagram, now: start)
         }
         #expect(clocks.takeWarning(now: start) == nil)
     }
 
-    @Test("what an expiration says: nothing within what clients write, whatever the number")
+    @Test("usual expirations imply no skew, and extreme ones don't overflow")
     func expirations() {
         func difference(_ seconds: Int64) -> Duration? {
             ClockEstimate.difference(expiration: UInt64(1_760_000_000 + seconds), unixTime: start)

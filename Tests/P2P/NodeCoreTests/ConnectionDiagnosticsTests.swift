@@ -10,11 +10,11 @@ import Testing
 
 @Suite("Warnings about connections that can't be made")
 struct ConnectionDiagnosticsTests {
-    private static let start: Instant = Instant(unixSeconds: 1_760_000_000)
-    private static let refused: Obstacle = Obstacle(.transient, "connection refused", remedy: "start it")
+    private static let start = Instant(unixSeconds: 1_760_000_000)
+    private static let refused = Obstacle(.transient, "connection refused", remedy: "start it")
 
     private static func key(_ number: UInt64) -> PrivateKey {
-        var random: NodeRandom = NodeRandom(seed: number, stream: 5)
+        var random = NodeRandom(seed: number, stream: 5)
         return PrivateKey.generate(using: &random)
     }
 
@@ -25,11 +25,11 @@ struct ConnectionDiagnosticsTests {
     private let other: NodeID = key(1).publicKey.nodeID
 
     private func node(_ change: (inout NodeConfiguration) throws -> Void) throws -> NodeCore {
-        var configuration: NodeConfiguration = NodeConfiguration(
+        var configuration = NodeConfiguration(
             key: Self.key(0), clientID: "test", udpPort: 30303, tcpPort: 30303)
         configuration.discoveryEnabled = false
         try change(&configuration)
-        var core: NodeCore = try NodeCore(
+        var core = try NodeCore(
             configuration: configuration, store: MemoryStore(), random: NodeRandom(seed: 1), now: Self.start)
         core.handle(.start, now: Self.start)
         return core
@@ -40,10 +40,10 @@ struct ConnectionDiagnosticsTests {
         _ core: NodeCore, seconds: Int64, bound: String = "::", hasRoute: Bool = true,
         step: (inout ConnectionDiagnostics, Instant) -> Void = { _, _ in }
     ) -> (seconds: [Int64], texts: [String], causes: [String]) {
-        var diagnostics: ConnectionDiagnostics = ConnectionDiagnostics(bound: IPAddress(bound))
+        var diagnostics = ConnectionDiagnostics(bound: IPAddress(bound))
         var lines: [(second: Int64, text: String)] = []
         for second in stride(from: 0, through: seconds, by: 5) {
-            let now: Instant = Self.start + .seconds(second)
+            let now = Self.start + .seconds(second)
             step(&diagnostics, now)
             lines += diagnostics.warnings(for: core, now: now) { _ in hasRoute }.map { (second, $0) }
         }
@@ -51,7 +51,7 @@ struct ConnectionDiagnosticsTests {
     }
 
     @Test func aStaticNodeThatStaysDownIsReportedWithBackOff() throws {
-        let core: NodeCore = try node { $0.staticPeers = [try Self.url(1)] }
+        let core = try node { $0.staticPeers = [try Self.url(1)] }
         let log = run(core, seconds: 1000) { $0.dialFailed(to: other, Self.refused, in: core, now: $1) }
         #expect(log.seconds == [10, 310, 910])
         #expect(
@@ -60,29 +60,29 @@ struct ConnectionDiagnosticsTests {
     }
 
     @Test func aBriefFailureIsNotReported() throws {
-        let core: NodeCore = try node { $0.staticPeers = [try Self.url(1)] }
+        let core = try node { $0.staticPeers = [try Self.url(1)] }
         let log = run(core, seconds: 60) { diagnostics, now in
             if now == Self.start { return diagnostics.dialFailed(to: other, Self.refused, in: core, now: now) }
-            diagnostics.note(.connected(other, isInbound: false), in: core, now: now)
+            diagnostics.record(.connected(other, isInbound: false), in: core, now: now)
         }
         #expect(log.texts.isEmpty)
     }
 
     @Test func aRefusedSessionIsNotHiddenByTheEndOfItsConnection() throws {
-        let core: NodeCore = try node { $0.trustedPeers = [Self.key(1).publicKey] }
+        let core = try node { $0.trustedPeers = [Self.key(1).publicKey] }
         let log = run(core, seconds: 60) {
-            let isFirst: Bool = $1 == Self.start
-            if isFirst { $0.note(.sessionRefused(other, label: "wrongGenesis", reason: ""), in: core, now: $1) }
+            let isFirst = $1 == Self.start
+            if isFirst { $0.record(.sessionRefused(other, label: "wrongGenesis", reason: ""), in: core, now: $1) }
             let end: PeerEvent = .handshakeEnded(
                 Endpoint(ip: .loopback, port: 1), other, isInbound: true,
                 isFirst ? .local(.subprotocolError) : .remote(.uselessPeer))
-            $0.note(end, in: core, now: $1)
+            $0.record(end, in: core, now: $1)
         }
         #expect(log.seconds == [0] && log.texts[0].contains("different genesis block; start both nodes with"))
     }
 
     @Test func ofDialsToDiscoveredNodesOnlyTheProxyIsReported() throws {
-        let core: NodeCore = try node { _ in }
+        let core = try node { _ in }
         let obstacles: [Obstacle] = [
             Self.refused, Obstacle(.local, "no route", remedy: "add one"),
             Obstacle(.proxy, "it is down", remedy: "fix it"),
@@ -104,7 +104,7 @@ struct ConnectionDiagnosticsTests {
         ("::", "[2a00::1]", false, "no IPv6 route"),
     ])
     func bootnodesThatCannotBeReached(bound: String, host: String, hasRoute: Bool, expected: String) throws {
-        let core: NodeCore = try node { ($0.discoveryEnabled, $0.bootnodes) = (true, [try Self.url(1, host)]) }
+        let core = try node { ($0.discoveryEnabled, $0.bootnodes) = (true, [try Self.url(1, host)]) }
         let log = run(core, seconds: 60, bound: bound, hasRoute: hasRoute)
         #expect(log.seconds == [10] && log.texts[0].contains(expected) && log.causes == log.texts)
         #expect(run(core, seconds: 60).texts.isEmpty)
@@ -113,14 +113,14 @@ struct ConnectionDiagnosticsTests {
     @Test func settingsThatExplainWhyThereAreNoPeers() throws {
         #expect(run(try node { $0.bootnodes = [try Self.url(1)] }, seconds: 0).causes.joined().contains("--nodiscover"))
         #expect(run(try node { $0.staticPeers = [try Self.url(0)] }, seconds: 0).causes.joined().contains("own id"))
-        var core: NodeCore = try node { $0.staticPeers = [try Self.url(1, "a.example")] }
+        var core = try node { $0.staticPeers = [try Self.url(1, "a.example")] }
         for case .resolve(let lookup) in core.takeEffects() { core.handle(.resolved(lookup, []), now: Self.start) }
         #expect(run(core, seconds: 0).causes.joined().contains("'a.example' doesn't resolve"))
     }
 
     @Test(arguments: [([0], true), ([0, 1], false), ([0, 0, 1], true), ([1], false)] as [([UInt64], Bool)])
     func theOwnIDAmongStaticNodes(keys: [UInt64], warns: Bool) throws {
-        let core: NodeCore = try node { $0.staticPeers = try keys.map { try Self.url($0) } }
+        let core = try node { $0.staticPeers = try keys.map { try Self.url($0) } }
         #expect((ConnectionDiagnostics.ownIDWarning(in: core) != nil) == warns)
     }
 }

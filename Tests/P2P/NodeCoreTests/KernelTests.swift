@@ -12,7 +12,7 @@ import Testing
 
 @testable import NodeCore
 
-/// A capability that greets its peers, counts on a worker thread, and answers how many have come.
+/// A capability that greets its peers, counts on a worker thread, and reports its peer count.
 private struct Greeter: Capability {
     struct Message: CapabilityMessage {
         static let reservedIDs: UInt8 = 1
@@ -147,7 +147,7 @@ struct KernelTests {
         for case .run(let id, let job) in effects {
             job.work()
             core.handle(.jobCompleted(id), now: now)
-            // A second word of the same job says nothing.
+            // A duplicate completion is ignored.
             core.handle(.jobCompleted(id), now: now)
         }
         effects = core.takeEffects()
@@ -190,41 +190,41 @@ struct KernelTests {
         #expect(core.peers.limits.initialDialed < core.peers.limits.maxDialed)
     }
 
-    @Test("an offence is an event only if the peer book charges it")
+    @Test("an offence is an event only if the peer book penalizes it")
     func excusedOffences() throws {
-        var core: NodeCore = try node()
+        var core = try node()
         join(&core)
-        let id: ConnectionID = ConnectionID(accepted: 1)
+        let id = ConnectionID(accepted: 1)
         // So much data explains a timeout: the peer may have an upload limit.
         core.peers.credit(.usefulResponse, to: id, bytes: 100 << 10, now: now)
         core.report(.requestTimeout, by: id)
         core.report(.malformedMessage, by: id)
-        // The peer is being disconnected, so it isn't charged again.
+        // The peer is being disconnected, so it isn't penalized again.
         core.report(.spam, by: id)
-        core.carryOutPeerBook()
+        core.drainPeerBook()
         let reported: [Offence] = core.takeEffects().compactMap {
             if case .event(.offence(_, let offence)) = $0 { offence } else { nil }
         }
         #expect(reported == [.malformedMessage] && core.journal.count(of: .offence) == 1)
     }
 
-    @Test("a command is answered on the way that it brought")
+    @Test("a command's reply goes to its callback")
     func reply() throws {
         var core = try node()
         join(&core)
         _ = core.takeEffects()
-        let answers = Answers()
-        core.handle(.command(Greeter.name, Greeter.Command.count(ReplyTo { answers.note($0) })), now: now)
+        let replies = Replies()
+        core.handle(.command(Greeter.name, Greeter.Command.count(ReplyTo { replies.record($0) })), now: now)
         for case .reply(let reply) in core.takeEffects() { reply() }
-        #expect(answers.values == [1])
-        // To nobody there is no answer, and no harm.
+        #expect(replies.values == [1])
+        // A command for an unknown capability is ignored.
         core.handle(.command(CapabilityName("nobody", version: 1), 5), now: now)
         #expect(core.takeEffects().isEmpty)
     }
 
-    private final class Answers: Sendable {
+    private final class Replies: Sendable {
         private let state = Mutex<[Int]>([])
         var values: [Int] { state.withLock { $0 } }
-        func note(_ value: Int) { state.withLock { $0.append(value) } }
+        func record(_ value: Int) { state.withLock { $0.append(value) } }
     }
 }

@@ -7,8 +7,7 @@ import Primitives
 import SansIO
 import Testing
 
-/// A node whose peers are given by host name: what it asks the driver to look up, and what follows from the answers.
-@Suite("A node that knows others by host name")
+@Suite("Peers configured by host name")
 struct NamedNodesTests {
     private static let start = Instant(unixSeconds: 1_760_000_000)
     private static let first = Endpoint(ip: .v4(0x0a00_0001), port: 7)
@@ -32,8 +31,7 @@ struct NamedNodesTests {
         return core
     }
 
-    /// What a node has done.
-    private struct Deeds {
+    private struct Activity {
         var dials: [Endpoint] = []
         var lookups: [NameLookup] = []
         var warnings: [String] = []
@@ -41,35 +39,35 @@ struct NamedNodesTests {
 
     /// Runs the node for some seconds. Each lookup is answered immediately with `addresses`, or never if that is nil;
     /// each dial fails.
-    private mutating func run(_ core: inout NodeCore, _ seconds: Int64, _ addresses: [IPAddress]?) -> Deeds {
+    private mutating func run(_ core: inout NodeCore, _ seconds: Int64, _ addresses: [IPAddress]?) -> Activity {
         let end = now + .seconds(seconds)
-        var deeds = Deeds()
+        var activity = Activity()
         while true {
             let effects = core.takeEffects()
             for effect in effects {
                 switch effect {
                 case .resolve(let lookup):
-                    deeds.lookups.append(lookup)
+                    activity.lookups.append(lookup)
                     if let addresses { core.handle(.resolved(lookup, addresses), now: now) }
                 case .dial(let id, let endpoint, _):
-                    deeds.dials.append(endpoint)
+                    activity.dials.append(endpoint)
                     core.handle(.dialFailed(id), now: now)
-                case .event(.nameNotFound(let why, let pause)):
-                    deeds.warnings.append("\(why), again in \(pause.nanoseconds / 1_000_000_000) s")
+                case .event(.nameNotFound(let reason, let pause)):
+                    activity.warnings.append("\(reason), again in \(pause.nanoseconds / 1_000_000_000) s")
                 default: break
                 }
             }
-            // What the answers have led to comes first.
+            // Drain the effects of the responses before advancing time.
             guard effects.isEmpty else { continue }
             guard let deadline = core.deadline, deadline <= end else { break }
             now = max(now, deadline)
             core.handle(.deadlineReached, now: now)
         }
         now = end
-        return deeds
+        return activity
     }
 
-    @Test("a static peer is dialed where its name is, also after that has changed")
+    @Test("a static peer is dialed at its resolved address, even after that changes")
     mutating func staticPeer() throws {
         var core = try Self.node { $0.staticPeers = [.named(Self.url)] }
         let before = run(&core, 60, [Self.first.ip])
@@ -79,22 +77,22 @@ struct NamedNodesTests {
         #expect(after.dials.last == Self.second)
     }
 
-    @Test("a name without an address is an event, and is looked up ever more rarely")
+    @Test("an unresolved name is reported, and retried with backoff")
     mutating func notFound() throws {
         var core = try Self.node { $0.bootnodes = [.named(Self.url)] }
-        let deeds = run(&core, 20, [])
-        #expect(deeds.lookups.count == 3)
+        let activity = run(&core, 20, [])
+        #expect(activity.lookups.count == 3)
         #expect(
-            deeds.warnings == [5, 10, 20].map { "no address found for the host name 'a.example', again in \($0) s" })
+            activity.warnings == [5, 10, 20].map { "no address found for the host name 'a.example', again in \($0) s" })
     }
 
-    @Test("a lookup without an answer is an event, and the late answer counts")
-    mutating func noAnswer() throws {
+    @Test("a timed-out lookup is reported, and its late response is used")
+    mutating func timeout() throws {
         var core = try Self.node { $0.staticPeers = [.named(Self.url)] }
-        let deeds = run(&core, 60, nil)
-        #expect(deeds.warnings == ["the DNS lookup of the host name 'a.example' is still pending, again in 5 s"])
-        core.handle(.resolved(try #require(deeds.lookups.first), [Self.first.ip]), now: now)
-        #expect(deeds.lookups.count == 1)
+        let activity = run(&core, 60, nil)
+        #expect(activity.warnings == ["the DNS lookup of the host name 'a.example' is still pending, again in 5 s"])
+        core.handle(.resolved(try #require(activity.lookups.first), [Self.first.ip]), now: now)
+        #expect(activity.lookups.count == 1)
         #expect(run(&core, 1, nil).dials == [Self.first])
     }
 
@@ -112,8 +110,8 @@ struct NamedNodesTests {
         core.handle(.addPeer(.named(Self.url)), now: now)
         #expect(run(&core, 1, nil).lookups.count == 1)
         core.handle(.addPeer(.contact(Self.url.contact(at: Self.second.ip))), now: now)
-        let deeds = run(&core, 120, [Self.first.ip])
-        #expect(deeds.lookups.isEmpty)
-        #expect(!deeds.dials.isEmpty && deeds.dials.allSatisfy { $0 == Self.second })
+        let activity = run(&core, 120, [Self.first.ip])
+        #expect(activity.lookups.isEmpty)
+        #expect(!activity.dials.isEmpty && activity.dials.allSatisfy { $0 == Self.second })
     }
 }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import NodeCore
 
-@Suite("Why there are no peers, in words")
+@Suite("Summaries of connection failures")
 struct ObstaclesTests {
     private let now = Instant(unixSeconds: 10_000)
 
@@ -25,14 +25,14 @@ struct ObstaclesTests {
     private let endpoint = Endpoint(ip: .loopback, port: 1)
 
     @Test func nodesAreCountedOnceByTheirLastReason() {
-        let said = counts([
+        let reasons = counts([
             (200, .dialFailed(endpoint, node(1))), (100, .dialFailed(endpoint, node(1))),
             (90, .dialFailed(endpoint, node(2))), (80, .dialFailed(endpoint, node(3))),
             (70, .sessionRefused(node(3), label: "wrongGenesis", reason: "")),
             (70, .handshakeEnded(endpoint, node(3), isInbound: false, .remote(.subprotocolError))),
             (60, .handshakeEnded(endpoint, node(4), isInbound: false, .remote(.tooManyPeers))),
         ])
-        #expect(said == ["2 unreachable", "1 full (too many peers)", "1 on a chain with a different genesis block"])
+        #expect(reasons == ["2 unreachable", "1 full (too many peers)", "1 on a chain with a different genesis block"])
     }
 
     @Test func nodesThatDiscoveryFindsOnAnotherChainCount() {
@@ -47,8 +47,7 @@ struct ObstaclesTests {
         #expect(counts([(299, .dialFailed(endpoint, node(1)))]) == ["1 unreachable"])
     }
 
-    /// Every cause is words; none shows how the code calls it.
-    @Test func nothingIsTheCodesOwnName() {
+    @Test func reasonsContainNoIdentifiers() {
         let labels = ["wrongGenesis", "wrongNetwork", "wrongFork", "wrongVersion", "invalidRange"]
         let causes: [CloseCause] =
             DisconnectReason.allCases.flatMap { [.remote($0), .local($0)] } + [.remote(nil), .network, .outputOverflow]

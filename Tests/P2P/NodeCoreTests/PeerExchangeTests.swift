@@ -8,7 +8,7 @@ import Testing
 
 @testable import NodeCore
 
-/// What a peer's prunes say of other nodes.
+/// The addresses that peers advertise in prune messages.
 @Suite("Peer exchange")
 struct PeerExchangeTests {
     private let now = Instant(unixSeconds: 1_760_000_000)
@@ -28,15 +28,15 @@ struct PeerExchangeTests {
         return core
     }
 
-    private func teller(_ ip: String, isTab: Bool) throws -> Peer {
+    private func sender(_ ip: String, isTab: Bool) throws -> Peer {
         let publicKey = key(9).publicKey
         return Peer(
             connection: ConnectionID(accepted: 1).offTCP(isBrowser: isTab), id: publicKey.nodeID, publicKey: publicKey,
             isInbound: true,
-            clientID: "teller", endpoint: Endpoint(ip: try #require(IPAddress(ip)), port: 5))
+            clientID: "sender", endpoint: Endpoint(ip: try #require(IPAddress(ip)), port: 5))
     }
 
-    /// Whom the node dials within half a minute of what a peer at `ip` says.
+    /// Returns the endpoints dialed within 30 s after a peer at `ip` advertises these nodes.
     private func dials(_ core: inout NodeCore, _ named: [(UInt64, String, UInt16)], by ip: String, isTab: Bool = false)
         throws -> [Endpoint]
     {
@@ -44,7 +44,7 @@ struct PeerExchangeTests {
             NodeContact(
                 publicKey: key(number).publicKey, ip: try #require(IPAddress(ip)), udpPort: 0, tcpPort: port)
         }
-        core.addHearsay(contacts, from: try teller(ip, isTab: isTab))
+        core.addUnverified(contacts, from: try sender(ip, isTab: isTab))
         var endpoints: [Endpoint] = []
         for second in 0..<30 as Range<Int64> {
             core.handle(.deadlineReached, now: now + .seconds(second))
@@ -80,8 +80,8 @@ struct PeerExchangeTests {
             ("34.1.1.1", "192.0.2.7", 30303, false), ("34.1.1.1", "224.0.0.1", 30303, false),
             ("34.1.1.1", "0.0.0.0", 30303, false), ("34.1.1.1", "35.1.1.1", 25, false),
         ] as [(String, String, UInt16, Bool)])
-    func relayRules(teller: String, ip: String, port: UInt16, isAllowed: Bool) throws {
+    func relayRules(sender: String, ip: String, port: UInt16, isAllowed: Bool) throws {
         var core = try node()
-        #expect(try !dials(&core, [(2, ip, port)], by: teller).isEmpty == isAllowed)
+        #expect(try !dials(&core, [(2, ip, port)], by: sender).isEmpty == isAllowed)
     }
 }

@@ -1,7 +1,7 @@
 import NodeCore
 import Testing
 
-@Suite("Upload limits as people write them")
+@Suite("Parsing upload limits")
 struct UploadLimitTextTests {
     @Test(
         arguments: [
@@ -30,7 +30,7 @@ struct UploadLimitTextTests {
         #expect(error?.description == "\(text): it must be from 1024 to 1000000000000 bytes")
     }
 
-    @Test func aDayOfAlmostNothing() {
+    @Test func dailyLimitBelowTheMinimum() {
         #expect(throws: ByteAmountError.outOfRange("5MB", least: 88_473_600, most: 86_400_000_000_000_000)) {
             try UploadLimit(perDay: "5MB")
         }

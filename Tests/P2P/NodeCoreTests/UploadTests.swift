@@ -6,7 +6,7 @@ import Testing
 @testable import DevP2P
 @testable import NodeCore
 
-@Suite("What goes, what waits and what is refused under an upload limit")
+@Suite("Upload scheduling")
 struct UploadTests {
     private let start = Instant(unixSeconds: 1_760_000_000)
     private let rate = 100_000
@@ -32,24 +32,24 @@ struct UploadTests {
 
     private let peer = ConnectionID(rawValue: 1)
 
-    @Test("relaying may have all of the budget, also what serving has taken; then it waits, in order")
+    @Test("relaying may use the whole limit regardless of serving, and then queues in order")
     func relay() throws {
         var upload = try upload()
-        guard case .serve(_, bytes: 100_000)? = upload.take(request(rate, of: 1, at: start), now: start) else {
-            Issue.record("a full budget has room for an answer")
+        guard case .serve(_, bytes: 100_000)? = upload.schedule(request(rate, of: 1, at: start), now: start) else {
+            Issue.record("a full budget has capacity for a response")
             return
         }
-        #expect(upload.take(message(60_000, .relay), to: peer, now: start) == true)
-        #expect(upload.take(message(40_000, .relay), to: peer, now: start) == true)
-        #expect(upload.take(message(20_000, .relay), to: peer, now: start) == false)
-        #expect(upload.take(message(16_000, .relay), to: peer, now: start) == false)
-        #expect(upload.take(message(160, .control), to: peer, now: start) == true)
-        #expect(upload.relayRoom(now: start) == 0)
-        // What control took is paid by relaying.
+        #expect(upload.admit(message(60_000, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(40_000, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(20_000, .relay), to: peer, now: start) == false)
+        #expect(upload.admit(message(16_000, .relay), to: peer, now: start) == false)
+        #expect(upload.admit(message(160, .control), to: peer, now: start) == true)
+        #expect(upload.relayCapacity(now: start) == 0)
+        // Control messages are charged to the relay budget.
         #expect(upload.deadline == start + .nanoseconds(201_600_000))
         #expect(upload.release(now: start + .nanoseconds(201_599_999)) == nil)
         guard case .send(peer, let first)? = upload.release(now: start + .nanoseconds(201_600_000)) else {
-            Issue.record("the first should go")
+            Issue.record("the first message should be released")
             return
         }
         #expect(first.frameBytes == 20_000)
@@ -57,12 +57,12 @@ struct UploadTests {
         #expect(upload.status.heldBack.relayDelayed == 2 && upload.status.waitingMessages == 1)
     }
 
-    @Test("serving gets what is left, peers in turn, and pays for what relaying has taken")
+    @Test("serving shares the capacity that relaying leaves among peers")
     func serving() throws {
         var upload = try upload()
-        #expect(upload.take(message(100_000, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(100_000, .relay), to: peer, now: start) == true)
         for id in [1, 1, 2] as [UInt64] {
-            #expect(upload.take(request(10_000, of: id, at: start), now: start) == nil)
+            #expect(upload.schedule(request(10_000, of: id, at: start), now: start) == nil)
         }
         #expect(upload.deadline == start + .milliseconds(100))
         var served: [UInt64] = []
@@ -77,37 +77,37 @@ struct UploadTests {
         #expect(upload.status.heldBack.requestsDelayed == 3)
     }
 
-    @Test("without a limit too, only so many answers are built at once; the next is for the peer that has had least")
+    @Test("concurrent responses are bounded even without a limit, and the least served peer is next")
     func share() throws {
         var upload = Upload([], maxServing: 2, now: start)
-        func isServed(_ release: Upload.Release?) -> UInt64? {
+        func servedPeer(_ release: Upload.Release?) -> UInt64? {
             guard case .serve(let entry, bytes: 1_000)? = release else { return nil }
             return entry.job.connection.rawValue
         }
-        // One peer asks for much, another one for little, later.
-        for place in 0..<8 {
-            #expect(isServed(upload.take(request(1_000, of: 1, at: start), now: start)) == (place < 2 ? 1 : nil))
+        // One peer sends many requests, and then another sends one.
+        for index in 0..<8 {
+            #expect(servedPeer(upload.schedule(request(1_000, of: 1, at: start), now: start)) == (index < 2 ? 1 : nil))
         }
-        #expect(upload.take(request(1_000, of: 2, at: start), now: start) == nil)
+        #expect(upload.schedule(request(1_000, of: 2, at: start), now: start) == nil)
         #expect(upload.release(now: start) == nil, "both threads are busy")
         #expect(upload.status.heldBack == UploadStatus.HeldBack())
         var served: [UInt64] = []
         for tenth in 1...5 {
             let now = start + .milliseconds(100 * tenth)
-            upload.settle(granted: 1_000, now: now)
+            upload.finishResponse(reserved: 1_000, now: now)
             upload.charge(.milliseconds(served.last == 2 ? 1 : 100), to: ConnectionID(rawValue: served.last ?? 1))
-            let next = try #require(isServed(upload.release(now: now)))
+            let next = try #require(servedPeer(upload.release(now: now)))
             served.append(next)
             #expect(upload.release(now: now) == nil)
-            if next == 2 { #expect(upload.take(request(1_000, of: 2, at: now), now: now) == nil) }
+            if next == 2 { #expect(upload.schedule(request(1_000, of: 2, at: now), now: now) == nil) }
         }
         #expect(served == [2, 2, 2, 2, 2], "a peer with small requests doesn't wait for one with large ones")
         upload.remove(ConnectionID(rawValue: 2))
-        upload.settle(granted: 1_000, now: start)
-        #expect(isServed(upload.release(now: start)) == 1)
+        upload.finishResponse(reserved: 1_000, now: start)
+        #expect(servedPeer(upload.release(now: start)) == 1)
     }
 
-    @Test("among peers for which equally much was done, the smallest request comes first")
+    @Test("among peers with equal service time, the smallest request comes first")
     func smallestFirst() {
         var queue = ServingQueue()
         for (id, bytes) in [(1, 1_000), (2, 10), (3, 100)] as [(UInt64, Int)] {
@@ -118,11 +118,11 @@ struct UploadTests {
         #expect(served == [2, 3, 1])
     }
 
-    @Test("nobody saves up: a peer that has asked for nothing has no more right than others")
-    func noSavings() throws {
+    @Test("an idle peer accumulates no credit")
+    func idlePeersGainNoCredit() throws {
         var queue = ServingQueue()
         for _ in 0..<10 {
-            queue.serve(peer)
+            queue.recordServed(peer)
             queue.charge(.seconds(10), to: peer)
         }
         var served: [UInt64] = []
@@ -136,33 +136,33 @@ struct UploadTests {
         #expect(served.prefix(5).count { $0 == 1 } >= 2, "\(served)")
     }
 
-    @Test("what an answer doesn't need is given back, what it needs beyond is paid later")
-    func settled() throws {
+    @Test("an unused reservation is refunded, and an excess delays later responses")
+    func refundsReservations() throws {
         var upload = try upload()
-        _ = upload.take(request(1 << 21, of: 1, at: start), now: start)
+        _ = upload.schedule(request(1 << 21, of: 1, at: start), now: start)
         #expect(upload.status.heldBack.answersLimited == 1)
-        upload.settle(granted: rate, now: start)
-        #expect(upload.take(message(30_000, .serving), to: peer, now: start) == true)
-        guard case .serve(_, bytes: 70_000)? = upload.take(request(70_000, of: 1, at: start), now: start) else {
+        upload.finishResponse(reserved: rate, now: start)
+        #expect(upload.admit(message(30_000, .serving), to: peer, now: start) == true)
+        guard case .serve(_, bytes: 70_000)? = upload.schedule(request(70_000, of: 1, at: start), now: start) else {
             Issue.record("70,000 bytes are left")
             return
         }
-        upload.settle(granted: 70_000, now: start)
-        #expect(upload.take(message(170_000, .serving), to: peer, now: start) == true)
-        #expect(upload.take(request(10, of: 1, at: start), now: start) == nil)
+        upload.finishResponse(reserved: 70_000, now: start)
+        #expect(upload.admit(message(170_000, .serving), to: peer, now: start) == true)
+        #expect(upload.schedule(request(10, of: 1, at: start), now: start) == nil)
         #expect(upload.deadline == start + .nanoseconds(1_000_100_000))
-        // None of this is relaying's business.
-        #expect(upload.relayRoom(now: start) == rate)
+        // The relay budget is unaffected.
+        #expect(upload.relayCapacity(now: start) == rate)
     }
 
-    @Test("a request that has waited too long, or is one of too many, is answered with nothing")
+    @Test("a request gets an empty response if it times out or the queue is full")
     func emptied() throws {
         var upload = try upload()
-        #expect(upload.take(message(99_984, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(99_984, .relay), to: peer, now: start) == true)
         for _ in 0..<ServingQueue.maxPerPeer {
-            #expect(upload.take(request(rate, of: 1, at: start), now: start) == nil)
+            #expect(upload.schedule(request(rate, of: 1, at: start), now: start) == nil)
         }
-        guard case .serve(_, bytes: 0)? = upload.take(request(rate, of: 1, at: start), now: start) else {
+        guard case .serve(_, bytes: 0)? = upload.schedule(request(rate, of: 1, at: start), now: start) else {
             Issue.record("one too many is answered at once")
             return
         }
@@ -180,13 +180,13 @@ struct UploadTests {
         #expect(upload.status.waitingRequests == 0)
     }
 
-    @Test("what waits is bounded, in all and for each peer, and forgotten with the connection")
+    @Test("the backlog is bounded, and a closed connection's messages are removed")
     func bounds() throws {
         var upload = try upload()
-        #expect(upload.take(message(100_000, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(100_000, .relay), to: peer, now: start) == true)
         for number in 0..<100 {
             let id = ConnectionID(rawValue: UInt64(number % 10))
-            #expect(upload.take(message(10_000, .relay), to: id, now: start) == false)
+            #expect(upload.admit(message(10_000, .relay), to: id, now: start) == false)
         }
         // Four seconds' worth.
         #expect(upload.status.waitingBytes == 400_000)
@@ -197,10 +197,10 @@ struct UploadTests {
         #expect(upload.release(now: start + .seconds(10)) == nil)
     }
 
-    @Test("what ends a stream takes with it what waits of it, for that peer and that capability only")
+    @Test("ending a stream drops its queued messages, for that peer and capability only")
     func streams() throws {
         var upload = try upload()
-        #expect(upload.take(message(100_000, .relay), to: peer, now: start) == true)
+        #expect(upload.admit(message(100_000, .relay), to: peer, now: start) == true)
         func part(_ bytes: Int, of stream: UInt64?) -> OutboundMessage {
             var part = message(bytes, .relay)
             part.stream = stream
@@ -208,13 +208,13 @@ struct UploadTests {
         }
         let other = ConnectionID(rawValue: 2)
         let sizes = [(peer, 160, UInt64?.some(1)), (peer, 176, 2), (peer, 192, nil), (other, 208, 1)]
-        for (to, bytes, stream) in sizes { #expect(upload.take(part(bytes, of: stream), to: to, now: start) == false) }
+        for (to, bytes, stream) in sizes { #expect(upload.admit(part(bytes, of: stream), to: to, now: start) == false) }
         var foreign = OutboundMessage(capability: 5, id: 0, payload: [UInt8](repeating: 0, count: 224 - 49))
         foreign.stream = 1
-        #expect(upload.take(foreign, to: peer, now: start) == false)
+        #expect(upload.admit(foreign, to: peer, now: start) == false)
         var end = message(64, .control)
         end.endedStreams = [1, 9]
-        #expect(upload.take(end, to: peer, now: start) == true)
+        #expect(upload.admit(end, to: peer, now: start) == true)
         #expect(upload.status.waitingMessages == 4 && upload.status.heldBack.relayDropped == 1)
         #expect(upload.status.waitingBytes == 176 + 192 + 208 + 224)
         var left: [Int] = []
@@ -222,21 +222,23 @@ struct UploadTests {
         #expect(left == [176, 192, 208, 224])
     }
 
-    @Test("a limit for a day is spread over the day, and holds beside one for a second")
+    @Test("a daily limit is spread over the day, and applies alongside a per-second limit")
     func day() throws {
         let perDay: Int64 = 86_400 * 10_000
         var upload = Upload(
             [try #require(UploadLimit(bytesPerSecond: 500_000)), try #require(UploadLimit(bytesPerDay: perDay))],
             now: start)
         var sent = 0
-        // A day in steps of twenty seconds, with somebody who always wants 64,000 bytes more.
+        // A day in steps of twenty seconds, with a peer that always requests 64,000 bytes more.
         for tick in 0..<4320 {
             let now = start + .seconds(20 * tick)
             for _ in 0..<10 {
-                guard case .serve(_, let bytes)? = upload.take(request(64_000, of: 1, at: now), now: now) else { break }
-                upload.settle(granted: bytes, now: now)
+                guard case .serve(_, let bytes)? = upload.schedule(request(64_000, of: 1, at: now), now: now) else {
+                    break
+                }
+                upload.finishResponse(reserved: bytes, now: now)
                 guard bytes > 0 else { continue }
-                _ = upload.take(message(64_000, .serving), to: peer, now: now)
+                _ = upload.admit(message(64_000, .serving), to: peer, now: now)
                 sent += 64_000
             }
             upload.remove(peer)
@@ -245,7 +247,7 @@ struct UploadTests {
         #expect(Double(sent) > 0.95 * Double(perDay))
     }
 
-    @Test("limits that make no sense are none")
+    @Test("out-of-range limits are rejected")
     func limits() {
         #expect(UploadLimit(bytesPerSecond: 0) == nil)
         #expect(UploadLimit(bytesPerSecond: -1) == nil)

@@ -7,7 +7,7 @@ public struct BrowserOptions: Sendable, Hashable {
     /// The topics that the node subscribes to, so that tabs can reach each other. Each must begin with `topicPrefix`.
     public var topics: [Topic]
 
-    /// The prefix of relayed topics. Without it, the relay could take over the topic of a consensus.
+    /// The prefix of relayed topics. Without it, the relay could take over a consensus engine's topic.
     public static let topicPrefix: String = "browser/"
 
     /// The first topic that lacks the prefix.

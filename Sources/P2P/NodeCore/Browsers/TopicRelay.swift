@@ -8,11 +8,11 @@ import SansIO
 package struct TopicRelay: Capability {
     package typealias Message = NoMessages
 
-    package static let name: CapabilityName = CapabilityName("st.relay", version: 1)
+    package static let name = CapabilityName("st.relay", version: 1)
     private static let maxMessageBytes: Int = 16 << 10
     /// Messages per second from one tab, and from one node, which forwards those of many tabs.
     private static let (tabRate, nodeRate): (Double, Double) = (10, 200)
-    /// The same from all tabs together, because a tab gets a new allowance by reconnecting.
+    /// Messages per second from all tabs together, because a tab gets a new allowance by reconnecting.
     private static let allTabsRate: Double = 100
 
     private let topics: [Topic]
@@ -35,10 +35,11 @@ package struct TopicRelay: Capability {
     }
 
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
-        let (source, now): (ConnectionID, Instant) = (message.peer.connection, node.now)
+        let source = message.peer.connection
+        let now = node.now
         // Tabs don't share this capability, so nothing reports that one has left.
         if node.deadline == nil { node.deadline = now + .seconds(60) }
-        let rate: Double = source.isBrowser ? Self.tabRate : Self.nodeRate
+        let rate = source.isBrowser ? Self.tabRate : Self.nodeRate
         guard message.bytes.count <= Self.maxMessageBytes,
             budgets[source, default: TokenBucket(burst: 5 * rate, perSecond: rate, now: now)].take(now: now),
             !source.isBrowser || allTabs?.take(now: now) == true

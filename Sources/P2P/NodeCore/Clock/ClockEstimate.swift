@@ -1,8 +1,8 @@
 import Primitives
 import SansIO
 
-/// Estimates how far this node's clock differs from those of others. With a wrong clock, a node refuses current
-/// blocks, and discovery ignores its packets. Nothing else tells the operator why.
+/// Estimates the local clock's skew against other nodes. With a wrong clock, a node rejects current blocks and its
+/// discovery packets are ignored, with no other indication of the cause.
 ///
 /// The estimate is the median of the newest samples of each subnet, so no operator counts twice. It is only logged:
 /// it affects no peer, and changes no clock.
@@ -22,28 +22,28 @@ struct ClockEstimate: Sendable {
         let at: Instant
     }
 
-    /// The maximum difference without a warning. Packets of discovery are valid for 20 s, and a block may arrive some
-    /// seconds after its timestamp.
+    /// The maximum skew without a warning. Discovery packets are valid for 20 s, and a block may arrive several seconds
+    /// after its timestamp.
     static let tolerance = Duration.seconds(5)
     private static let maxSubnets = 64
     private static let lifetime = Duration.seconds(600)
-    private static let pause = Duration.seconds(300)
-    /// A warning needs samples from this number of subnets. With fewer, the difference must last for `patience`,
+    private static let warningInterval = Duration.seconds(300)
+    /// A warning needs samples from this number of subnets. With fewer, the difference must last for `gracePeriod`,
     /// because the first clock that a node sees may be the wrong one.
-    private static let enoughSubnets = 3
-    private static let patience = Duration.seconds(10)
+    private static let minSubnets = 3
+    private static let gracePeriod = Duration.seconds(10)
 
     /// The one-way delay that is tolerated in addition to `tolerance`.
     private let latency: Duration
     /// The oldest first.
     private var samples: [Sample] = []
-    private var isOffSince: Instant?
-    private var silentUntil: Instant?
+    private var skewedSince: Instant?
+    private var mutedUntil: Instant?
 
     init(latency: Duration = .zero) { self.latency = latency }
 
-    /// Adds a sample: another clock is ahead of this node's by `difference`.
-    mutating func note(_ difference: Duration, from ip: IPAddress, by source: Source, now: Instant) {
+    /// Records a sample: another clock is ahead of this node's by `difference`.
+    mutating func record(_ difference: Duration, from ip: IPAddress, by source: Source, now: Instant) {
         let subnet = Subnet(ip)
         if let old = samples.first(where: { $0.subnet == subnet }), old.source > source, now - old.at < Self.lifetime {
             return
@@ -60,15 +60,15 @@ struct ClockEstimate: Sendable {
         let differences = samples.filter { $0.source == best }.map(\.difference).sorted()
         let median = differences[(differences.count - 1) / 2]
         guard median > Self.tolerance || median < .zero - Self.tolerance - latency else {
-            isOffSince = nil
+            skewedSince = nil
             return nil
         }
-        let since = isOffSince ?? now
-        isOffSince = since
-        guard differences.count >= Self.enoughSubnets || now - since >= Self.patience,
-            silentUntil.map({ $0 <= now }) ?? true
+        let since = skewedSince ?? now
+        skewedSince = since
+        guard differences.count >= Self.minSubnets || now - since >= Self.gracePeriod,
+            mutedUntil.map({ $0 <= now }) ?? true
         else { return nil }
-        silentUntil = now + Self.pause
+        mutedUntil = now + Self.warningInterval
         return (median, differences.count)
     }
 
@@ -77,7 +77,7 @@ struct ClockEstimate: Sendable {
 }
 
 extension ClockEstimate {
-    /// How long senders let packets of discovery be valid: 20 s in most clients, 60 s in Besu.
+    /// The lifetime that senders give their discovery packets: 20 s in most clients, 60 s in Besu.
     private static let validity: ClosedRange<Int64> = 20...60
 
     /// Estimates the clock difference from the expiration of a packet that has just arrived. It is zero if a sender
@@ -86,8 +86,8 @@ extension ClockEstimate {
         // A difference of a century isn't a clock error, and sums must not overflow.
         let century: UInt64 = 100 * 365 * 86_400
         guard expiration < unixTime.unixSeconds + century else { return nil }
-        let left = Int64(expiration) - Int64(unixTime.unixSeconds)
-        if left < validity.lowerBound { return .seconds(left - validity.lowerBound) }
-        return .seconds(max(0, left - validity.upperBound))
+        let remaining = Int64(expiration) - Int64(unixTime.unixSeconds)
+        if remaining < validity.lowerBound { return .seconds(remaining - validity.lowerBound) }
+        return .seconds(max(0, remaining - validity.upperBound))
     }
 }

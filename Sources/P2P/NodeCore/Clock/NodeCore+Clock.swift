@@ -3,7 +3,7 @@ import Discovery
 import Primitives
 import SansIO
 
-// The time of day. Timers use the node's own monotonic time instead.
+// The wall-clock time. Timers use the node's own monotonic time instead.
 extension NodeCore {
     /// Called when the system clock was set: by the operator, by NTP, or after the machine has slept.
     mutating func clockSet(_ offset: Duration) {
@@ -14,14 +14,14 @@ extension NodeCore {
         // NTP constantly adjusts a clock by less than a millisecond per second.
         guard change >= .seconds(1) || change <= .seconds(-1) else { return }
         emit(.clockSet(by: change))
-        time.others.clear()
+        time.skew.clear()
         callAll(.clockSet)
     }
 
-    /// Adds a clock difference that a host has derived from a peer's message.
-    mutating func noteClock(_ difference: Duration, of id: ConnectionID) {
+    /// Records a clock difference that a host has derived from a peer's message.
+    mutating func recordClockDifference(_ difference: Duration, of id: ConnectionID) {
         guard let connection = connections[id] else { return }
-        time.others.note(difference, from: connection.endpoint.ip, by: .peer, now: now)
+        time.skew.record(difference, from: connection.endpoint.ip, by: .peer, now: now)
         if let warning = time.takeWarning() { emit(warning) }
     }
 }

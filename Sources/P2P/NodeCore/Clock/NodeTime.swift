@@ -3,40 +3,39 @@ import Primitives
 import SansIO
 
 /// The clocks of a node. Timers use `now`, which never jumps; timestamps of headers and packets are compared with the
-/// time of day.
+/// wall-clock time.
 struct NodeTime: Sendable {
     /// The time of the current input on a monotonic clock.
     var now: Instant
     let startedAt: Instant
-    /// Converts `now` to the time of day.
+    /// Converts `now` to the wall-clock time.
     var wall = WallClock()
-    /// The estimated difference to the clocks of others.
-    var others: ClockEstimate
+    var skew: ClockEstimate
 
     init(now: Instant, timeoutScale: Int) {
         self.now = now
         startedAt = now
         // The latency of a slow link looks like a clock difference.
-        others = ClockEstimate(latency: .milliseconds(500) * (timeoutScale - 1))
+        skew = ClockEstimate(latency: .milliseconds(500) * (timeoutScale - 1))
     }
 
-    /// The time of day, for the timestamps of headers and packets.
+    /// The wall-clock time, for the timestamps of headers and packets.
     var unixTime: Instant { wall.unixTime(at: now) }
 
-    /// Adds the clock differences of packets that discovery has received, including expired ones.
+    /// Records the clock differences of packets that discovery has received, including expired ones.
     ///
     /// - Returns: the warning that is due, if any.
-    mutating func compare(expirations: [(expiration: UInt64, ip: IPAddress)]) -> NodeEvent? {
+    mutating func record(expirations: [(expiration: UInt64, ip: IPAddress)]) -> NodeEvent? {
         for (expiration, ip) in expirations {
             guard let difference = ClockEstimate.difference(expiration: expiration, unixTime: unixTime) else {
                 continue
             }
-            others.note(difference, from: ip, by: .datagram, now: now)
+            skew.record(difference, from: ip, by: .datagram, now: now)
         }
         return expirations.isEmpty ? nil : takeWarning()
     }
 
     mutating func takeWarning() -> NodeEvent? {
-        others.takeWarning(now: now).map { .clockDiffers(by: $0.difference, subnets: $0.subnets) }
+        skew.takeWarning(now: now).map { .clockDiffers(by: $0.difference, subnets: $0.subnets) }
     }
 }

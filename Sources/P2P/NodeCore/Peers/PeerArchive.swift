@@ -14,28 +14,28 @@ struct PeerArchive: Sendable {
     /// The maximum number of records to read: more than the peer book ever keeps.
     private static let maxRecords = 32_768
     /// The maximum number of damaged records that are reported one by one.
-    private static let maxLosses = 8
+    private static let maxWarnings = 8
 
     let store: any KeyValueStore
-    /// The time until the next write. It doubles each time, up to `longestInterval`. It is short at first, so that a
+    /// The time until the next write. It doubles each time, up to `maxInterval`. It is short at first, so that a
     /// node that fails soon after its start still knows its peers after a restart.
     private var interval: Duration
-    private let longestInterval: Duration
-    /// The records on disk, once the running write is done. An empty value stands for a record that may differ on disk, or
-    /// may be there although it shouldn't.
+    private let maxInterval: Duration
+    /// The records on disk, once the running write is done. An empty value marks a record whose update or deletion is
+    /// unconfirmed.
     private var written: [[UInt8]: [UInt8]] = [:]
-    private var losses: [String] = []
+    private var warnings: [String] = []
     /// The running write. Its result is the error, if there was one.
     private var jobs = JobTable<StorageError?>()
     private(set) var nextWrite: Instant?
 
     init(
-        _ store: any KeyValueStore, interval: Duration = .seconds(5), longestInterval: Duration = .seconds(60),
+        _ store: any KeyValueStore, interval: Duration = .seconds(5), maxInterval: Duration = .seconds(60),
         now: Instant
     ) {
         self.store = store
         self.interval = interval
-        self.longestInterval = max(interval, longestInterval)
+        self.maxInterval = max(interval, maxInterval)
         nextWrite = now + interval
     }
 
@@ -48,44 +48,41 @@ struct PeerArchive: Sendable {
                 return true
             }
         } catch {
-            losses.append("the peer database can't be read: \(error)")
+            warnings.append("the peer database can't be read: \(error)")
         }
         for record in records { written[record.key] = record.value }
         return records
     }
 
     /// Adds warnings about damaged records.
-    mutating func noteLosses(_ damaged: [(key: [UInt8], error: PeerRecordError)]) {
-        losses += damaged.prefix(Self.maxLosses).map {
+    mutating func recordDamaged(_ damaged: [(key: [UInt8], error: PeerRecordError)]) {
+        warnings += damaged.prefix(Self.maxWarnings).map {
             "entry \(Hex.encode($0.key)) of the peer database is ignored: \($0.error)"
         }
-        let rest = damaged.count - Self.maxLosses
-        if rest > 0 { losses.append("\(rest) more entries of the peer database are ignored") }
+        let rest = damaged.count - Self.maxWarnings
+        if rest > 0 { warnings.append("\(rest) more entries of the peer database are ignored") }
     }
 
     /// Removes and returns the warnings for the operator, one line each.
-    mutating func takeLosses() -> [String] {
-        defer { losses = [] }
-        return losses
-    }
+    mutating func takeWarnings() -> [String] { exchange(&warnings, with: []) }
 
     var isWriting: Bool { jobs.count > 0 }
 
     /// A job that writes the changes to the store; nil if there are none, or if another write is running.
     mutating func write(_ records: [PeerRecord], now: Instant) -> Job? {
-        interval = min(interval + interval, longestInterval)
+        interval = min(interval + interval, maxInterval)
         nextWrite = now + interval
         guard !isWriting else { return nil }
         var batch = WriteBatch()
-        var gone = written
+        var removed = written
         for record in records {
-            let old = gone.removeValue(forKey: record.key)
+            let old = removed.removeValue(forKey: record.key)
             if old != record.value { batch.put(.peers, record.key, record.value) }
         }
         // Sorted, so that the same seed gives the same trace.
-        for key in gone.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) { batch.delete(.peers, key) }
+        for key in removed.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) { batch.delete(.peers, key) }
         guard !batch.isEmpty else { return nil }
-        written = gone.mapValues { _ in [] }
+        written = removed.mapValues { _ in [] }
         for record in records { written[record.key] = record.value }
         let (store, changes) = (store, batch)
         return jobs.add("keep peers", outlivesStop: true) {
@@ -99,10 +96,10 @@ struct PeerArchive: Sendable {
         }
     }
 
-    /// Called when a write has ended. After a failure, the next one writes all records.
+    /// Handles a completed write. After a failure, the next one writes all records.
     ///
     /// - Returns: the error, if there was one.
-    mutating func finished(_ ticket: UInt64) -> StorageError? {
+    mutating func writeCompleted(_ ticket: UInt64) -> StorageError? {
         guard let error = jobs.takeResult(of: ticket) ?? nil else {
             written = written.filter { !$0.value.isEmpty }
             return nil

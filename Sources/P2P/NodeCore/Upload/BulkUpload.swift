@@ -2,7 +2,7 @@ import DevP2P
 import SansIO
 import StarlingSockets
 
-/// The upload of the node's `SocketProtocol`, which gets the budget that devp2p leaves.
+/// The upload of the node's `SocketProtocol`, which gets the capacity that devp2p leaves unused.
 struct BulkUpload: Sendable {
     /// The size of the pending `requestUpload`.
     private var requested: Int?
@@ -13,10 +13,10 @@ struct BulkUpload: Sendable {
     mutating func charge(_ effect: SocketEffect, to budget: inout UploadBudget, now: Instant) -> Int {
         switch effect {
         case .requestUpload(let bytes):
-            requested = max(1, min(bytes, budget.largestAnswer))
+            requested = max(1, min(bytes, budget.maxResponseBytes))
             return 0
         case .send(_, let bytes), .sendDatagram(let bytes, _):
-            let covered: Int = min(credit, bytes.count)
+            let covered = min(credit, bytes.count)
             credit -= covered
             budget.charge(bytes.count - covered, .serving, now: now)
             return bytes.count
@@ -25,7 +25,7 @@ struct BulkUpload: Sendable {
     }
 
     /// When the budget allows the pending request.
-    func deadline(_ budget: UploadBudget) -> Instant? { requested.flatMap { budget.moment(for: $0, .serving) } }
+    func deadline(_ budget: UploadBudget) -> Instant? { requested.flatMap { budget.sendTime(for: $0, .serving) } }
 
     /// Grants the pending request if the budget allows it now.
     mutating func grant(from budget: inout UploadBudget, now: Instant) -> Int? {

@@ -27,19 +27,20 @@ struct RelayBacklog: Sendable {
 
     mutating func append(_ message: OutboundMessage, to connection: ConnectionID) -> Bool {
         let size = message.frameBytes
-        let own = bytesByPeer[connection] ?? 0
+        let peerBytes = bytesByPeer[connection] ?? 0
         // The first message is always accepted, so that large ones can be sent as well.
-        guard count < Self.maxCount, isEmpty || size <= maxBytes - bytes, own == 0 || size <= Self.maxBytesPerPeer - own
+        guard count < Self.maxCount, isEmpty || size <= maxBytes - bytes,
+            peerBytes == 0 || size <= Self.maxBytesPerPeer - peerBytes
         else { return false }
         entries.append(Entry(connection: connection, message: message))
-        bytesByPeer[connection] = own + size
+        bytesByPeer[connection] = peerBytes + size
         bytes += size
         return true
     }
 
     mutating func popFirst() -> (connection: ConnectionID, message: OutboundMessage)? {
         guard let entry = entries.popFirst() else { return nil }
-        note(removed: entry)
+        subtractSize(of: entry)
         return (entry.connection, entry.message)
     }
 
@@ -62,7 +63,7 @@ struct RelayBacklog: Sendable {
             if entry.connection == connection, message.capability == capability,
                 message.stream.map(streams.contains) == true
             {
-                note(removed: entry)
+                subtractSize(of: entry)
             } else {
                 kept.append(entry)
             }
@@ -71,7 +72,7 @@ struct RelayBacklog: Sendable {
         return before - count
     }
 
-    private mutating func note(removed entry: Entry) {
+    private mutating func subtractSize(of entry: Entry) {
         let size = entry.message.frameBytes
         bytes -= size
         let rest = (bytesByPeer[entry.connection] ?? 0) - size

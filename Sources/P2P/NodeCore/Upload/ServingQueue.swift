@@ -2,13 +2,12 @@ import DequeModule
 import DevP2P
 import SansIO
 
-/// The requests that wait to be answered. Those of one peer stay in order. The next one is of the peer for which least has been done:
-/// the time to build its responses, and the time that the upload limits need to send them. So a peer with many large requests doesn't
-/// make another one wait that has a single small one.
+/// A fair queue of peers' requests, FIFO within each peer. The peer with the least service time is next: the time to
+/// build its responses, plus the time to send them at the upload limit. A peer with many large requests therefore can't
+/// delay another peer's single small one.
 struct ServingQueue: Sendable {
     struct Entry: Sendable {
         let job: ServingJob
-        /// The index of the host that answers the request.
         let host: HostID
     }
 
@@ -16,21 +15,20 @@ struct ServingQueue: Sendable {
     /// themselves.
     static let maxPerPeer = 32
 
-    /// A peer's place in the queue.
-    private struct Place {
-        /// What was done for the peer, in nanoseconds. A peer that has asked for nothing for a while begins with as much as others have
-        /// had: nobody can save up.
-        var done: Int64
-        /// When it was served last, or has come.
-        var turn: UInt64
+    private struct Usage {
+        /// The peer's service time in nanoseconds. After an idle period it is raised to `virtualTime`, so that no peer
+        /// can accumulate credit.
+        var serviceTime: Int64
+        /// The order in which peers were last served or enqueued, which breaks ties.
+        var sequence: UInt64
     }
 
     private var waiting: [ConnectionID: Deque<Entry>] = [:]
-    /// Of all peers that have asked since they connected.
-    private var places: [ConnectionID: Place] = [:]
-    /// What had been done for the peer that was served last.
-    private var level: Int64 = 0
-    private var lastTurn: UInt64 = 0
+    /// One entry for each connected peer that has sent a request.
+    private var usage: [ConnectionID: Usage] = [:]
+    /// The highest service time that any peer had when it was served.
+    private var virtualTime: Int64 = 0
+    private var lastSequence: UInt64 = 0
     private(set) var count = 0
 
     var isEmpty: Bool { waiting.isEmpty }
@@ -38,17 +36,17 @@ struct ServingQueue: Sendable {
     /// The maximum size of the next response.
     var nextBytes: Int? { next.flatMap { waiting[$0]?.first?.job.bytes } }
 
-    /// When the request arrived that has waited longest, among the first ones of each peer.
+    /// The earliest arrival time among the peers' first requests.
     ///
     /// - Complexity: O(peers).
     var oldest: Instant? { waiting.values.compactMap { $0.first?.job.since }.min() }
 
-    /// The peer whose turn it is. Among those for which equally much was done, such as newcomers, the smallest request comes first.
+    /// The next peer to serve. Among those with equal service time, such as new peers, the smallest request wins.
     ///
     /// - Complexity: O(peers).
     private var next: ConnectionID? {
         func order(_ peer: ConnectionID, _ entries: Deque<Entry>) -> (Int64, Int, UInt64) {
-            (places[peer]?.done ?? 0, entries.first?.job.bytes ?? 0, places[peer]?.turn ?? 0)
+            (usage[peer]?.serviceTime ?? 0, entries.first?.job.bytes ?? 0, usage[peer]?.sequence ?? 0)
         }
         return waiting.min { order($0.key, $0.value) < order($1.key, $1.value) }?.key
     }
@@ -57,7 +55,7 @@ struct ServingQueue: Sendable {
     mutating func append(_ entry: Entry) -> Bool {
         let peer = entry.job.connection
         guard (waiting[peer]?.count ?? 0) < Self.maxPerPeer else { return false }
-        if waiting[peer] == nil { enter(peer) }
+        if waiting[peer] == nil { activate(peer) }
         waiting[peer, default: []].append(entry)
         count += 1
         return true
@@ -66,36 +64,38 @@ struct ServingQueue: Sendable {
     /// Removes and returns the next request.
     mutating func popFirst() -> Entry? {
         guard let peer = next else { return nil }
-        serve(peer)
+        recordServed(peer)
         return pop(of: peer)
     }
 
-    /// A request of a peer is answered now, from the queue or without having waited.
-    mutating func serve(_ peer: ConnectionID) {
-        enter(peer)
-        level = max(level, places[peer]?.done ?? 0)
+    /// Records that a peer's request is being served, whether or not it was queued.
+    mutating func recordServed(_ peer: ConnectionID) {
+        activate(peer)
+        virtualTime = max(virtualTime, usage[peer]?.serviceTime ?? 0)
     }
 
-    /// Removes and returns a request that arrived at `moment` or before.
-    mutating func popOverdue(since moment: Instant) -> Entry? {
-        waiting.keys.sorted().first { waiting[$0]?.first.map { $0.job.since <= moment } == true }.flatMap {
+    /// Removes and returns a request that arrived at `cutoff` or before.
+    mutating func popOverdue(since cutoff: Instant) -> Entry? {
+        waiting.keys.sorted().first { waiting[$0]?.first.map { $0.job.since <= cutoff } == true }.flatMap {
             pop(of: $0)
         }
     }
 
-    /// Notes what was done for a peer that was served.
-    mutating func charge(_ time: Duration, to peer: ConnectionID) { places[peer]?.done += max(0, time.nanoseconds) }
+    /// Adds to a peer's service time.
+    mutating func charge(_ time: Duration, to peer: ConnectionID) {
+        usage[peer]?.serviceTime += max(0, time.nanoseconds)
+    }
 
     /// Removes all requests of a closed connection.
     mutating func remove(_ connection: ConnectionID) {
-        places[connection] = nil
+        usage[connection] = nil
         guard let removed = waiting.removeValue(forKey: connection) else { return }
         count -= removed.count
     }
 
-    private mutating func enter(_ peer: ConnectionID) {
-        lastTurn += 1
-        places[peer] = Place(done: max(level, places[peer]?.done ?? 0), turn: lastTurn)
+    private mutating func activate(_ peer: ConnectionID) {
+        lastSequence += 1
+        usage[peer] = Usage(serviceTime: max(virtualTime, usage[peer]?.serviceTime ?? 0), sequence: lastSequence)
     }
 
     private mutating func pop(of peer: ConnectionID) -> Entry? {

@@ -2,146 +2,144 @@ import DevP2P
 import SansIO
 import StarlingSockets
 
-/// The node's upload. It counts the bytes by class, and queues messages and requests that must wait: for the upload limits, if there
-/// are any, and requests also while others are being answered. So peers' requests never take all worker threads.
+/// The upload scheduler. It counts bytes by traffic class, and queues the messages and requests that exceed the upload
+/// limits. It also limits concurrent responses, so that peers' requests never occupy all worker threads.
 struct Upload: Sendable {
-    /// A queued message or request whose turn has come.
+    /// A message or request that may proceed now.
     enum Release: Sendable {
         case send(ConnectionID, OutboundMessage)
-        /// Run the job for a response of this size. The bytes are reserved until `settle`.
+        /// Run the job for a response of this size. The bytes are reserved until `finishResponse`.
         case serve(ServingQueue.Entry, bytes: Int)
         /// The node's `SocketProtocol` may send this many bytes.
         case grant(bytes: Int)
     }
 
     /// A request that has waited for this long gets an empty response. Most clients time out after five seconds or
-    /// more; with an empty response they can ask another peer earlier.
-    static let patience = Duration.seconds(4)
+    /// more; with an empty response they can retry with another peer sooner.
+    static let maxQueueTime = Duration.seconds(4)
 
     /// The connections whose peers read more slowly than this node sends.
     var congested: Set<ConnectionID> = []
     private var budget: UploadBudget
     private var backlog: RelayBacklog
     private var requests = ServingQueue()
-    private var bulk: BulkUpload = BulkUpload()
+    private var bulk = BulkUpload()
     /// The number of responses that are being built. Empty ones don't count.
-    private var serving = 0
+    private var activeResponses = 0
     private let maxServing: Int
-    private var counted: UploadStatus
+    private var counters: UploadStatus
 
     init(_ limits: [UploadLimit], maxServing: Int = 4, now: Instant) {
         self.maxServing = max(1, maxServing)
         budget = UploadBudget(limits, now: now)
         // Messages that can't be sent within four seconds are outdated by then.
-        let seconds = limits.map { 4 * Double($0.bytes) / $0.period.inSeconds }.min() ?? 0
-        backlog = RelayBacklog(maxBytes: Int(min(seconds, Double(64 << 20))))
-        counted = UploadStatus(limits: limits)
+        let backlogBytes = limits.map { 4 * Double($0.bytes) / $0.period.inSeconds }.min() ?? 0
+        backlog = RelayBacklog(maxBytes: Int(min(backlogBytes, Double(64 << 20))))
+        counters = UploadStatus(limits: limits)
     }
 
-    var isLimited: Bool { budget.isLimited }
-
     var status: UploadStatus {
-        var status = counted
+        var status = counters
         status.waitingMessages = backlog.count
         status.waitingBytes = backlog.bytes
         status.waitingRequests = requests.count
         return status
     }
 
-    /// The number of bytes that can be relayed at once.
-    mutating func relayRoom(now: Instant) -> Int { backlog.isEmpty ? budget.relayRoom(now: now) : 0 }
+    /// The number of bytes that can be relayed now; `.max` without a limit.
+    mutating func relayCapacity(now: Instant) -> Int {
+        guard budget.isLimited else { return .max }
+        return backlog.isEmpty ? budget.relayCapacity(now: now) : 0
+    }
 
-    /// Counts a message that may be sent now, or queues it.
-    ///
-    /// - Returns: whether to send it now.
-    mutating func take(_ message: OutboundMessage, to connection: ConnectionID, now: Instant) -> Bool {
+    /// Returns true and counts the message if it may be sent now. Otherwise queues it, or drops it if the queue is full.
+    mutating func admit(_ message: OutboundMessage, to connection: ConnectionID, now: Instant) -> Bool {
         let bytes = message.frameBytes
         if !message.endedStreams.isEmpty {
             let ended = backlog.remove(message.endedStreams, of: message.capability, to: connection)
-            counted.heldBack.relayDropped &+= UInt64(ended)
+            counters.heldBack.relayDropped &+= UInt64(ended)
         }
         if message.uploadClass == .relay, budget.isLimited,
             !backlog.isEmpty || !budget.admits(bytes, .relay, now: now)
         {
             if backlog.append(message, to: connection) {
-                counted.heldBack.relayDelayed &+= 1
+                counters.heldBack.relayDelayed &+= 1
             } else {
-                counted.heldBack.relayDropped &+= 1
+                counters.heldBack.relayDropped &+= 1
             }
             return false
         }
-        note(bytes, message.uploadClass, messages: 1, now: now)
+        recordSent(bytes, message.uploadClass, messages: 1, now: now)
         return true
     }
 
     /// Counts bytes that aren't part of the capabilities' messages.
-    mutating func note(control bytes: Int, now: Instant) { note(bytes, .control, messages: 0, now: now) }
+    mutating func recordControl(bytes: Int, now: Instant) { recordSent(bytes, .control, messages: 0, now: now) }
 
     /// Counts an effect of the node's `SocketProtocol`, or queues its request for upload capacity.
-    mutating func note(_ effect: SocketEffect, now: Instant) {
+    mutating func handle(_ effect: SocketEffect, now: Instant) {
         count(bulk.charge(effect, to: &budget, now: now), .serving, messages: 0)
     }
 
-    mutating func noteAnnouncedOnly() { counted.heldBack.blocksAnnouncedOnly &+= 1 }
+    mutating func recordAnnouncedOnly() { counters.heldBack.blocksAnnouncedOnly &+= 1 }
 
-    private mutating func note(_ bytes: Int, _ kind: UploadClass, messages: UInt64, now: Instant) {
+    private mutating func recordSent(_ bytes: Int, _ kind: UploadClass, messages: UInt64, now: Instant) {
         budget.charge(bytes, kind, now: now)
         count(bytes, kind, messages: messages)
     }
 
     private mutating func count(_ bytes: Int, _ kind: UploadClass, messages: UInt64) {
-        guard let place = UploadClass.allCases.firstIndex(of: kind) else { return }
-        counted.used[place].bytes &+= UInt64(bytes)
-        counted.used[place].messages &+= messages
+        guard let index = UploadClass.allCases.firstIndex(of: kind) else { return }
+        counters.used[index].bytes &+= UInt64(bytes)
+        counters.used[index].messages &+= messages
     }
 
-    /// Takes a request. Returns nil if it was queued; if the queue is full, it gets an empty response.
-    mutating func take(_ entry: ServingQueue.Entry, now: Instant) -> Release? {
-        if requests.isEmpty, let bytes = grant(entry.job.bytes, now: now) {
-            requests.serve(entry.job.connection)
-            return begin(entry, bytes)
+    /// Admits a request, or queues it and returns nil. If the queue is full, the request gets an empty response.
+    mutating func schedule(_ entry: ServingQueue.Entry, now: Instant) -> Release? {
+        if requests.isEmpty, let bytes = reserve(entry.job.bytes, now: now) {
+            requests.recordServed(entry.job.connection)
+            return startResponse(entry, bytes)
         }
-        guard requests.append(entry) else { return emptied(entry) }
-        if budget.isLimited { counted.heldBack.requestsDelayed &+= 1 }
+        guard requests.append(entry) else { return emptyResponse(entry) }
+        if budget.isLimited { counters.heldBack.requestsDelayed &+= 1 }
         return nil
     }
 
-    private mutating func begin(_ entry: ServingQueue.Entry, _ bytes: Int) -> Release {
-        if bytes > 0 { serving += 1 }
-        requests.charge(budget.time(for: bytes), to: entry.job.connection)
+    private mutating func startResponse(_ entry: ServingQueue.Entry, _ bytes: Int) -> Release {
+        if bytes > 0 { activeResponses += 1 }
+        requests.charge(budget.transmissionTime(for: bytes), to: entry.job.connection)
         return .serve(entry, bytes: bytes)
     }
 
-    /// Called when a response has been built. Its bytes are charged when it is sent, so the reserved ones are
-    /// returned.
-    mutating func settle(granted bytes: Int, now: Instant) {
-        if bytes > 0 { serving -= 1 }
+    /// Refunds the reservation of a response that has been built. Its actual size is charged when it is sent.
+    mutating func finishResponse(reserved bytes: Int, now: Instant) {
+        if bytes > 0 { activeResponses -= 1 }
         budget.refund(bytes, now: now)
     }
 
-    /// Notes how long it took to build a response for a peer. Others come first until they have had as much.
+    /// Adds the time spent on building a response to the peer's service time, which lowers its priority.
     mutating func charge(_ time: Duration, to connection: ConnectionID) { requests.charge(time, to: connection) }
 
     /// When to call `release` next.
     var deadline: Instant? {
-        let relay = backlog.nextBytes.flatMap { budget.moment(for: $0, .relay) }
-        let next = serving < maxServing ? requests.nextBytes : nil
-        let answer = next.flatMap { budget.moment(for: min($0, budget.largestAnswer), .serving) }
-        return [relay, answer, requests.isEmpty ? bulk.deadline(budget) : requests.oldest.map { $0 + Self.patience }]
-            .compactMap { $0 }.min()
+        let relay = backlog.nextBytes.flatMap { budget.sendTime(for: $0, .relay) }
+        let next = activeResponses < maxServing ? requests.nextBytes : nil
+        let response = next.flatMap { budget.sendTime(for: min($0, budget.maxResponseBytes), .serving) }
+        let bulkOrTimeout = requests.isEmpty ? bulk.deadline(budget) : requests.oldest.map { $0 + Self.maxQueueTime }
+        return [relay, response, bulkOrTimeout].compactMap { $0 }.min()
     }
 
     /// The next queued message or request that the limits allow now. Call this until it is nil.
     mutating func release(now: Instant) -> Release? {
         if let bytes = backlog.nextBytes, budget.admits(bytes, .relay, now: now), let next = backlog.popFirst() {
-            note(bytes, .relay, messages: 1, now: now)
+            recordSent(bytes, .relay, messages: 1, now: now)
             return .send(next.connection, next.message)
         }
         guard !requests.isEmpty else { return bulk.grant(from: &budget, now: now).map { .grant(bytes: $0) } }
-        if let bytes = requests.nextBytes, let granted = grant(bytes, now: now), let entry = requests.popFirst() {
-            return begin(entry, granted)
+        if let bytes = requests.nextBytes, let granted = reserve(bytes, now: now), let entry = requests.popFirst() {
+            return startResponse(entry, granted)
         }
-        return requests.popOverdue(since: now + (.zero - Self.patience)).map { emptied($0) }
+        return requests.popOverdue(since: now + (.zero - Self.maxQueueTime)).map { emptyResponse($0) }
     }
 
     /// Removes everything that is queued for a closed connection.
@@ -152,17 +150,17 @@ struct Upload: Sendable {
     }
 
     /// Reserves the bytes for a response; nil if it must wait.
-    private mutating func grant(_ wanted: Int, now: Instant) -> Int? {
-        guard serving < maxServing else { return nil }
-        let bytes = min(wanted, budget.largestAnswer)
+    private mutating func reserve(_ wanted: Int, now: Instant) -> Int? {
+        guard activeResponses < maxServing else { return nil }
+        let bytes = min(wanted, budget.maxResponseBytes)
         guard budget.admits(bytes, .serving, now: now) else { return nil }
         budget.charge(bytes, .serving, now: now)
-        if bytes < wanted { counted.heldBack.answersLimited &+= 1 }
+        if bytes < wanted { counters.heldBack.answersLimited &+= 1 }
         return bytes
     }
 
-    private mutating func emptied(_ entry: ServingQueue.Entry) -> Release {
-        counted.heldBack.answersEmptied &+= 1
+    private mutating func emptyResponse(_ entry: ServingQueue.Entry) -> Release {
+        counters.heldBack.answersEmptied &+= 1
         return .serve(entry, bytes: 0)
     }
 }

@@ -14,7 +14,7 @@ struct UploadBudget: Sendable {
 
     private var buckets: [Buckets]
     /// The maximum size of one response, in bytes.
-    let largestAnswer: Int
+    let maxResponseBytes: Int
     private let secondsPerByte: Double
 
     init(_ limits: [UploadLimit], now: Instant) {
@@ -23,13 +23,13 @@ struct UploadBudget: Sendable {
             return Buckets(all: bucket, relay: bucket)
         }
         secondsPerByte = limits.map { $0.period.inSeconds / Double($0.bytes) }.max() ?? 0
-        largestAnswer = limits.map { Int(clamping: $0.burst) }.min() ?? .max
+        maxResponseBytes = limits.map { Int(clamping: $0.burst) }.min() ?? .max
     }
 
     var isLimited: Bool { !buckets.isEmpty }
 
-    /// How long the limits need for so many bytes; zero without limits.
-    func time(for bytes: Int) -> Duration { .seconds(Double(bytes) * secondsPerByte) }
+    /// The time to send this many bytes at the strictest limit; zero without limits.
+    func transmissionTime(for bytes: Int) -> Duration { .seconds(Double(bytes) * secondsPerByte) }
 
     mutating func charge(_ bytes: Int, _ kind: UploadClass, now: Instant) {
         for index in buckets.indices {
@@ -38,26 +38,26 @@ struct UploadBudget: Sendable {
         }
     }
 
-    /// Returns the bytes that were reserved for a response.
+    /// Refunds the bytes that were reserved for a response.
     mutating func refund(_ bytes: Int, now: Instant) {
         for index in buckets.indices { buckets[index].all.refund(bytes, now: now) }
     }
 
     /// When a message of this class may be sent, if nothing else is sent before.
-    func moment(for bytes: Int, _ kind: UploadClass) -> Instant? {
+    func sendTime(for bytes: Int, _ kind: UploadClass) -> Instant? {
         guard kind != .control else { return nil }
         return buckets.map { (kind == .relay ? $0.relay : $0.all).moment(for: bytes) }.max()
     }
 
     /// Whether a message of this class may be sent now.
     func admits(_ bytes: Int, _ kind: UploadClass, now: Instant) -> Bool {
-        moment(for: bytes, kind).map { $0 <= now } ?? true
+        sendTime(for: bytes, kind).map { $0 <= now } ?? true
     }
 
     /// The bytes that may be relayed now; `.max` without a limit.
-    mutating func relayRoom(now: Instant) -> Int {
-        var room = Int64.max
-        for index in buckets.indices { room = min(room, buckets[index].relay.available(now: now)) }
-        return Int(clamping: max(0, room))
+    mutating func relayCapacity(now: Instant) -> Int {
+        var capacity = Int64.max
+        for index in buckets.indices { capacity = min(capacity, buckets[index].relay.available(now: now)) }
+        return Int(clamping: max(0, capacity))
     }
 }

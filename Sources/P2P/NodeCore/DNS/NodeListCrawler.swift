@@ -5,13 +5,13 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The node lists in DNS, which are followed while this node has free slots for dialed peers.
-struct ListedNodes: Sendable {
-    /// The time after which a node with enough peers looks again whether it wants more.
-    private static let idlePause = Duration.seconds(5)
-    /// How long a list rests that has its share of the candidates.
-    private static let restPause = Duration.seconds(60)
-    private static let writePause = Duration.seconds(60)
+/// Crawls DNS node lists (EIP-1459) while the node has free outbound slots.
+struct NodeListCrawler: Sendable {
+    /// How often a node without free outbound slots checks for them again.
+    private static let idleInterval = Duration.seconds(5)
+    /// How long a list is paused once it has filled its quota of dial candidates.
+    private static let quotaBackoff = Duration.seconds(60)
+    private static let writeRetryDelay = Duration.seconds(60)
 
     private let urls: [NodeListURL]
     private var walk: NodeListWalk
@@ -19,9 +19,9 @@ struct ListedNodes: Sendable {
     private var written = ListSequences()
     /// The running write. Its result is the error, if there was one.
     private var writes = JobTable<StorageError?>()
-    /// After a failed write, there is none before this time.
+    /// The earliest time to retry a failed write.
     private var nextWrite = Instant(nanoseconds: .min)
-    /// The time at which `lookups` is to be called next; nil if there are no lists.
+    /// When to call `lookups` next; nil if there are no lists.
     private(set) var deadline: Instant?
 
     init(_ urls: [NodeListURL], now: Instant) {
@@ -30,13 +30,11 @@ struct ListedNodes: Sendable {
         deadline = urls.isEmpty ? nil : now
     }
 
-    /// The lookups to begin now.
-    ///
-    /// - Parameter areWanted: whether this node wants more peers.
-    mutating func lookups(areWanted: Bool, now: Instant, using random: inout NodeRandom) -> [TextLookup] {
+    /// Returns the lookups to start now.
+    mutating func lookups(needsPeers: Bool, now: Instant, using random: inout NodeRandom) -> [TextLookup] {
         guard let due = deadline, due <= now else { return [] }
-        guard areWanted else {
-            deadline = now + Self.idlePause
+        guard needsPeers else {
+            deadline = now + Self.idleInterval
             return []
         }
         let lookups = walk.lookups(now: now, using: &random)
@@ -44,29 +42,30 @@ struct ListedNodes: Sendable {
         return lookups
     }
 
-    /// Handles the answer to a lookup; then `lookups` is due. Failures of lists that others link to are left out.
-    mutating func answered(_ lookup: TextLookup, _ texts: [String]?, now: Instant) -> NodeListWalk.Outcome {
+    /// Handles a lookup's response, after which `lookups` is due. Only failures of configured lists are reported, not
+    /// those of linked lists.
+    mutating func resolved(_ lookup: TextLookup, _ texts: [String]?, now: Instant) -> NodeListWalk.Outcome {
         let outcome = walk.answered(lookup, texts, now: now)
         if deadline != nil { deadline = now }
         if case .failed(_, let url, _) = outcome, !urls.contains(url) { return .nothing }
         return outcome
     }
 
-    /// The list has named as many nodes as it may for now.
-    mutating func rest(_ url: NodeListURL, now: Instant) { walk.rest(url, until: now + Self.restPause) }
+    /// Pauses a list that has filled its quota of dial candidates.
+    mutating func pause(_ url: NodeListURL, now: Instant) { walk.rest(url, until: now + Self.quotaBackoff) }
 
-    // MARK: Sequence numbers over a restart
+    // MARK: Persistent sequence numbers
 
-    private static let record = "sequences"
+    private static let recordKey = "sequences"
 
-    /// Goes on from the sequence numbers of the last run. Without any, the lists are read as if for the first time.
+    /// Restores the sequence numbers of the previous run. Without any, the lists are read as if for the first time.
     ///
-    /// - Returns: why numbers are lost, for the operator; nil if none are.
+    /// - Returns: a warning for the operator if sequence numbers were lost.
     mutating func restore(from records: Records, now: Instant) -> String? {
         guard !urls.isEmpty else { return nil }
         let stored: [UInt8]
         do throws(StorageError) {
-            guard let record = try records.get(Self.record) else { return nil }
+            guard let record = try records.get(Self.recordKey) else { return nil }
             stored = record
         } catch {
             return "the sequence numbers of the node lists can't be read: \(error)"
@@ -86,7 +85,7 @@ struct ListedNodes: Sendable {
         let text = Array(written.text.utf8)
         return writes.add("keep node lists", outlivesStop: true) {
             do throws(StorageError) {
-                try records.put(Self.record, text)
+                try records.put(Self.recordKey, text)
                 return nil
             } catch {
                 return error
@@ -94,12 +93,12 @@ struct ListedNodes: Sendable {
         }
     }
 
-    /// Called when a write has ended. After a failure, they are written again with an answer that comes a minute later.
+    /// Handles a completed write. A failed one is retried on the first DNS response after `writeRetryDelay`.
     ///
     /// - Returns: the error, if there was one.
-    mutating func saved(_ ticket: UInt64, now: Instant) -> StorageError? {
+    mutating func writeCompleted(_ ticket: UInt64, now: Instant) -> StorageError? {
         guard let error = writes.takeResult(of: ticket) ?? nil else { return nil }
-        (written, nextWrite) = (ListSequences(), now + Self.writePause)
+        (written, nextWrite) = (ListSequences(), now + Self.writeRetryDelay)
         return error
     }
 }

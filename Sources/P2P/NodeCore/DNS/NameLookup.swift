@@ -1,4 +1,4 @@
-/// A lookup of a host name, which the driver carries out (`NodeEffect.resolve`, `NodeInput.resolved`).
+/// A lookup of a host name, which the driver performs (`NodeEffect.resolve`, `NodeInput.resolved`).
 public struct NameLookup: Hashable, Sendable {
     /// Distinguishes the lookups of one node.
     public let number: UInt64
@@ -10,10 +10,10 @@ public struct NameLookup: Hashable, Sendable {
 public struct HostNotFound: Error, Sendable, Hashable, CustomStringConvertible {
     /// The domain name.
     public let host: String
-    /// Whether the lookup has no answer yet, as opposed to an answer without an address.
+    /// Whether the lookup is still pending, as opposed to having returned no address.
     public let isTimeout: Bool
 
-    /// - Parameter isTimeout: whether the lookup has no answer yet.
+    /// - Parameter isTimeout: whether the lookup is still pending.
     public init(host: String, isTimeout: Bool = false) {
         self.host = host
         self.isTimeout = isTimeout

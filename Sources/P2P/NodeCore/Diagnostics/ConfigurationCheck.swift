@@ -14,7 +14,7 @@ struct ConfigurationCheck {
 
     /// Why a static node isn't dialed; nil if there is a slot for it.
     func missingSlot(for id: NodeID) -> Obstacle? {
-        let limit: Int = core.configuration.maxPeers
+        let limit = core.configuration.maxPeers
         guard core.peers.peerCount >= limit, !core.peers.isTrusted(id) else { return nil }
         return Obstacle(
             .local,
@@ -29,7 +29,7 @@ struct ConfigurationCheck {
 
     /// The obstacle if a static node's URL has this node's own address and port; nil otherwise.
     func ownAddress(_ endpoint: Endpoint) -> Obstacle? {
-        let isOwn: Bool = endpoint.ip == bound || endpoint.ip == .loopback && bound?.isUnspecified == true
+        let isOwn = endpoint.ip == bound || endpoint.ip == .loopback && bound?.isUnspecified == true
         guard isOwn, endpoint.port == core.configuration.tcpPort else { return nil }
         return Obstacle(.mismatch, "that is this node's own address", remedy: "correct the address or port in the URL")
     }
@@ -39,7 +39,7 @@ struct ConfigurationCheck {
         guard core.configuration.discoveryEnabled, core.discovery.table.liveCount == 0 else { return nil }
         var first: Obstacle?
         for node in otherBootnodes {
-            let named: IPAddress? = core.dns.hosts.names(.bootnode).first { $0.url == node.name }?.ip
+            let named = core.dns.hosts.names(.bootnode).first { $0.url == node.name }?.ip
             guard let ip = node.contact?.preferring(core.discovery.reachable).ip ?? named else { continue }
             guard let obstacle = obstacle(toBootnodeAt: ip, hasRoute: hasRoute) else { return nil }
             first = first ?? obstacle
@@ -49,13 +49,13 @@ struct ConfigurationCheck {
 
     /// The settings that are harmless while the node has peers, and explain why if it has none.
     var causesOfNoPeers: [Obstacle] {
-        let configuration: NodeConfiguration = core.configuration
+        let configuration = core.configuration
         var causes: [Obstacle] = []
-        let dialsTrustedNodes: Bool = configuration.staticPeers.contains { core.peers.isTrusted($0.publicKey.nodeID) }
+        let dialsTrustedNodes = configuration.staticPeers.contains { core.peers.isTrusted($0.publicKey.nodeID) }
         if configuration.maxPeers == 0, !dialsTrustedNodes {
             causes.append(Obstacle(.local, "with --maxpeers 0 only trusted nodes can be peers", remedy: "raise it"))
         }
-        let hasStatics: Bool = !core.peers.staticContacts.isEmpty || !core.dns.hosts.names(.staticPeer).isEmpty
+        let hasStatics = !core.peers.staticContacts.isEmpty || !core.dns.hosts.names(.staticPeer).isEmpty
         if !configuration.discoveryEnabled, !configuration.bootnodes.isEmpty, !hasStatics {
             causes.append(
                 Obstacle(
@@ -68,8 +68,8 @@ struct ConfigurationCheck {
                     .local, "the only configured node has this node's own id",
                     remedy: "give another node's enode URL; if the key was copied, give each node a key of its own"))
         }
-        let uses: [NodeNames.Use] = configuration.discoveryEnabled ? [.staticPeer, .bootnode] : [.staticPeer]
-        if let name = uses.flatMap(core.dns.hosts.names).first(where: \.isUnresolved) {
+        let roles: [HostNames.Role] = configuration.discoveryEnabled ? [.staticPeer, .bootnode] : [.staticPeer]
+        if let name = roles.flatMap(core.dns.hosts.names).first(where: \.isUnresolved) {
             causes.append(
                 Obstacle(
                     .local, "the host name '\(name.host)' doesn't resolve",
@@ -79,13 +79,13 @@ struct ConfigurationCheck {
     }
 
     private var otherBootnodes: [NodeReference] {
-        let own: PublicKey = core.configuration.key.publicKey
+        let own = core.configuration.key.publicKey
         return core.configuration.bootnodes.filter { $0.publicKey != own }
     }
 
     private func obstacle(toBootnodeAt ip: IPAddress, hasRoute: (IPAddress) -> Bool) -> Obstacle? {
-        let family: String = ip.isV4 ? "IPv4" : "IPv6"
-        let remedy: String = "use --addr :: to listen on all addresses"
+        let family = ip.isV4 ? "IPv4" : "IPv6"
+        let remedy = "use --addr :: to listen on all addresses"
         if let bound, bound != .v6(0, 0), bound.isV4 != ip.isV4 {
             return Obstacle(
                 .local, "\(ip) is an \(family) address, and this node listens on \(bound) only", remedy: remedy)

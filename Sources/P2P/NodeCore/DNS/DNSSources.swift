@@ -1,15 +1,15 @@
 import NodeLists
 import SansIO
 
-/// The nodes that this one finds by DNS: by their host names, in signed lists, and on the local network.
-struct DomainNames: Sendable {
-    var hosts = NodeNames()
-    var lists: ListedNodes
-    /// Nil unless the node looks for others on its local network.
+/// The DNS-based peer sources: host names, signed node lists (EIP-1459) and multicast DNS.
+struct DNSSources: Sendable {
+    var hosts = HostNames()
+    var lists: NodeListCrawler
+    /// Nil if local network discovery is disabled.
     var local: LocalSearch?
 
     init(_ options: PeerSourceOptions, now: Instant) {
-        lists = ListedNodes(options.nodeLists, now: now)
+        lists = NodeListCrawler(options.nodeLists, now: now)
         local = options.localNetwork ? LocalSearch(now: now) : nil
     }
 

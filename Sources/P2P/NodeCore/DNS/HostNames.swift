@@ -3,22 +3,20 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The nodes that are known by host name, and the schedule of the lookups. A name is looked up when its node is
-/// dialed, repeatedly until there is an address, and while the node isn't connected, because its address may change.
+/// Schedules the DNS lookups of nodes that are configured by host name. A name is resolved when its node is dialed,
+/// repeatedly until it has an address, and while the node is disconnected, because its address may change.
 ///
 /// A name has at most one pending lookup, and doesn't wait for those of other names.
-struct NodeNames: Sendable {
-    enum Use: Sendable {
-        /// Discovery starts from it.
+struct HostNames: Sendable {
+    enum Role: Sendable {
         case bootnode
-        /// A connection to it is kept.
         case staticPeer
     }
 
     /// The consequence of a lookup's result or timeout.
     enum Outcome: Equatable {
         /// The node has this address now.
-        case moved(NodeContact, Use)
+        case moved(NodeContact, Role)
         /// There is no address; the name is looked up again after `again`.
         case failed(HostNotFound, again: Duration)
         case nothing
@@ -37,19 +35,19 @@ struct NodeNames: Sendable {
         let url: EnodeURL
         let host: String
         let id: NodeID
-        let use: Use
+        let role: Role
         /// The time of the next lookup, unless one is pending.
         var next: Instant
         var failures = 0
-        /// The address of the last answer.
+        /// The most recently resolved address.
         var ip: IPAddress?
-        var answeredAt: Instant?
+        var resolvedAt: Instant?
         var pending: Pending?
 
-        /// The time of the next lookup or timeout; nil after a timeout, while a late answer may still arrive.
+        /// The time of the next lookup or timeout; nil after a timeout, while a late response may still arrive.
         var deadline: Instant? {
             guard let pending else { return next }
-            return pending.isOverdue ? nil : pending.since + NodeNames.timeout
+            return pending.isOverdue ? nil : pending.since + HostNames.timeout
         }
     }
 
@@ -61,61 +59,58 @@ struct NodeNames: Sendable {
         var isOverdue = false
     }
 
-    /// The maximum number of names.
     static let maxCount = 256
-    /// After this time without an answer the lookup is reported as failed; a later answer still counts.
+    /// The time after which a lookup is reported as failed. A later response is still used.
     static let timeout = Duration.seconds(10)
     /// The time between two lookups of a name whose node isn't connected.
     private static let interval = Duration.seconds(30)
-    /// A dial within this time after an answer looks nothing up. Otherwise a name whose address keeps changing would
-    /// make the node dial without a pause.
+    /// A dial within this time of a response starts no lookup. Otherwise a name whose address keeps changing would make
+    /// the node dial continuously.
     private static let freshness = Duration.seconds(5)
     /// The maximum time between two lookups of a name without an address.
-    private static let longestPause = Duration.seconds(300)
+    private static let maxBackoff = Duration.seconds(300)
 
     private var entries: [Entry] = []
     private var lastNumber: UInt64 = 0
 
-    /// The names with this use.
-    func names(_ use: Use) -> [Name] {
-        entries.filter { $0.use == use }.map {
+    func names(_ role: Role) -> [Name] {
+        entries.filter { $0.role == role }.map {
             Name(url: $0.url, host: $0.host, ip: $0.ip, isUnresolved: $0.ip == nil && $0.failures > 0)
         }
     }
 
-    /// Whether `add` has room for the node.
-    func hasRoom(for url: EnodeURL, _ use: Use) -> Bool {
+    /// Whether `add` would stay within `maxCount`.
+    func hasCapacity(for url: EnodeURL, _ role: Role) -> Bool {
         let id = url.publicKey.nodeID
-        return entries.count { $0.id != id || $0.use != use } < Self.maxCount
+        return entries.count { $0.id != id || $0.role != role } < Self.maxCount
     }
 
     /// Adds a node whose host is a name, or replaces its entry.
     ///
     /// - Returns: false if its host is an address, or if there are too many names.
     @discardableResult
-    mutating func add(_ url: EnodeURL, _ use: Use, now: Instant) -> Bool {
+    mutating func add(_ url: EnodeURL, _ role: Role, now: Instant) -> Bool {
         guard case .name(let host) = url.host else { return false }
         let id = url.publicKey.nodeID
-        entries.removeAll { $0.id == id && $0.use == use }
+        entries.removeAll { $0.id == id && $0.role == role }
         guard entries.count < Self.maxCount else { return false }
-        entries.append(Entry(url: url, host: host, id: id, use: use, next: now))
+        entries.append(Entry(url: url, host: host, id: id, role: role, next: now))
         return true
     }
 
     /// Removes a static peer: the operator no longer wants it, or has given its address.
-    mutating func removeStatic(_ id: NodeID) { entries.removeAll { $0.id == id && $0.use == .staticPeer } }
+    mutating func removeStatic(_ id: NodeID) { entries.removeAll { $0.id == id && $0.role == .staticPeer } }
 
-    /// Reports that a node is being dialed at the address that is known. Returns the lookup to begin meanwhile, for the
-    /// next dial; nil if none is needed.
+    /// Handles a dial to a node's last known address. Returns a lookup that refreshes it for the next dial, if needed.
     mutating func dialing(_ id: NodeID, now: Instant) -> NameLookup? {
-        guard let index = entries.firstIndex(where: { $0.id == id && $0.use == .staticPeer }),
+        guard let index = entries.firstIndex(where: { $0.id == id && $0.role == .staticPeer }),
             entries[index].pending == nil,
-            entries[index].answeredAt.map({ now - $0 >= Self.freshness }) ?? true
+            entries[index].resolvedAt.map({ now - $0 >= Self.freshness }) ?? true
         else { return nil }
-        return begin(index, isForDial: true, now: now)
+        return startLookup(index, isForDial: true, now: now)
     }
 
-    /// The time at which `overdue` and `due` are to be called next; nil if there is nothing to wait for.
+    /// When to call `overdue` and `due` next; nil if nothing is scheduled.
     ///
     /// - Complexity: O(names).
     var deadline: Instant? {
@@ -126,14 +121,14 @@ struct NodeNames: Sendable {
         return earliest
     }
 
-    /// The lookups to begin now.
+    /// Returns the lookups to start now.
     ///
-    /// - Parameter isMissed: whether the node is wanted and not connected.
-    mutating func due(now: Instant, isMissed: (NodeID, Use) -> Bool) -> [NameLookup] {
+    /// - Parameter needsConnection: whether the node is wanted and not connected.
+    mutating func due(now: Instant, needsConnection: (NodeID, Role) -> Bool) -> [NameLookup] {
         var lookups: [NameLookup] = []
         for index in entries.indices where entries[index].pending == nil && entries[index].next <= now {
-            if entries[index].ip == nil || isMissed(entries[index].id, entries[index].use) {
-                lookups.append(begin(index, isForDial: false, now: now))
+            if entries[index].ip == nil || needsConnection(entries[index].id, entries[index].role) {
+                lookups.append(startLookup(index, isForDial: false, now: now))
             } else {
                 entries[index].next = now + Self.interval
             }
@@ -141,7 +136,7 @@ struct NodeNames: Sendable {
         return lookups
     }
 
-    /// Reports the lookups that weren't answered in time, each once. They stay pending, because a late answer counts.
+    /// Reports each timed-out lookup once. It stays pending, because a late response is still used.
     mutating func overdue(now: Instant) -> [Outcome] {
         var outcomes: [Outcome] = []
         for index in entries.indices {
@@ -154,10 +149,8 @@ struct NodeNames: Sendable {
         return outcomes
     }
 
-    /// Handles the answer to a lookup.
-    ///
-    /// - Parameter addresses: those of the host; empty if it has none.
-    mutating func answered(_ lookup: NameLookup, _ addresses: [IPAddress], now: Instant) -> Outcome {
+    /// Handles a lookup's response. `addresses` is empty if the host has none.
+    mutating func resolved(_ lookup: NameLookup, _ addresses: [IPAddress], now: Instant) -> Outcome {
         guard let index = entries.firstIndex(where: { $0.pending?.number == lookup.number }),
             let pending = entries[index].pending
         else { return .nothing }
@@ -167,27 +160,27 @@ struct NodeNames: Sendable {
             return pending.isOverdue ? .nothing : failed(index, now: now, isTimeout: false)
         }
         entries[index].failures = 0
-        entries[index].answeredAt = now
+        entries[index].resolvedAt = now
         entries[index].next = now + Self.interval
         entries[index].ip = ip
-        return ip == known ? .nothing : .moved(entries[index].url.contact(at: ip), entries[index].use)
+        return ip == known ? .nothing : .moved(entries[index].url.contact(at: ip), entries[index].role)
     }
 
-    private mutating func begin(_ index: Int, isForDial: Bool, now: Instant) -> NameLookup {
+    private mutating func startLookup(_ index: Int, isForDial: Bool, now: Instant) -> NameLookup {
         lastNumber += 1
         entries[index].pending = Pending(number: lastNumber, since: now, isForDial: isForDial)
         return NameLookup(number: lastNumber, host: entries[index].host)
     }
 
     private mutating func failed(_ index: Int, now: Instant, isTimeout: Bool) -> Outcome {
-        let pause = min(.seconds(5 << min(entries[index].failures, 6)), Self.longestPause)
+        let delay = min(.seconds(5 << min(entries[index].failures, 6)), Self.maxBackoff)
         entries[index].failures += 1
-        entries[index].next = now + pause
-        return .failed(HostNotFound(host: entries[index].host, isTimeout: isTimeout), again: pause)
+        entries[index].next = now + delay
+        return .failed(HostNotFound(host: entries[index].host, isTimeout: isTimeout), again: delay)
     }
 
     /// Chooses one of several addresses. The address that is being dialed is kept while the host has it; if the node
-    /// wasn't reached there, the next address follows.
+    /// wasn't reached there, the next address is tried.
     private static func choose(_ addresses: [IPAddress], known: IPAddress?, isForDial: Bool) -> IPAddress? {
         guard let known, let index = addresses.firstIndex(of: known) else { return addresses.first }
         return isForDial ? known : addresses[(index + 1) % addresses.count]

@@ -89,8 +89,8 @@ extension CloseCause {
     }
 
     private static func refusal(_ reason: DisconnectReason?) -> Obstacle {
-        let summary: String = "refusing the connection" + (reason.map { " (\($0))" } ?? "")
-        let fact: String = "it is " + summary
+        let summary = "refusing the connection" + (reason.map { " (\($0))" } ?? "")
+        let fact = "it is " + summary
         return switch reason {
         case .tooManyPeers:
             Obstacle(

@@ -7,16 +7,16 @@ import Reach
 import SansIO
 
 extension NodeCore {
-    mutating func datagram(_ bytes: [UInt8], from: Endpoint) {
+    mutating func handleDatagram(_ bytes: [UInt8], from: Endpoint) {
         guard configuration.discoveryEnabled, hosts.allows(from.ip) else { return }
         discovery.receive(bytes[...], from: from, now: now)
     }
 
-    /// Carries out the effects of discovery.
+    /// Performs discovery's pending effects.
     mutating func drainDiscovery() {
         guard configuration.discoveryEnabled else { return }
-        if let warning = time.compare(expirations: discovery.takeExpirations()) { emit(warning) }
-        // Further rounds contain the responses to requests of protocols that no host answers.
+        if let warning = time.record(expirations: discovery.takeExpirations()) { emit(warning) }
+        // Later rounds contain the empty responses to TALKREQ protocols that no host serves.
         while case let effects = discovery.takeEffects(), !effects.isEmpty {
             for effect in effects { perform(effect) }
         }
@@ -27,10 +27,10 @@ extension NodeCore {
         switch effect {
         case .send(let bytes, let to):
             guard hosts.allows(to.ip) else { return }
-            upload.note(control: bytes.count, now: now)
+            upload.recordControl(bytes: bytes.count, now: now)
             append(.sendDatagram(bytes, to: to))
         case .found(let contact, let version):
-            // Without a signed record, the TCP port is hearsay.
+            // Without a signed record, the TCP port is unverified.
             let source: ContactSource =
                 contact.record == nil ? .hearsay(by: contact.id) : version == .v4 ? .discv4 : .discv5
             peers.addCandidate(contact, from: source, now: now)

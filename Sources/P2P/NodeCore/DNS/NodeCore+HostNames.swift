@@ -6,15 +6,14 @@ import PeerBook
 import Primitives
 import SansIO
 
-// Nodes that are known by host name. The driver looks the names up, and the results update the addresses of the
-// nodes.
+// Nodes that are configured by host name. The driver resolves the names, and the results update their addresses.
 extension NodeCore {
-    /// Whether `NodeInput.addPeer` has room for the node: always if its address is given.
-    package func hasRoom(for peer: NodeReference) -> Bool {
-        peer.name.map { dns.hosts.hasRoom(for: $0, .staticPeer) } ?? true
+    /// Whether `NodeInput.addPeer` can add the node. Only the number of host names is limited.
+    package func hasCapacity(for peer: NodeReference) -> Bool {
+        peer.name.map { dns.hosts.hasCapacity(for: $0, .staticPeer) } ?? true
     }
 
-    /// Keeps a connection to a node.
+    /// Adds a static peer.
     mutating func addPeer(_ peer: NodeReference) {
         switch peer {
         case .contact(let contact):
@@ -42,13 +41,13 @@ extension NodeCore {
         resolveNames()
     }
 
-    /// Begins the lookups that are due, and reports those without an answer.
+    /// Starts the lookups that are due, and reports those that have timed out.
     mutating func resolveNames() {
         guard let deadline = dns.hosts.deadline, deadline <= now else { return }
         for outcome in dns.hosts.overdue(now: now) { perform(outcome) }
         let connected = Set(connections.values.compactMap(\.peer?.id))
-        let lookups = dns.hosts.due(now: now) { id, use in
-            switch use {
+        let lookups = dns.hosts.due(now: now) { id, role in
+            switch role {
             case .bootnode: connected.isEmpty
             case .staticPeer: !connected.contains(id)
             }
@@ -57,14 +56,14 @@ extension NodeCore {
     }
 
     mutating func resolved(_ lookup: NameLookup, _ addresses: [IPAddress]) {
-        perform(dns.hosts.answered(lookup, addresses, now: now))
+        perform(dns.hosts.resolved(lookup, addresses, now: now))
     }
 
-    private mutating func perform(_ outcome: NodeNames.Outcome) {
+    private mutating func perform(_ outcome: HostNames.Outcome) {
         switch outcome {
         case .moved(let contact, .bootnode): discovery.seed([contact])
         case .moved(let contact, .staticPeer): peers.addStatic(contact, now: now)
-        case .failed(let error, let pause): emit(.nameNotFound("\(error)", again: pause))
+        case .failed(let error, let delay): emit(.nameNotFound("\(error)", again: delay))
         case .nothing: break
         }
     }

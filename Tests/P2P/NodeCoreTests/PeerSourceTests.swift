@@ -9,9 +9,8 @@ import Primitives
 import SansIO
 import Testing
 
-/// A node that hears of others by node lists and on its local network: what it asks for, and whom it dials.
-@Suite("Nodes that are named in DNS")
-struct HearsayTests {
+@Suite("DNS node lists and local network discovery")
+struct PeerSourceTests {
     private static let start = Instant(unixSeconds: 1_760_000_000)
 
     private var now = start
@@ -44,7 +43,7 @@ struct HearsayTests {
         return core
     }
 
-    private struct Deeds {
+    private struct Activity {
         var dials: [Endpoint] = []
         var lookups = 0
         var warnings: [String] = []
@@ -53,21 +52,22 @@ struct HearsayTests {
     }
 
     /// Runs the node for some seconds. Each lookup is answered at once; dials never end.
-    private mutating func run(_ core: inout NodeCore, _ seconds: Int64) -> Deeds {
+    private mutating func run(_ core: inout NodeCore, _ seconds: Int64) -> Activity {
         let end = now + .seconds(seconds)
-        var deeds = Deeds()
+        var activity = Activity()
         while true {
             let effects = core.takeEffects()
             for effect in effects {
                 switch effect {
                 case .resolveTexts(let lookup):
-                    deeds.lookups += 1
+                    activity.lookups += 1
                     let found = texts.map { $0[lookup.name].map { [$0] } ?? [] }
                     core.handle(.textsResolved(lookup, found), now: now)
-                case .dial(_, let endpoint, _): deeds.dials.append(endpoint)
-                case .sendDatagram(_, let endpoint): deeds.datagrams.append(endpoint)
-                case .sendMulticast(let bytes): deeds.multicasts.append(bytes)
-                case .event(.nameNotFound(let why, _)), .event(.peersForgotten(let why)): deeds.warnings.append(why)
+                case .dial(_, let endpoint, _): activity.dials.append(endpoint)
+                case .sendDatagram(_, let endpoint): activity.datagrams.append(endpoint)
+                case .sendMulticast(let bytes): activity.multicasts.append(bytes)
+                case .event(.nameNotFound(let reason, _)), .event(.peersForgotten(let reason)):
+                    activity.warnings.append(reason)
                 case .run(let id, let job):
                     job.work()
                     core.handle(.jobCompleted(id), now: now)
@@ -80,39 +80,39 @@ struct HearsayTests {
             core.handle(.deadlineReached, now: now)
         }
         now = end
-        return deeds
+        return activity
     }
 
     private static func known(_ core: NodeCore, _ kind: PeerSource.Kind) -> Int? {
         core.snapshot(now: start).sources.first { $0.kind == kind }?.known
     }
 
-    @Test("a node dials those that its list names")
+    @Test("a node dials the nodes in its list")
     mutating func list() throws {
         let list = try NodeList(
             of: (1...5).map { try Self.record($0) }, domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = list.texts
         var core = try Self.node { $0.peerSources.nodeLists = [list.url] }
-        let deeds = run(&core, 10)
-        #expect(Set(deeds.dials) == Set((1...5).map { Endpoint(ip: .v4(0x2200_0001 + $0 << 16), port: 30303) }))
-        #expect(deeds.warnings.isEmpty)
+        let activity = run(&core, 10)
+        #expect(Set(activity.dials) == Set((1...5).map { Endpoint(ip: .v4(0x2200_0001 + $0 << 16), port: 30303) }))
+        #expect(activity.warnings.isEmpty)
         #expect(Self.known(core, .dns) == 5)
     }
 
-    @Test("all lists of one author have one share of the candidates, however they are linked")
+    @Test("linked lists share the candidate quota of the configured list")
     mutating func share() throws {
-        let lists = try (0..<3).map { place in
+        let lists = try (0..<3).map { index in
             try NodeList(
-                of: (1...60).map { try Self.record(100 * place + $0) }, domain: "l\(place).example.org", sequence: 1,
-                signedBy: Self.key(1000 + place))
+                of: (1...60).map { try Self.record(100 * index + $0) }, domain: "l\(index).example.org", sequence: 1,
+                signedBy: Self.key(1000 + index))
         }
         let top = try NodeList(
             of: [], links: lists.map(\.url), domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = (lists + [top]).reduce(into: [:]) { $0.merge($1.texts) { first, _ in first } }
         var core = try Self.node { $0.peerSources.nodeLists = [top.url] }
-        let deeds = run(&core, 120)
+        let activity = run(&core, 120)
         #expect(Self.known(core, .dns) == PeerLimits().maxHearsayPerPeer)
-        #expect(deeds.lookups < 200, "a list rests that has its share")
+        #expect(activity.lookups < 200, "a list that has filled its quota is paused")
     }
 
     @Test("a node without free slots looks nothing up")
@@ -138,14 +138,14 @@ struct HearsayTests {
         #expect(run(&core, 10).dials.count == (isLocal ? 1 : 0))
     }
 
-    @Test("without a name server there is one sentence, and the list is read later")
+    @Test("without a name server there is one warning, and the list is retried")
     mutating func offline() throws {
         let list = try NodeList(of: [Self.record(1)], domain: "example.org", sequence: 1, signedBy: Self.key(99))
         texts = nil
         var core = try Self.node { $0.peerSources.nodeLists = [list.url] }
-        let deeds = run(&core, 600)
-        #expect(deeds.lookups > 3)
-        #expect(deeds.warnings == ["the DNS lookup of the node list at example.org got no response"])
+        let activity = run(&core, 600)
+        #expect(activity.lookups > 3)
+        #expect(activity.warnings == ["the DNS lookup of the node list at example.org got no response"])
         texts = list.texts
         #expect(run(&core, 1800).dials.count == 1)
     }
@@ -165,7 +165,7 @@ struct HearsayTests {
     mutating func localNetwork() throws {
         var core = try Self.node { $0.peerSources.localNetwork = true }
         let own = run(&core, 1).multicasts
-        #expect(own.count >= 2, "a question and an announcement")
+        #expect(own.count >= 2, "a query and an announcement")
         for bytes in own { core.handle(.multicast(bytes, from: LocalSearch.groupV4), now: now) }
         var search = LocalSearch(now: now)
         let source = Endpoint(ip: .v4(0xc0a8_0109), port: 5353)
@@ -176,7 +176,7 @@ struct HearsayTests {
         #expect(Self.known(core, .lan) == 1)
     }
 
-    @Test("a list that is older than before the restart is refused; a damaged record of that is no obstacle")
+    @Test("an outdated list is rejected after a restart, unless the stored sequence numbers are damaged")
     mutating func sequencesOverARestart() throws {
         func list(_ sequence: UInt64) throws -> NodeList {
             try NodeList(of: [Self.record(1)], domain: "example.org", sequence: sequence, signedBy: Self.key(99))
@@ -188,14 +188,14 @@ struct HearsayTests {
         for (sequence, isDialed) in [(5, true), (4, false), (6, true), (5, false)] as [(UInt64, Bool)] {
             texts = try list(sequence).texts
             var core = try restarted()
-            let deeds = run(&core, 10)
-            #expect(deeds.dials.isEmpty != isDialed, "\(sequence)")
-            #expect(deeds.warnings.count == (isDialed ? 0 : 1), "\(deeds.warnings)")
+            let activity = run(&core, 10)
+            #expect(activity.dials.isEmpty != isDialed, "\(sequence)")
+            #expect(activity.warnings.count == (isDialed ? 0 : 1), "\(activity.warnings)")
         }
         #expect(try records.get("sequences").map { String(decoding: $0, as: UTF8.self) }?.hasSuffix(" 6\n") == true)
         try records.put("sequences", [0xff, 0x00, 0x0a, 0x20])
         var core = try restarted()
-        let deeds = run(&core, 10)
-        #expect(deeds.dials.count == 1 && deeds.warnings.count == 1, "\(deeds.warnings)")
+        let activity = run(&core, 10)
+        #expect(activity.dials.count == 1 && activity.warnings.count == 1, "\(activity.warnings)")
     }
 }

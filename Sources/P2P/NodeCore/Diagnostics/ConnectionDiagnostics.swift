@@ -5,7 +5,7 @@ package import PeerBook
 package import Primitives
 package import SansIO
 
-/// Explains to the operator why a node can't connect: the fact, then the remedy.
+/// Explains to the operator why a node can't connect: the cause, then the remedy.
 ///
 /// A driver owns it, because only the driver knows why a dial failed. It warns about each static or trusted node, and
 /// about causes that affect all dials, such as the proxy. Failed dials to discovered nodes are normal, so they only
@@ -19,13 +19,13 @@ package struct ConnectionDiagnostics: Sendable {
         var isSessionRefusal: Bool = false
     }
 
-    private struct Topic: Hashable {
+    private struct WarningKey: Hashable {
         let node: NodeID?
         let remedy: String
     }
 
     private struct Problem {
-        let topic: Topic
+        let key: WarningKey
         let text: String
         /// The earliest time for the first warning.
         let due: Instant
@@ -34,24 +34,24 @@ package struct ConnectionDiagnostics: Sendable {
     private struct Reminder: Sendable {
         var next: Instant
         /// The time between the last warning and the next; nil before the first.
-        var pause: Duration?
+        var interval: Duration?
     }
 
     /// How long a transient cause must last before the warning: the nodes of a network rarely start at the same time.
-    private static let grace: Duration = .seconds(10)
-    /// How long a failure counts without being repeated.
-    private static let memory: Duration = Obstacles.window
-    /// The time until a warning is repeated. It doubles up to `longestPause`.
-    private static let firstPause: Duration = .seconds(300)
-    private static let longestPause: Duration = .seconds(3600)
+    private static let gracePeriod: Duration = .seconds(10)
+    /// The time after which a failure expires unless it recurs.
+    private static let failureLifetime: Duration = Obstacles.window
+    /// The time until a warning is repeated. It doubles up to `maxInterval`.
+    private static let initialInterval: Duration = .seconds(300)
+    private static let maxInterval: Duration = .seconds(3600)
 
     /// The address that the node's sockets are bound to.
     private let bound: IPAddress?
     /// The latest failure of each static or trusted node that isn't connected.
     private var failures: [NodeID: Failure] = [:]
     /// The failures of any dial whose cause is local or the proxy, by remedy.
-    private var ownFailures: [String: Failure] = [:]
-    private var reminders: [Topic: Reminder] = [:]
+    private var localFailures: [String: Failure] = [:]
+    private var reminders: [WarningKey: Reminder] = [:]
 
     /// The causes on this node's side that may explain why it has no peers, as of the last call of `warnings`.
     package private(set) var localCauses: [String] = []
@@ -68,16 +68,16 @@ package struct ConnectionDiagnostics: Sendable {
     /// Returns the same warning for the configuration. Nodes often share one list that includes themselves, so it is
     /// nil if the list has this node's id once, and other nodes too.
     package static func ownIDWarning(in core: NodeCore) -> String? {
-        let nodes: [NodeReference] = core.configuration.staticPeers
-        let warnings: [String] = nodes.compactMap { ownIDWarning(for: $0, in: core) }
+        let nodes = core.configuration.staticPeers
+        let warnings = nodes.compactMap { ownIDWarning(for: $0, in: core) }
         return warnings.count == 1 && nodes.count > 1 ? nil : warnings.first
     }
 
     /// Records why the driver couldn't open a TCP connection.
     package mutating func dialFailed(to id: NodeID, _ obstacle: Obstacle, in core: NodeCore, now: Instant) {
-        if obstacle.scope != .proxy { proxyWorked() }
+        if obstacle.scope != .proxy { clearProxyFailures() }
         if obstacle.scope == .proxy || obstacle.scope == .local {
-            ownFailures[obstacle.remedy] = Failure(obstacle: obstacle, since: now, last: now)
+            localFailures[obstacle.remedy] = Failure(obstacle: obstacle, since: now, last: now)
         }
         if obstacle.scope == .proxy {
             failures[id] = nil
@@ -88,17 +88,17 @@ package struct ConnectionDiagnostics: Sendable {
 
     /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed.
     package func obstacle(for id: NodeID) -> Obstacle? {
-        failures[id]?.obstacle ?? ownFailures.values.first { $0.obstacle.scope == .proxy }?.obstacle
+        failures[id]?.obstacle ?? localFailures.values.first { $0.obstacle.scope == .proxy }?.obstacle
     }
 
     /// Records a decision of the peer book.
-    package mutating func note(_ event: PeerEvent, in core: NodeCore, now: Instant) {
+    package mutating func record(_ event: PeerEvent, in core: NodeCore, now: Instant) {
         switch event {
         case .connected(let id, let isInbound):
             failures[id] = nil
-            if !isInbound { ownFailures = [:] }
+            if !isInbound { localFailures = [:] }
         case .handshakeEnded(_, let id?, let isInbound, let cause):
-            if !isInbound { proxyWorked() }
+            if !isInbound { clearProxyFailures() }
             // A connection that ends without a reason says nothing about the URL if the other node has dialed.
             if isInbound, cause == .network || cause.offence == .handshakeTimeout { return }
             // A refused session is the real cause of the end of its connection, and of the other node's refusals
@@ -120,79 +120,80 @@ package struct ConnectionDiagnostics: Sendable {
     /// - Parameter hasRoute: whether this machine has a route to an address.
     /// - Complexity: O(n log n) in the number of static nodes, plus the number of connections.
     package mutating func warnings(for core: NodeCore, now: Instant, hasRoute: (IPAddress) -> Bool) -> [String] {
-        let connected: Set<NodeID> = Set(core.connections.values.compactMap(\.peer?.id))
+        let connected = Set(core.connections.values.compactMap(\.peer?.id))
         failures = failures.filter {
-            core.peers.isOperatorPeer($0.key) && !connected.contains($0.key) && now - $0.value.last < Self.memory
+            core.peers.isOperatorPeer($0.key) && !connected.contains($0.key)
+                && now - $0.value.last < Self.failureLifetime
         }
-        ownFailures = ownFailures.filter { now - $0.value.last < Self.memory }
-        let check: ConfigurationCheck = ConfigurationCheck(core: core, bound: bound)
-        let own: [Obstacle] = ownFailures.sorted { $0.key < $1.key }.map(\.value.obstacle)
-        var problems: [Problem] = own.filter { $0.scope == .proxy }.map {
-            Problem(topic: Topic(node: nil, remedy: $0.remedy), text: $0.text, due: now)
+        localFailures = localFailures.filter { now - $0.value.last < Self.failureLifetime }
+        let check = ConfigurationCheck(core: core, bound: bound)
+        let own = localFailures.sorted { $0.key < $1.key }.map(\.value.obstacle)
+        var problems = own.filter { $0.scope == .proxy }.map {
+            Problem(key: WarningKey(node: nil, remedy: $0.remedy), text: $0.text, due: now)
         }
         localCauses = (check.causesOfNoPeers + own).map(\.text)
         if let obstacle = check.unreachableBootnodes(hasRoute: hasRoute) {
-            let text: String = "discovery can't reach any bootnode: \(obstacle.text)"
+            let text = "discovery can't reach any bootnode: \(obstacle.text)"
             problems.append(
-                Problem(topic: Topic(node: nil, remedy: obstacle.remedy), text: text, due: now + Self.grace))
+                Problem(key: WarningKey(node: nil, remedy: obstacle.remedy), text: text, due: now + Self.gracePeriod))
             localCauses.append(text)
         }
         problems += peerProblems(check, connected: connected, now: now)
-        return announce(problems, now: now)
+        return dueWarnings(problems, now: now)
     }
 
     private mutating func record(_ obstacle: Obstacle, of id: NodeID, now: Instant) {
         failures[id] = Failure(obstacle: obstacle, since: failures[id]?.since ?? now, last: now)
     }
 
-    private mutating func proxyWorked() { ownFailures = ownFailures.filter { $0.value.obstacle.scope != .proxy } }
+    private mutating func clearProxyFailures() {
+        localFailures = localFailures.filter { $0.value.obstacle.scope != .proxy }
+    }
 
     private func peerProblems(_ check: ConfigurationCheck, connected: Set<NodeID>, now: Instant) -> [Problem] {
-        let core: NodeCore = check.core
+        let core = check.core
         var problems: [Problem] = []
-        var rest: [NodeID: Failure] = failures
-        func add(_ obstacle: Obstacle, of id: NodeID, _ subject: String, since: Instant, isPatient: Bool) {
+        var rest = failures
+        func add(_ obstacle: Obstacle, of id: NodeID, _ subject: String, since: Instant, hasGrace: Bool) {
             problems.append(
                 Problem(
-                    topic: Topic(node: id, remedy: obstacle.remedy),
+                    key: WarningKey(node: id, remedy: obstacle.remedy),
                     text: "can't connect to \(subject): \(obstacle.text)",
-                    due: isPatient ? since + Self.grace : now))
+                    due: hasGrace ? since + Self.gracePeriod : now))
         }
-        let names: [NodeNames.Name] = core.dns.hosts.names(.staticPeer)
+        let names = core.dns.hosts.names(.staticPeer)
         for contact in core.peers.staticContacts where !connected.contains(contact.id) {
-            let host: String? = names.first { $0.url.publicKey == contact.publicKey }?.host
-            let place: String = host.map { "\($0):\(contact.tcpPort)" } ?? "\(contact.tcpEndpoint)"
-            let subject: String = "static node \(contact.id.short) at \(place)"
-            let failure: Failure? = rest.removeValue(forKey: contact.id)
+            let host = names.first { $0.url.publicKey == contact.publicKey }?.host
+            let address = host.map { "\($0):\(contact.tcpPort)" } ?? "\(contact.tcpEndpoint)"
+            let subject = "static node \(contact.id.short) at \(address)"
+            let failure = rest.removeValue(forKey: contact.id)
             if let obstacle = check.missingSlot(for: contact.id) ?? check.refusal(of: contact.id) {
-                add(obstacle, of: contact.id, subject, since: now, isPatient: core.configuration.maxPeers > 0)
+                add(obstacle, of: contact.id, subject, since: now, hasGrace: core.configuration.maxPeers > 0)
             } else if let failure {
-                let obstacle: Obstacle = check.ownAddress(contact.tcpEndpoint) ?? failure.obstacle
-                add(obstacle, of: contact.id, subject, since: failure.since, isPatient: obstacle.scope == .transient)
+                let obstacle = check.ownAddress(contact.tcpEndpoint) ?? failure.obstacle
+                add(obstacle, of: contact.id, subject, since: failure.since, hasGrace: obstacle.scope == .transient)
             }
         }
         for (id, failure) in rest.sorted(by: { $0.key < $1.key }) {
-            let subject: String = "\(core.peers.isTrusted(id) ? "trusted" : "static") node \(id.short)"
-            add(
-                failure.obstacle, of: id, subject, since: failure.since, isPatient: failure.obstacle.scope == .transient
-            )
+            let subject = "\(core.peers.isTrusted(id) ? "trusted" : "static") node \(id.short)"
+            add(failure.obstacle, of: id, subject, since: failure.since, hasGrace: failure.obstacle.scope == .transient)
         }
         return problems
     }
 
-    private mutating func announce(_ problems: [Problem], now: Instant) -> [String] {
-        let current: Set<Topic> = Set(problems.map(\.topic))
-        // A cause that comes and goes stays muted until its reminder is due.
-        reminders = reminders.filter { current.contains($0.key) || $0.value.pause != nil && $0.value.next > now }
+    private mutating func dueWarnings(_ problems: [Problem], now: Instant) -> [String] {
+        let current = Set(problems.map(\.key))
+        // An intermittent cause stays muted until its reminder is due.
+        reminders = reminders.filter { current.contains($0.key) || $0.value.interval != nil && $0.value.next > now }
         var warnings: [String] = []
         for problem in problems {
-            var reminder: Reminder = reminders[problem.topic] ?? Reminder(next: problem.due)
+            var reminder = reminders[problem.key] ?? Reminder(next: problem.due)
             if reminder.next <= now {
-                let pause: Duration = reminder.pause.map { min($0 * 2, Self.longestPause) } ?? Self.firstPause
-                reminder = Reminder(next: now + pause, pause: pause)
+                let interval = reminder.interval.map { min($0 * 2, Self.maxInterval) } ?? Self.initialInterval
+                reminder = Reminder(next: now + interval, interval: interval)
                 warnings.append(problem.text)
             }
-            reminders[problem.topic] = reminder
+            reminders[problem.key] = reminder
         }
         return warnings
     }

@@ -25,7 +25,7 @@ struct Obstacles {
         var counts: [String: Int] = [:]
         for reason in reasons.values { counts[reason.obstacle.summary, default: 0] += 1 }
         self.counts = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { ($0.key, $0.value) }
-        let first: String? = self.counts.first?.reason
+        let first = self.counts.first?.reason
         remedy = reasons.values.filter { $0.obstacle.summary == first }.map(\.obstacle.remedy).min()
     }
 
