@@ -24,6 +24,12 @@ extension DatabaseCommand {
 
         func run() throws {
             try target.withChain(.reading) { chain, _ in
+                guard try !ChainHistory(chain).isPrunedAboveHead() else {
+                    throw SetupError(
+                        "the blocks below \(try chain.historyStart()) are marked as pruned, but a rewind has moved the head to "
+                            + "block \(try chain.head()?.number ?? 0): start the node or run 'db import', which repairs this"
+                    )
+                }
                 let start = try DatabaseCommand.firstBlock(of: chain)
                 let count = try verifyBlocks(of: chain)
                 let since = start > 1 ? " from block \(start) on; older ones were pruned or never downloaded" : ""
@@ -64,11 +70,11 @@ extension DatabaseCommand {
             if try chain.number(of: head.block.hash) != nil, try !chain.isCanonical(head.block.hash) {
                 throw SetupError(
                     "the state belongs to block \(head.block.number), which a rewind or reorg has removed from the chain: "
-                        + "start the node, which repairs the state")
+                        + "start the node, which repairs the state or logs what it needs to do so")
             }
             let signals = SignalTrap()
-            let bar = ProgressBar(isShown: true)
-            defer { bar.clear() }
+            let bar = ProgressLine()
+            defer { bar.end() }
             let counts = try chain.verifyState { counts, hash in
                 // Hashes are spread evenly, so the last one tells how far it is.
                 if counts.accounts % 1024 == 0 {
@@ -76,7 +82,7 @@ extension DatabaseCommand {
                 }
                 return !signals.wasCaught
             }
-            bar.clear()
+            bar.end()
             guard let counts else { throw SetupError("state verification was interrupted") }
             print(
                 "the state of block \(head.block.number) is intact: \(counts.accounts) accounts, \(counts.slots) slots, "
@@ -184,14 +190,14 @@ extension DatabaseCommand {
                 let chain = ChainStore(store)
                 try chain.pruneStates(keeping: states ?? StateRetention(chain).required(requested: StateHead.rowsKept))
                 let signals = SignalTrap()
-                let bar = ProgressBar(isShown: true)
-                defer { bar.clear() }
+                let bar = ProgressLine()
+                defer { bar.end() }
                 for (index, column) in Target.columns.enumerated() {
                     guard !signals.wasCaught else { throw SetupError("interrupted; the database is still usable") }
                     bar.update(Double(index) / Double(Target.columns.count), column.name)
                     try store.compact(column)
                 }
-                bar.clear()
+                bar.end()
                 let after = DiskUsage(folder: target.folder)?.bytes ?? 0
                 print("database size: \(megabytes(before)) MB before, \(megabytes(after)) MB after")
                 if let state = try chain.stateHead() { print("states are kept from block \(state.rowsFrom) on") }

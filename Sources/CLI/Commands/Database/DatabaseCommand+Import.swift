@@ -4,9 +4,11 @@ import Consensus
 import EthNode
 import Execution
 import Files
+import Foundation
 import KeyValue
 import Networks
 import Primitives
+import SansIO
 import StarlingHistory
 import Storage
 
@@ -79,6 +81,7 @@ extension DatabaseCommand {
                 let extender = ChainImporter(
                     chain: chain, config: genesis.config, rules: choice.consensus.rules.forTrustedSource,
                     executor: choice.executor)
+                try returnStateToChain(extender)
                 let importer = HistoryImporter(chain, length: nil, range: blocks.range, mode: .offline(extender))
                 let before = try chain.head()?.number ?? 0
                 let spans = try await session.importBlocks(with: importer)
@@ -90,6 +93,17 @@ extension DatabaseCommand {
                 }
                 return try blocks.shortfalls(of: importer, head: head.number, spans: spans)
             }
+        }
+
+        /// Repairs a state that an earlier release's rewind has left behind. New blocks would otherwise be stored unexecuted.
+        private func returnStateToChain(_ importer: ChainImporter) throws {
+            guard importer.executor != nil, let block = try importer.chain.stateHead()?.block,
+                try importer.chain.contains(block.hash), try !importer.chain.isCanonical(block.hash)
+            else { return }
+            let now = Instant(unixSeconds: UInt64(Date().timeIntervalSince1970))
+            var end = StateAdvance.End.limit
+            while end == .limit, !Task.isCancelled { end = importer.advanceState(now: now).end }
+            if case .failed(let error) = end { throw error }
         }
     }
 }

@@ -63,6 +63,7 @@ struct DatabaseCommand: AsyncParsableCommand {
                 let chain = ChainStore(store)
                 guard try access == .making || chain.head() != nil else { throw missing }
                 _ = try GenesisState.commit(network.genesis, into: chain, networkID: network.networkID)
+                if access != .reading { try ChainHistory(chain).repairPrunedRange() }
             } catch {
                 store.close()
                 throw error
@@ -117,8 +118,8 @@ struct DatabaseCommand: AsyncParsableCommand {
         throws -> UInt64
     {
         let signals = SignalTrap()
-        let bar = ProgressBar(isShown: true)
-        defer { bar.clear() }
+        let bar = ProgressLine()
+        defer { bar.end() }
         let first = try numbers?.first ?? max(1, firstBlock(of: chain))
         let last = try numbers?.last ?? chain.head()?.number ?? 0
         guard first <= last else { return 0 }

@@ -42,6 +42,7 @@ struct HistoryCommand: AsyncParsableCommand {
             guard let store = try folder.open(isStopped: { Task.isCancelled }) else { throw CancellationError() }
             defer { store.close() }
             _ = try GenesisState.commit(network.genesis, into: ChainStore(store), networkID: network.networkID)
+            try ChainHistory(ChainStore(store)).repairPrunedRange()
             let context: HistoryContext = HistoryContext(
                 directory: HistoryDirectory(dataDirectory: options.folder), network: TorrentNetwork(node),
                 report: reporter.report)
