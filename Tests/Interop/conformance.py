@@ -126,7 +126,7 @@ class Conformance(Network):
 
 
 def main():
-    vectors = Path(os.environ.get("STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
+    vectors = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
     parser = argparse.ArgumentParser(prog="conformance", description=__doc__.split("\n")[0])
     parser.add_argument("suite", choices=SUITES)
     parser.add_argument("--devp2p", required=True, metavar="PATH", help="go-ethereum's program devp2p")

@@ -4,7 +4,7 @@
     python curves.py PATH-OF-STARLING [--seed N]
 
 Precompiles are called with eth_call. Blob and cell proofs are submitted in blob transactions, and the erasure code is read
-back with engine_getBlobsV4. The environment variable STARLING_LONG selects the larger set of inputs.
+back with engine_getBlobsV4. The environment variable TEST_STARLING_LONG selects the larger set of inputs.
 """
 
 import argparse
@@ -27,7 +27,7 @@ from kzg_cases import KZGCases
 from kzg_reference import KZG, Verdict, versioned_hash
 from nodes import Network
 
-IS_LONG = bool(os.environ.get("STARLING_LONG"))
+IS_LONG = bool(os.environ.get("TEST_STARLING_LONG"))
 BATCH_SIZE = 25
 CHAIN_ID = 20_264
 BLOCK_FORKS = ["homestead", "eip150", "eip155", "eip158", "byzantium", "constantinople", "petersburg", "istanbul", "berlin", "london"]

@@ -116,7 +116,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("what", choices=["faults", "laboratory"])
     parser.add_argument("--starling", required=True)
-    parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
+    parser.add_argument("--geth", default=os.environ.get("TEST_STARLING_GETH"))
     options = parser.parse_args()
     with temporary_network(options.starling) as network:
         playbook(network)

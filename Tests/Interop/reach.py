@@ -126,8 +126,8 @@ def checks(network: Network) -> None:
 
 
 def library(network: Network) -> None:
-    """The chat is the one beside starling, unless STARLING_CHAT names another."""
-    program = os.environ.get("STARLING_CHAT") or str(Path(network.starling).with_name("starling-group-chat"))
+    """The chat is the one beside starling, unless TEST_STARLING_CHAT names another."""
+    program = os.environ.get("TEST_STARLING_CHAT") or str(Path(network.starling).with_name("starling-group-chat"))
 
     def start(name: str, site: Site, *urls: str) -> tuple[subprocess.Popen, Path, str]:
         log = Path(network.folder, f"{name}.log")
@@ -324,7 +324,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("what", choices=["reach"])
     parser.add_argument("--starling", required=True)
-    parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
+    parser.add_argument("--geth", default=os.environ.get("TEST_STARLING_GETH"))
     parser.add_argument("--only", default=",".join(PACKAGES), metavar="PART,…")
     parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep the logs in this new folder")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)

@@ -179,7 +179,7 @@ def run_parts(what: str, description: str, *functions: Callable[[Network], None]
     parser.add_argument("what", choices=[what])
     parser.add_argument("--starling", required=True, type=os.path.abspath)
     if uses_geth:
-        parser.add_argument("--geth", default=os.environ.get("STARLING_GETH"))
+        parser.add_argument("--geth", default=os.environ.get("TEST_STARLING_GETH"))
     parser.add_argument("--only", default=",".join(parts), metavar="PART,…")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()

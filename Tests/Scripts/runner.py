@@ -57,7 +57,7 @@ class Runs(unittest.TestCase):
                 self.assertIn("0 passed", self.summary)
 
     def test_an_opt_in_part_is_skipped_in_ci(self):
-        self.run_parts(self.part("geth", "false", obstacle=lambda: "only with STARLING_GETH"), is_ci=True)
+        self.run_parts(self.part("geth", "false", obstacle=lambda: "only with TEST_STARLING_GETH"), is_ci=True)
         self.assertTrue(self.succeeded)
         self.assertIn("0 passed, 0 failed, 1 skipped", self.summary)
 

@@ -95,7 +95,7 @@ def main() -> int:
         return 0
     install(packages)
     if options.tier == "long":
-        os.environ["STARLING_LONG"] = "1"
+        os.environ["TEST_STARLING_LONG"] = "1"
     # A background job starts with SIGINT ignored, and the parts would inherit that.
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)

@@ -41,7 +41,7 @@ class Skip:
     @property
     def is_expected(self) -> bool:
         """Whether the check is opt-in, or needs data or hardware that no script can install."""
-        return bool(re.search(r"only with (--long|STARLING_\w+)|no vectors|this machine lacks BMI", self.reason))
+        return bool(re.search(r"only with (--long|(TEST_)?STARLING_\w+)|no vectors|this machine lacks BMI", self.reason))
 
 
 @dataclass

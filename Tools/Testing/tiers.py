@@ -58,7 +58,7 @@ class Build:
         part = self.swift_tests(name, rf"^{name}\.")
         if name not in modules.NETWORK:
             return part
-        environment = {"STARLING_PYTHON": os.environ.get("STARLING_PYTHON", PYTHON)}
+        environment = {"TEST_STARLING_PYTHON": os.environ.get("TEST_STARLING_PYTHON", PYTHON)}
         return replace(part, needs=("build", "pip"), cores=MIXED, uses_network=True, environment=environment)
 
     def script(self, name: str, line: str, cores: float = 1) -> Part:
@@ -99,11 +99,16 @@ def no_quic() -> str:
 
 
 def no_geth() -> str:
-    return "" if os.environ.get("STARLING_GETH") else "only with STARLING_GETH, the path of a geth binary"
+    return "" if os.environ.get("TEST_STARLING_GETH") else "only with TEST_STARLING_GETH, the path of a geth binary"
 
 
 def interop(name: str, line: str, cores: float = MIXED, obstacle: Callable[[], str] | None = None) -> Part:
     return replace(RELEASE.script(name, line, cores), needs=("build", "pip"), uses_network=True, obstacle=obstacle)
+
+
+def geth() -> Part:
+    part = interop("geth", "{python} Tests/Interop/geth.py {starling}", obstacle=no_geth)
+    return replace(part, environment={**part.environment, "STARLING_GETH": os.environ.get("TEST_STARLING_GETH", "")})
 
 
 def mistakes(name: str, options: str, cores: float) -> Part:
@@ -129,7 +134,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("resume", run + "resume.py {starling}", WAITS),
         interop("engine", run + "engine.py {starling}", WAITS),
-        interop("geth", run + "geth.py {starling}", obstacle=no_geth),
+        geth(),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         interop("curves", run + "curves.py {starling}", 1),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.

@@ -8,7 +8,7 @@ import Testing
 /// Nodes that speak discv5 only, each of which knows a node that is up and one that isn't.
 @Suite("Clusters that find each other by discv5", .serialized, .timeLimit(.minutes(5)))
 struct DiscoveryClusterTests {
-    private static let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+    private static let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
     @Test(
         .enabled(if: FileManager.default.fileExists(atPath: "/proc/net/if_inet6"), "this machine has no IPv6"),

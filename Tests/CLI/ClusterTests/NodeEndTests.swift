@@ -76,7 +76,7 @@ struct NodeEndTests {
 
     /// A node that is asked to end does so, with status 0: in the middle of its work, or as soon as it is up.
     @Test func startsAndStops() async throws {
-        let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+        let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
         let node = try Node()
         for round in 0..<(isLong ? 200 : 10) {
             let again = try Node()

@@ -76,7 +76,7 @@ struct GenesisStateTests {
 
     /// A large genesis is written in pieces, and one that was interrupted begins anew.
     @Test func manyAccounts() throws {
-        let count = ProcessInfo.processInfo.environment["STARLING_LONG"] == nil ? 5_000 : 1_000_000
+        let count = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] == nil ? 5_000 : 1_000_000
         let alloc = (0..<count).map { index in
             let address = Address(UInt256(UInt64(index) &* 0x9e37_79b9_7f4a_7c15).bigEndian.bytes.suffix(20)) ?? .zero
             return GenesisAllocation(address: address, account: GenesisAccount(balance: UInt256(UInt64(index + 1))))

@@ -6,7 +6,7 @@ import Testing
 struct PublicTests {
     @Test(
         "a slice of them; ./Tools/conformance evm runs all",
-        .enabled(if: TestRun.usualFolder != nil, "only with STARLING_ETHEREUM_TESTS, a clone of ethereum/tests"))
+        .enabled(if: TestRun.usualFolder != nil, "only with TEST_STARLING_ETHEREUM_TESTS, a clone of ethereum/tests"))
     func slice() {
         var run = TestRun(TestRun.usualFolder ?? "")
         run.sliceWidth = 50

@@ -162,10 +162,11 @@ struct EraFileTests {
         #expect(try failure(archive(changed).bytes)?.contains("doesn't follow the previous block") == true)
     }
 
-    private static let archives = ProcessInfo.processInfo.environment["STARLING_ERA1"]
+    private static let archives = ProcessInfo.processInfo.environment["TEST_STARLING_ERA1"]
 
     @Test(
-        "real archives are whole", .enabled(if: archives != nil, "only with STARLING_ERA1, a directory of era1 files"))
+        "real archives are whole",
+        .enabled(if: archives != nil, "only with TEST_STARLING_ERA1, a directory of era1 files"))
     func realArchives() throws {
         let folder = try #require(Self.archives)
         for name in try FileManager.default.contentsOfDirectory(atPath: folder) where name.hasSuffix(".era1") {

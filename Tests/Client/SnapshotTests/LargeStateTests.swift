@@ -9,7 +9,7 @@ import Testing
 
 @Suite(
     "A large state snapshot",
-    .enabled(if: ProcessInfo.processInfo.environment["STARLING_LONG"] != nil, "only with --long"))
+    .enabled(if: ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil, "only with --long"))
 struct LargeStateTests {
     /// The file has about 200 MB, and most of it is one contract's storage.
     @Test func memoryDoesNotGrowWithTheState() throws {

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Values under churn")
 struct ChurnTests {
-    static let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+    static let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
     /// Nodes, values and hours.
     static let size = isLong ? (1000, 1000, 24) : (40, 30, 8)
 

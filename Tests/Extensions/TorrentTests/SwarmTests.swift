@@ -7,7 +7,7 @@ import Testing
 
 @testable import StarlingTorrent
 
-let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
 @Suite("Swarms in the simulator")
 struct SwarmTests {

@@ -7,11 +7,11 @@ import Testing
 
 /// Real blobs, judged by c-kzg-4844 in Examples/blob-verifier.
 ///
-/// STARLING_PYTHON names a Python that has the packages `ckzg` and `eth-account`; the default is `python3`.
+/// TEST_STARLING_PYTHON names a Python that has the packages `ckzg` and `eth-account`; the default is `python3`.
 @Suite(
     "Blobs verified by another program", .timeLimit(.minutes(1)),
     .enabled(if: TestVectors.isPresent, "no vectors"),
-    .enabled(if: Python.hasLibrary, "no Python with ckzg and eth-account (STARLING_PYTHON)"))
+    .enabled(if: Python.hasLibrary, "no Python with ckzg and eth-account (TEST_STARLING_PYTHON)"))
 struct SocketBlobVerifierTests {
     @Test func realBlobs() throws {
         let path = "/tmp/starling-kzg-\(UUID().uuidString.prefix(8))"
@@ -57,7 +57,7 @@ struct SocketBlobVerifierTests {
 }
 
 private enum Python {
-    private static let path = ProcessInfo.processInfo.environment["STARLING_PYTHON"] ?? "python3"
+    private static let path = ProcessInfo.processInfo.environment["TEST_STARLING_PYTHON"] ?? "python3"
 
     static let hasLibrary: Bool = {
         guard let process = try? start(["-c", "import ckzg, eth_account"]) else { return false }

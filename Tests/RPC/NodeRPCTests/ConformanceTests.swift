@@ -5,13 +5,13 @@ import Testing
 
 /// The tests of github.com/ethereum/execution-apis, whose answers are go-ethereum's, on their chain.
 ///
-/// They are found where `STARLING_RPC_TESTS` says: the folder `tests` of that repository, at the commit that the vectors'
+/// They are found where `TEST_STARLING_RPC_TESTS` says: the folder `tests` of that repository, at the commit that the vectors'
 /// chain is from.
 @Suite(
     "The Ethereum execution API's own tests",
     .enabled(
         if: TestVectors.isPresent && ConformanceNode.folder != nil,
-        "only with STARLING_RPC_TESTS, the tests directory of ethereum/execution-apis"))
+        "only with TEST_STARLING_RPC_TESTS, the tests directory of ethereum/execution-apis"))
 struct ConformanceTests {
     /// What this node answers otherwise, by the beginning of the test's path, and why.
     static let skipped: [String: String] = [

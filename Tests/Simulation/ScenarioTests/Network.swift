@@ -11,7 +11,7 @@ import SansIO
 import Testing
 
 /// Whether larger networks, more seeds and longer runs are wanted (`./Tools/test --long`).
-let isLongRun = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+let isLongRun = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
 /// A Clique network of simulated nodes, all of which know the first one only.
 struct Network {

@@ -124,7 +124,7 @@ struct PlaybookTests {
         #expect(error?.description.contains(words) == true)
     }
 
-    @Test(arguments: 1...UInt64(ProcessInfo.processInfo.environment["STARLING_LONG"] == nil ? 6 : 500))
+    @Test(arguments: 1...UInt64(ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] == nil ? 6 : 500))
     func randomOnesHold(_ seed: UInt64) throws {
         let playbook = ChaosPlaybook(seed: seed, consensus: [Clique.title, QBFT.title])
         #expect(try Self.broken(playbook.scenario(), seed: seed) == [])

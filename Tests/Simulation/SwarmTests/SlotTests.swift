@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Slots of dialed peers under attack")
 struct SlotTests {
-    private static let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+    private static let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
     @Test(
         "With the budgets of the papers, at least half of the dialed peers are honest",

@@ -23,11 +23,11 @@ package struct TestRun: Sendable {
 
     package init(_ folder: String) { self.folder = folder }
 
-    /// Where `STARLING_ETHEREUM_TESTS` says that the tests are, or else in `ref/tests` beside the package; nil without them.
+    /// Where `TEST_STARLING_ETHEREUM_TESTS` says that the tests are, or else in `ref/tests` beside the package; nil without them.
     package static let usualFolder: String? = {
         let package = TestVectors.repository.pathComponents.dropLast()
         let folder =
-            ProcessInfo.processInfo.environment["STARLING_ETHEREUM_TESTS"]
+            ProcessInfo.processInfo.environment["TEST_STARLING_ETHEREUM_TESTS"]
             ?? (package + ["ref", "tests"]).joined(separator: "/")
         return FileManager.default.fileExists(atPath: folder) ? folder : nil
     }()

@@ -2,7 +2,7 @@ public import Foundation
 
 /// External test data: the known answers in `Tests/Support/KnownAnswers`, and an optional directory of larger test vectors.
 ///
-/// The optional directory is not part of this repository. Its path is the environment variable `STARLING_VECTORS`, or
+/// The optional directory is not part of this repository. Its path is the environment variable `TEST_STARLING_VECTORS`, or
 /// `../shared/vectors` beside the package. A test that can't run without it is skipped with a message:
 /// `@Test(.enabled(if: TestVectors.isPresent, "no vectors"))`.
 public enum TestVectors {
@@ -89,7 +89,7 @@ public enum TestVectors {
 
     private static func locate() -> URL? {
         let folder: URL
-        if let path = ProcessInfo.processInfo.environment["STARLING_VECTORS"], !path.isEmpty {
+        if let path = ProcessInfo.processInfo.environment["TEST_STARLING_VECTORS"], !path.isEmpty {
             folder = URL(fileURLWithPath: path)
         } else {
             folder = repository.deletingLastPathComponent().appendingPathComponent("shared/vectors")

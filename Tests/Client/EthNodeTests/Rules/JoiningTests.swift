@@ -122,7 +122,7 @@ struct JoiningTests {
 
     /// Each fifth one, unless with --long: 100 take half a minute.
     private static let seeds = stride(
-        from: 1 as UInt64, through: 100, by: ProcessInfo.processInfo.environment["STARLING_LONG"] == nil ? 5 : 1)
+        from: 1 as UInt64, through: 100, by: ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] == nil ? 5 : 1)
 
     @Test("two of three signers go on whatever was lost while they met", arguments: Array(seeds))
     func signers(seed: UInt64) throws {

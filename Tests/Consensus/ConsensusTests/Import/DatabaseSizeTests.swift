@@ -6,7 +6,7 @@ import Storage
 import Testing
 
 struct DatabaseSizeTests {
-    private static let isLong = ProcessInfo.processInfo.environment["STARLING_LONG"] != nil
+    private static let isLong = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
     /// Old states are removed: of 10,000 blocks, what remains of them is less than half of the blocks and the newest state. Of
     /// fewer it is less than the same again, because the tries of the last 128 blocks are most of it then.

@@ -25,7 +25,7 @@ struct ConformanceNode: NodeAccess {
     private var node: NodeSnapshot
 
     /// Where the tests are; nil where nobody said so.
-    static let folder = ProcessInfo.processInfo.environment["STARLING_RPC_TESTS"]
+    static let folder = ProcessInfo.processInfo.environment["TEST_STARLING_RPC_TESTS"]
 
     init() throws {
         let vectors = "02b-execution-apis-chain"
