@@ -57,7 +57,8 @@ struct ExportTests {
             of: network.nodes[0], place: { NodePlace(host: $0.name, genesis: "g", key: "k", signerKey: "s") },
             literal: { $0 })
         let node = try #require(try RootCommand.parse(words, environment: [:]) as? NodeCommand)
-        #expect(node.verbosity == 1 && node.sealing.key == "s" && node.peers.nodiscover == (topology == .ring))
+        #expect(
+            node.log.verbosity.level == 1 && node.sealing.key == "s" && node.peers.nodiscover == (topology == .ring))
         let known = (topology == .ring ? node.peers.staticnodes : node.peers.bootnodes) ?? ""
         #expect(known.matches(of: /@node(\d):30303/).map(\.1) == (topology == .ring ? ["2", "4"] : ["2", "3", "4"]))
     }

@@ -5,7 +5,7 @@ import Testing
 @Suite("Config files of other clients")
 struct ForeignConfigTests {
     private func errors(_ text: String) throws -> [String] {
-        let table = try #require(try OptionTable.named("node"))
+        let table = try #require(OptionTable.named("node"))
         return SettingsFile(Array(text.utf8), named: "a.toml", table).errors.map(\.description)
     }
 
@@ -29,7 +29,7 @@ struct ForeignConfigTests {
     }
 
     @Test func noOptionOfStarlingLooksForeign() throws {
-        for option in try OptionTable.all.get().flatMap(\.options) {
+        for option in OptionTable.all.flatMap(\.options) {
             for (key, _) in option.keys { #expect(ForeignConfig(Array("\(key) = 1".utf8)) == nil, "\(key)") }
         }
     }

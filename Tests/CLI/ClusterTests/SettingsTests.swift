@@ -9,7 +9,7 @@ import Testing
 
 @Suite("Options in files and variables")
 struct SettingsTests {
-    private static var node: OptionTable { get throws { try #require(try OptionTable.named("node")) } }
+    private static var node: OptionTable { get throws { try #require(OptionTable.named("node")) } }
 
     private static func settings(
         _ typed: [String] = [], file: String? = nil, _ variables: [String: String] = [:]
@@ -107,6 +107,7 @@ struct SettingsTests {
         (["STARLING_NO_HTTP": "yes"], ["--no-http"], nil), (["STARLING_DNS": "a, b"], ["--dns=a", "--dns=b"], nil),
         (["STARLING_MAX_UPLOAD_PER_DAY": "20GB"], ["--max-upload-per-day=20GB"], nil),
         (["STARLING_MAXPERS": "1"], [], "did you mean STARLING_MAXPEERS?"),
+        (["STARLING_TOPOLOGY": "ring"], [], "it belongs to 'cluster'"), (["TEST_STARLING_LONG": "1"], [], nil),
         (["STARLING_VERSION": "1"], [], "not an option"),
         (["STARLING_GENESIS": "/tmp"], [], nil), (["STARLING_GENESIS": "/dev/null"], ["--genesis=/dev/null"], nil),
         (["STARLING_GENESIS": "/none"], [], "doesn't exist"), (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
@@ -144,11 +145,10 @@ struct SettingsTests {
 
     @Test(arguments: OptionTable.names)
     func everyOptionHasAKeyAndAVariable(_ name: String) throws {
-        let table = try #require(try OptionTable.named(name))
+        let table = try #require(OptionTable.named(name))
         let keys = table.options.flatMap(\.keys).map(\.key)
         #expect(keys.count > 5 && Set(keys).count == keys.count)
-        let names = table.options.flatMap { $0.names + [$0.inverseName].compactMap(\.self) }
-        #expect(Set(names.map(OptionDefinition.variable)).count == names.count)
+        #expect(Set(keys.map(OptionDefinition.variable)).count == keys.count, "two options share a variable")
         // The template without the signs before its keys.
         let lines = SettingsText.template(table).split(separator: "\n", omittingEmptySubsequences: false)
         let text = lines.map { $0.contains(/^#[a-z]/) ? $0.dropFirst() : $0 }.joined(separator: "\n")
@@ -214,11 +214,13 @@ struct SettingsTests {
         #expect(TakenPorts(NodeServiceError.notRunning, among: ports) { _ in true } == nil)
     }
 
-    /// Variables that this project uses for something else aren't taken for wrong options.
+    /// A node would report a test's variable as a misspelled option, if it inherited one with its own prefix.
     @Test func allOtherVariablesAreKnown() throws {
         let root = TestVectors.repository
-        var known = SettingVariables.others
-        for table in try OptionTable.all.get() {
+        // Each of these is set for one compiler, fuzzer, generator or script.
+        let ofOneTool = ["COMMIT", "TESTS", "FUZZ_SEEDS", "FUZZ_TARGET", "REGENERATE", "GETH"]
+        var known = SettingVariables.reserved.union(ofOneTool.map { SettingVariables.prefix + $0 })
+        for table in OptionTable.all {
             for option in table.options { known.formUnion(option.keys.map { OptionDefinition.variable($0.key) }) }
         }
         for folder in ["Tools", "Tests", "Sources"] {
@@ -233,7 +235,7 @@ struct SettingsTests {
                 let text = lines.filter { $0.contains(SettingVariables.prefix) }.joined(separator: "\n")
                 for name in text.matches(of: /\bSTARLING_[A-Z0-9_]*[A-Z0-9]/).map({ String($0.0) })
                 where !known.contains(name) {
-                    Issue.record("\(file.path): \(name) is neither an option nor in SettingVariables.others")
+                    Issue.record("\(file.path): \(name) is not an option; name it TEST_\(name)")
                 }
             }
         }

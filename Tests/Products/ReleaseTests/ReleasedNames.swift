@@ -27,7 +27,10 @@ enum ReleasedNames {
 struct ReleasedNamesTests {
     @Test("each option is still there")
     func options() throws {
-        let tree = try JSONDecoder().decode(CommandTree.self, from: Data(HelpDump.json(of: RootCommand.self).utf8))
+        let request = try #require(throws: (any Error).self) {
+            _ = try RootCommand.parseAsRoot(["--experimental-dump-help"])
+        }
+        let tree = try JSONDecoder().decode(CommandTree.self, from: Data(RootCommand.message(for: request).utf8))
         #expect(try ReleasedNames.missing(in: Set(tree.command.options([])), "options").isEmpty)
     }
 

@@ -11,41 +11,36 @@ import StarlingAdmission
 /// The options of `starling node` for permissioned networks (docs/guides/permissioning.md).
 struct AdmissionFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "Comma-separated CIDR ranges to which peers and discovery are restricted, such as 10.0.0.0/8.",
-            valueName: "range,…"))
+        "netrestrict", value: "range,…",
+        help: "Comma-separated CIDR ranges to which peers and discovery are restricted, such as 10.0.0.0/8.")
     var netrestrict: String?
 
     @Option(
-        help: ArgumentHelp(
+        "allowlist", value: "file",
+        help:
             "File with the enode URLs of the nodes to admit: one per line, a JSON array (permissioned-nodes.json), or "
-                + "Besu's permissions_config.toml. It is reloaded when it changes.", valueName: "file"),
-        completion: .file())
+            + "Besu's permissions_config.toml. It is reloaded when it changes.", completion: .file())
     var allowlist: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Comma-separated addresses of the keys whose invitations admit nodes; see 'starling credential'.",
-            valueName: "address,…"))
+        "founders", value: "address,…",
+        help: "Comma-separated addresses of the keys whose invitations admit nodes; see 'starling credential'.")
     var founders: String?
 
     @Option(
-        name: .customLong("sponsor-slots"),
-        help: ArgumentHelp(
-            "Peer slots for each key that a founder invites, shared with all nodes that it invites. Default: "
-                + "\(AdmissionRules().sponsorSlots).", valueName: "count"))
+        "sponsor-slots", value: "count",
+        help: "Peer slots for each key that a founder invites, shared with all nodes that it invites. Default: "
+            + "\(AdmissionRules().sponsorSlots).")
     var sponsorSlots: Int?
 
     @Option(
-        name: .customLong("stake-per-slot"),
-        help: ArgumentHelp(
-            "Admit nodes with a stake voucher. An account gets one peer slot for each such amount of its balance in "
-                + "the latest final block.", valueName: "ether"))
+        "stake-per-slot", value: "ether",
+        help: "Admit nodes with a stake voucher. An account gets one peer slot for each such amount of its balance in "
+            + "the latest final block.")
     var stakePerSlot: UInt64?
 
     @Option(
-        help: ArgumentHelp("File with this node's invitation or stake voucher.", valueName: "file"), completion: .file()
-    )
+        "credential", value: "file", help: "File with this node's invitation or stake voucher.", completion: .file())
     var credential: String?
 
     private static let weiPerEther: UInt256 = 1_000_000_000_000_000_000

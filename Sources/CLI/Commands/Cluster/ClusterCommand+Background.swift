@@ -4,7 +4,9 @@ import Foundation
 
 extension ClusterCommand {
     struct BackgroundOptions: ParsableArguments {
-        @Flag(help: "Return once all nodes are up, and leave the cluster running. Stop it with 'cluster down'.")
+        @Flag(
+            "background",
+            help: "Return once all nodes are up, and leave the cluster running. Stop it with 'cluster down'.")
         var background = false
 
         /// Set for the process in the background.

@@ -32,141 +32,127 @@ struct ClusterCommand: AsyncParsableCommand {
         ])
 
     @Option(
-        help: ArgumentHelp(
-            "Number of nodes. Default: 4, or three per validator with --topology sentries.", valueName: "count"))
+        "nodes", value: "count", help: "Number of nodes. Default: 4, or three per validator with --topology sentries.")
     var nodes: Int?
 
-    @Option(
-        name: .customLong("block-time"),
-        help: ArgumentHelp("Time between blocks, in whole seconds. Default: 2.", valueName: "seconds"))
+    @Option("block-time", value: "seconds", help: "Time between blocks, in whole seconds. Default: 2.")
     var blockTime: String?
 
-    @Option(
-        name: .customLong("gas-limit"),
-        help: ArgumentHelp("Block gas limit; a transfer uses 21000. Default: 30000000.", valueName: "gas"))
+    @Option("gas-limit", value: "gas", help: "Block gas limit; a transfer uses 21000. Default: 30000000.")
     var gasLimit: UInt64?
 
     @Option(
-        help: ArgumentHelp(
+        "signers", value: "count",
+        help:
             "Number of validators, which are the first nodes. Default: all nodes, at most \(ClusterOptions.maxSigners); "
-                + "with --topology sentries, a third of the nodes, or 4.",
-            valueName: "count"))
+            + "with --topology sentries, a third of the nodes, or 4.")
     var signers: Int?
 
-    @Option(help: WeightsOption.help)
+    @Option("weights", value: "weight,…", help: WeightsOption.help)
     var weights: WeightsOption?
 
     @Option(
-        help: ArgumentHelp(
-            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: clique.", valueName: "name"),
+        "consensus", value: "name",
+        help: "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: clique.",
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
-    @Option(help: Fork.help(), completion: Fork.completion, transform: Fork.option)
+    @Option("fork", value: "name", help: Fork.help(), completion: Fork.completion, transform: Fork.option)
     var fork: Fork?
 
     @Option(
-        help: ArgumentHelp(
-            "Network topology: \(NetworkShape.forms). With discovery, the default, nodes choose their own peers.",
-            valueName: "form"))
+        "topology", value: "form",
+        help: "Network topology: \(NetworkShape.forms). With discovery, the default, nodes choose their own peers.")
     var topology: String?
 
-    @Option(help: ArgumentHelp("Seed of a random topology. Default: 1.", valueName: "number"))
+    @Option("seed", value: "number", help: "Seed of a random topology. Default: 1.")
     var seed: UInt64?
 
-    @OptionGroup var laboratory: LaboratoryOptions
+    @OptionGroup(section: nil) var laboratory: LaboratoryOptions
 
-    @Flag(help: "Connect the nodes over IPv6 only.")
+    @Flag("ipv6", help: "Connect the nodes over IPv6 only.")
     var ipv6 = false
 
     @Option(
-        help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs of additional bootnodes for all nodes, for example a node of "
-                + "another cluster.", valueName: "enode,…"))
+        "bootnodes", value: "enode,…",
+        help: "Comma-separated enode URLs or ENRs of additional bootnodes for all nodes, for example a node of "
+            + "another cluster.")
     var bootnodes: String?
 
-    @Option(help: ArgumentHelp("Maximum number of peers of each node.", valueName: "count"))
+    @Option("maxpeers", value: "count", help: "Maximum number of peers of each node.")
     var maxpeers: Int?
 
-    @Flag(help: "Serve metrics on each node, and write a Prometheus configuration to the cluster's data directory.")
+    @Flag(
+        "metrics",
+        help: "Serve metrics on each node, and write a Prometheus configuration to the cluster's data directory.")
     var metrics = false
 
     @Option(
-        help: ArgumentHelp(
-            "Subprotocol that sidecar processes serve, with its number of message IDs. Each node opens a Unix "
-                + "socket for it. Can be repeated.", valueName: "name/version/count"))
+        "sidecar", value: "name/version/count",
+        help: "Subprotocol that sidecar processes serve, with its number of message IDs. Each node opens a Unix "
+            + "socket for it. Can be repeated.")
     var sidecar: [String] = []
 
     @Option(
-        name: .customLong("until-block"),
-        help: ArgumentHelp(
-            "Exit with status 0 once all nodes have this block with the same hash, or with 1 after --timeout.",
-            valueName: "number"))
+        "until-block", value: "number",
+        help: "Exit with status 0 once all nodes have this block with the same hash, or with 1 after --timeout.")
     var untilBlock: UInt64?
 
     @Option(
-        name: .customLong("until-peered"),
-        help: ArgumentHelp(
-            "Exit with status 0 once all nodes have had this number of peers, or with 1 after --timeout. With "
-                + "--until-block, both conditions must be met.", valueName: "count"))
+        "until-peered", value: "count",
+        help: "Exit with status 0 once all nodes have had this number of peers, or with 1 after --timeout. With "
+            + "--until-block, both conditions must be met.")
     var untilPeered: Int?
 
     @Option(
-        help: ArgumentHelp(
-            "Time limit for the start of all nodes, and for --until-block and --until-peered. Default: 120, or 4 per "
-                + "node if that is more.", valueName: "seconds"))
+        "timeout", value: "seconds",
+        help: "Time limit for the start of all nodes, and for --until-block and --until-peered. Default: 120, or 4 per "
+            + "node if that is more.")
     var timeout: Double?
 
     @Option(
-        help: ArgumentHelp(
-            "Data directory of the cluster, so that it can be resumed later. Default: a temporary directory.",
-            valueName: "directory"), completion: .directory)
+        "datadir", value: "directory",
+        help: "Data directory of the cluster, so that it can be resumed later. Default: a temporary directory.",
+        completion: .directory)
     var datadir: String?
 
-    @Flag(help: "Restart nodes that crash.")
+    @Flag("restart", help: "Restart nodes that crash.")
     var restart = false
 
-    @OptionGroup var background: BackgroundOptions
+    @OptionGroup(section: nil) var background: BackgroundOptions
 
     @Option(
-        help: ArgumentHelp(
-            "Write URLs, enodes, process IDs and test accounts to this file as JSON once all nodes are up.",
-            valueName: "file"), completion: .file())
+        "json", value: "file",
+        help: "Write URLs, enodes, process IDs and test accounts to this file as JSON once all nodes are up.",
+        completion: .file())
     var json: String?
 
     @Option(
-        help: ArgumentHelp(
-            "TCP and UDP port of the first node. The other nodes use consecutive ports. Default: free ports.",
-            valueName: "port"))
+        "port", value: "port",
+        help: "TCP and UDP port of the first node. The other nodes use consecutive ports. Default: free ports.")
     var port: Int?
 
     @Option(
-        name: .customLong("http.port"),
-        help: ArgumentHelp(
-            "JSON-RPC port of the first node. The other nodes use consecutive ports; 0 for free ports. Default: "
-                + "8545 if it is free, otherwise free ports.",
-            valueName: "port"))
+        "http.port", value: "port",
+        help: "JSON-RPC port of the first node. The other nodes use consecutive ports; 0 for free ports. Default: "
+            + "8545 if it is free, otherwise free ports.")
     var httpPort: Int?
 
-    @Option(help: ArgumentHelp("Log level of the nodes, 0 to 5; see 'starling node --help'.", valueName: "level"))
-    var verbosity = 3
+    @OptionGroup(section: nil) var verbosity: VerbosityOption
 
     @Option(
-        help: ArgumentHelp(
-            "Binary that runs the nodes, for example another release. Default: this binary.",
-            valueName: "file"), completion: .file())
+        "executable", value: "file",
+        help: "Binary that runs the nodes, for example another release. Default: this binary.", completion: .file())
     var executable: String?
 
-    @OptionGroup var config: ConfigOptions
+    @OptionGroup(section: nil) var config: ConfigOptions
 
     @Option(
-        name: .customLong("node-option"), parsing: .unconditionalSingleValue,
-        help: ArgumentHelp(
-            """
+        "node-option", value: "option", parsing: .unconditionalSingleValue,
+        help: """
             Option passed to every node, such as --max-upload=1MB/s. Unlike options after --, it also works in a \
             config file. Can be repeated.
-            """,
-            valueName: "option"))
+            """)
     var namedNodeOptions: [String] = []
 
     @Argument(
@@ -201,7 +187,6 @@ struct ClusterCommand: AsyncParsableCommand {
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
             if let port, !(0...65535).contains(port) { throw ValidationError("\(option) must be 0 to 65535") }
         }
-        guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try validateNodeOptions()
     }
 
@@ -278,7 +263,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.manifest = json
         options.basePort = port
         options.baseHTTPPort = httpPort
-        options.verbosity = verbosity
+        options.verbosity = verbosity.level
         options.command = ProgramPath.typed
         options.takesFaults = executable == nil
         try laboratory.apply(to: &options)

@@ -8,17 +8,17 @@ import StarlingBitTorrent
 /// The options of BitTorrent and its DHT, for `starling node` and the commands that share content.
 struct TorrentFlags: ParsableArguments {
     @Option(
-        name: .customLong("torrent.port"),
-        help: ArgumentHelp(
+        "torrent.port", value: "port",
+        help:
             "TCP port of BitTorrent and UDP port of its DHT; 0 chooses free ones. Default: \(defaultPort) for seeds and DHT servers, "
-                + "otherwise 0. A node opens them only with this or a history option.", valueName: "port"))
+            + "otherwise 0. A node opens them only with this or a history option.")
     var port: UInt16?
 
     @Option(
-        name: .customLong("dht.bootstrap"),
-        help: ArgumentHelp(
+        "dht.bootstrap", value: "host:port,…",
+        help:
             "Comma-separated DHT nodes through which to join a network, such as a seed. Repeatable. Default: none, so that no "
-                + "public host is contacted.", valueName: "host:port,…"))
+            + "public host is contacted.")
     var bootstrapLists: [String] = []
 
     /// All nodes of `--dht.bootstrap`, separated by commas; nil without the option.

@@ -8,9 +8,9 @@ struct CacheOptions: ParsableArguments {
     private static let range: ClosedRange<Int> = 8...1 << 20
 
     @Option(
-        help: ArgumentHelp(
-            "Size of the database's read cache in MiB. Default: 2048 on a public network, limited to an eighth "
-                + "of the system's memory; otherwise 64.", valueName: "MiB"))
+        "cache", value: "MiB",
+        help: "Size of the database's read cache in MiB. Default: 2048 on a public network, limited to an eighth "
+            + "of the system's memory; otherwise 64.")
     var cache: Int?
 
     func validate() throws {

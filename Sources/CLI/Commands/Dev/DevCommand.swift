@@ -18,94 +18,63 @@ struct DevCommand: AsyncParsableCommand {
             is out of scope. Ctrl-C stops the node.
             """)
 
-    @Option(
-        name: [.customLong("port"), .customLong("http.port")],
-        help: ArgumentHelp("Port for JSON-RPC; 0 for any free one.", valueName: "port"))
+    @Option("port", "http.port", value: "port", help: "Port for JSON-RPC; 0 for any free one.")
     var port: UInt16 = 8545
 
     @Option(
-        name: [.customLong("host"), .customLong("http.addr")],
-        help: ArgumentHelp(
-            "Address to listen on for JSON-RPC. Anyone who can connect has full control of the chain.",
-            valueName: "host"))
+        "host", "http.addr", value: "host",
+        help: "Address to listen on for JSON-RPC. Anyone who can connect has full control of the chain.")
     var host = "127.0.0.1"
 
     @Option(
-        name: .customLong("block-time"),
-        help: ArgumentHelp(
-            "Time between blocks. With 0, a block is mined for each transaction (automine).",
-            valueName: "seconds"))
+        "block-time", value: "seconds",
+        help: "Time between blocks. With 0, a block is mined for each transaction (automine).")
     var blockTime: UInt32 = 0
 
-    @Option(
-        name: .customLong("chain-id"),
-        help: ArgumentHelp("Chain ID.", valueName: "id"))
+    @Option("chain-id", value: "id", help: "Chain ID.")
     var chainID = Genesis.devnetChainID
 
     @Option(
-        name: [.customLong("fork"), .customLong("hardfork")],
+        "fork", "hardfork", value: "name",
         help: Fork.help(" Also accepts anvil's and Hardhat's names, such as latest, paris or muirGlacier."),
         completion: Fork.completion, transform: Self.fork(named:))
     var fork = Fork.newest
 
     @Option(
-        name: [.customLong("accounts"), .customShort("a")],
-        help: ArgumentHelp(
-            "Number of the mnemonic's accounts to fund. With this option or --mnemonic, eth_accounts returns only "
-                + "the mnemonic's accounts, as in anvil. Default: 10.",
-            valueName: "count"))
+        "accounts", "a", value: "count",
+        help: "Number of the mnemonic's accounts to fund. With this option or --mnemonic, eth_accounts returns only "
+            + "the mnemonic's accounts, as in anvil. Default: 10.")
     var accounts: Int?
 
     @Option(
-        name: [.customLong("mnemonic"), .customShort("m")],
-        help: ArgumentHelp(
-            "BIP-39 phrase from which accounts are derived, at m/44'/60'/0'/0/i. Its checksum isn't verified. "
-                + "Default: anvil's and Hardhat's phrase, 'test test … junk'.",
-            valueName: "phrase"))
+        "mnemonic", "m", value: "phrase",
+        help: "BIP-39 phrase from which accounts are derived, at m/44'/60'/0'/0/i. Its checksum isn't verified. "
+            + "Default: anvil's and Hardhat's phrase, 'test test … junk'.")
     var mnemonic: String?
 
     @Option(
-        name: .customLong("code-size-limit"),
-        help: ArgumentHelp(
-            "Maximum size of a contract's code; init code may be twice as large. A deployment must still fit into "
-                + "a transaction's gas limit. A data directory keeps the limit that it was created with. "
-                + "Default: 24576 (EIP-170).",
-            valueName: "bytes"))
+        "code-size-limit", value: "bytes",
+        help: "Maximum size of a contract's code; init code may be twice as large. A deployment must still fit into "
+            + "a transaction's gas limit. A data directory keeps the limit that it was created with. "
+            + "Default: 24576 (EIP-170).")
     var codeSizeLimit: Int?
 
     @Option(
-        name: .customLong("client-version"),
-        help: ArgumentHelp(
-            "Result of web3_clientVersion. Hardhat's network helpers need one that starts with anvil or hardhat. "
-                + "Default: Starling's name and version.",
-            valueName: "text"))
+        "client-version", value: "text",
+        help: "Result of web3_clientVersion. Hardhat's network helpers need one that starts with anvil or hardhat. "
+            + "Default: Starling's name and version.")
     var clientVersion: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Data directory. Default: none; the chain is kept in memory and lost on exit.", valueName: "directory"),
-        completion: .directory)
+        "datadir", value: "directory",
+        help: "Data directory. Default: none; the chain is kept in memory and lost on exit.", completion: .directory)
     var datadir: String?
 
-    @Option(
-        name: .customLong("http.corsdomain"),
-        help: ArgumentHelp(
-            "Comma-separated origins from which browsers may send requests; * for any. Default: none.",
-            valueName: "origin,…"))
-    var corsDomain = ""
-
-    @OptionGroup var evmTimeout: EVMTimeoutOption
-
-    @OptionGroup var applications: ApplicationOptions
-
-    @OptionGroup var config: ConfigOptions
-
-    @Flag(
-        name: .customLong("until-stdin-closes"),
-        help: ArgumentHelp(
-            "Stop when standard input is closed, so that the node doesn't outlive its parent process.",
-            visibility: .hidden))
-    var untilStandardInputCloses = false
+    @OptionGroup(section: nil) var cors: CORSOption
+    @OptionGroup(section: nil) var evmTimeout: EVMTimeoutOption
+    @OptionGroup(section: nil) var applications: ApplicationOptions
+    @OptionGroup(section: nil) var config: ConfigOptions
+    @OptionGroup var shutdown: ShutdownOption
 
     var setupOptions: DevelopmentSetup.Options {
         DevelopmentSetup.Options(mnemonic: mnemonic, accountCount: accounts, codeSizeLimit: codeSizeLimit)
@@ -126,8 +95,7 @@ struct DevCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let signals = SignalTrap(alsoWhenStandardInputCloses: untilStandardInputCloses)
-        signal(SIGPIPE, SIG_IGN)
+        let signals = shutdown.trapSignals()
         do {
             try await DevRun(self).run(until: signals)
         } catch {

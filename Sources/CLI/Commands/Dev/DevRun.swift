@@ -94,7 +94,7 @@ struct DevRun {
         var options = RPCOptions()
         // Who reaches the chain may do everything, so that tests can.
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
-        options.allowedOrigins = HTTPOptions.list(command.corsDomain)
+        options.allowedOrigins = command.cors.origins
         options.callTime = command.evmTimeout.duration
         // Containers and other machines call it by names that nobody knows here.
         if IPAddress(command.host)?.isLoopback != true, command.host != "localhost" { options.allowedHosts = ["*"] }

@@ -9,10 +9,8 @@ import Storage
 
 extension Fork {
     /// The help of `--fork`.
-    static func help(_ more: String = "") -> ArgumentHelp {
-        ArgumentHelp(
-            "Hard fork that is active at genesis: \(namesOfNewChains). Default: \(newest.name)." + more,
-            valueName: "name")
+    static func help(_ more: String = "") -> String {
+        "Hard fork that is active at genesis: \(namesOfNewChains). Default: \(newest.name)." + more
     }
 
     static var completion: CompletionKind { .list(ofNewChains.map(\.name)) }

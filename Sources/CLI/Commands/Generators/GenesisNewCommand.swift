@@ -22,7 +22,7 @@ extension GenesisCommand {
         @Option(help: ArgumentHelp("Comma-separated addresses of the validators.", valueName: "address,…"))
         var signers: String
 
-        @Option(help: WeightsOption.help)
+        @Option("weights", value: "weight,…", help: WeightsOption.help)
         var weights: WeightsOption?
 
         @Option(
@@ -38,7 +38,9 @@ extension GenesisCommand {
             ))
         var period: UInt64 = 5
 
-        @Option(help: Fork.help(" go-ethereum supports Clique up to london."), transform: Fork.option)
+        @Option(
+            "fork", value: "name", help: Fork.help(" go-ethereum supports Clique up to london."), transform: Fork.option
+        )
         var fork = Fork.newest
 
         @Option(

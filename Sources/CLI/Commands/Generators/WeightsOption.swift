@@ -4,9 +4,8 @@ import ArgumentParser
 struct WeightsOption: ExpressibleByArgument {
     let values: [UInt64]
 
-    static let help = ArgumentHelp(
-        "Comma-separated validator weights, in validator order, for a weighted consensus. Default: 1 each.",
-        valueName: "weight,…")
+    static let help: String =
+        "Comma-separated validator weights, in validator order, for a weighted consensus. Default: 1 each."
 
     init?(argument: String) {
         let texts = argument.split(separator: ",", omittingEmptySubsequences: false)

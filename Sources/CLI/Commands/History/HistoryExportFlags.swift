@@ -6,21 +6,21 @@ import Storage
 /// The options of `history seed` and `node --history-seed` that decide what is exported.
 struct HistoryExportFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "Number of blocks in each history file, at most 8192. Default: the value of the first export, or 8192.",
-            valueName: "blocks"))
+        "history-file-blocks", value: "blocks",
+        help: "Number of blocks in each history file, at most 8192. Default: the value of the first export, or 8192.")
     var historyFileBlocks: Int?
 
     @Option(
-        help: ArgumentHelp(
-            "Reed-Solomon code of the files: any K of N shards restore one. Default: the value of the first export, or 8/64.",
-            valueName: "K/N"))
+        "history-shards", value: "K/N",
+        help:
+            "Reed-Solomon code of the files: any K of N shards restore one. Default: the value of the first export, or 8/64."
+    )
     var historyShards: String?
 
     @Option(
-        help: ArgumentHelp(
-            "On a chain without finality, the number of recent blocks that aren't exported yet. Default: "
-                + "\(HistoryExporter.defaultDepth).", valueName: "blocks"))
+        "history-depth", value: "blocks",
+        help: "On a chain without finality, the number of recent blocks that aren't exported yet. Default: "
+            + "\(HistoryExporter.defaultDepth).")
     var historyDepth: UInt64?
 
     var depth: UInt64 { historyDepth ?? HistoryExporter.defaultDepth }

@@ -7,15 +7,14 @@ struct HistorySharingFlags: ParsableArguments {
     private static let exportMargin: UInt64 = 128
 
     @Option(
-        help: ArgumentHelp(
-            "Backfill missing history from the files under this name, as far as --history allows.", valueName: "name"),
+        "history-fetch", value: "name",
+        help: "Backfill missing history from the files under this name, as far as --history allows.",
         transform: HistoryName.option)
     var historyFetch: HistoryName?
 
     @Option(
-        help: ArgumentHelp(
-            "Keep and seed this fraction of each file of --history-fetch, such as 1/8, as Reed-Solomon shards.",
-            valueName: "fraction"),
+        "history-share", value: "fraction",
+        help: "Keep and seed this fraction of each file of --history-fetch, such as 1/8, as Reed-Solomon shards.",
         transform: { text in
             guard let share = HistoryShare(text) else {
                 throw ValidationError("use a fraction from 1/255 to 1/1, such as 1/8")
@@ -24,10 +23,12 @@ struct HistorySharingFlags: ParsableArguments {
         })
     var historyShare: HistoryShare?
 
-    @Flag(help: "Export each history file once its blocks are final, and share it as 'history seed' does.")
+    @Flag(
+        "history-seed", help: "Export each history file once its blocks are final, and share it as 'history seed' does."
+    )
     var historySeed: Bool = false
 
-    @OptionGroup var export: HistoryExportFlags
+    @OptionGroup(section: nil) var export: HistoryExportFlags
 
     var isEnabled: Bool { historySeed || historyFetch != nil }
 

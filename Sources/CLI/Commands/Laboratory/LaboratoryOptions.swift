@@ -9,22 +9,20 @@ import StarlingQUIC
 /// The options of a cluster that make it more like a real network.
 struct LaboratoryOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
+        "regions", value: "names",
+        help:
             "Comma-separated regions, assigned to the nodes round-robin. Links get the latency between their regions. One of: "
-                + RegionTable.world.regions.map(\.name).joined(separator: ", ") + ".", valueName: "names"))
+            + RegionTable.world.regions.map(\.name).joined(separator: ", ") + ".")
     var regions: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Run go-ethereum alongside the nodes, and send it each head over the Engine API. Implies --fork london.",
-            valueName: "geth=path")
-    )
+        "with", value: "geth=path",
+        help: "Run go-ethereum alongside the nodes, and send it each head over the Engine API. Implies --fork london.")
     var with: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Transport between the nodes. QUIC is experimental; mixed enables it on every second node.",
-            valueName: "name"))
+        "transport", value: "name",
+        help: "Transport between the nodes. QUIC is experimental; mixed enables it on every second node.")
     var transport: ClusterTransport = .tcp
 
     func validate() throws {

@@ -18,42 +18,28 @@ struct NodeCommand: AsyncParsableCommand {
             was killed.
             """)
 
-    @OptionGroup(title: "Network") var network: NetworkOptions
-    @OptionGroup(title: "Sync") var following: FollowOptions
-    @OptionGroup(title: "Consensus client (Engine API)") var engine: EngineOptions
-    @OptionGroup(title: "External plugins") var programs: ProgramOptions
-    @OptionGroup(title: "Peers") var peers: PeerOptions
-    @OptionGroup(title: "Transports") var transports: TransportFlags
-    @OptionGroup(title: "Admission") var admission: AdmissionFlags
-    @OptionGroup(title: "Sentries") var sentry: SentryFlags
-    @OptionGroup(title: "DNS discovery") var hearsay: HearsayFlags
-    @OptionGroup(title: "NAT traversal and proxies") var reach: ReachFlags
-    @OptionGroup(title: "History") var history: HistoryOptions
-    @OptionGroup(title: "History over BitTorrent") var sharing: HistorySharingFlags
-    @OptionGroup(title: "BitTorrent") var torrent: TorrentFlags
-    @OptionGroup(title: "Database") var database: CacheOptions
-    @OptionGroup(title: "Transaction pool") var pool: PoolOptions
-    @OptionGroup(title: "JSON-RPC") var http: HTTPOptions
-    @OptionGroup(title: "Metrics") var metrics: MetricsOptions
-    @OptionGroup(title: "Sealing") var sealing: SealingOptions
-    @OptionGroup(title: "Recording") var recording: RecordingOptions
-    @OptionGroup var config: ConfigOptions
-
-    @Option(
-        help: ArgumentHelp("Log level: 0=none, 1=error, 2=warning, 3=info, 4=debug, 5=trace.", valueName: "level"))
-    var verbosity = 3
-
-    @Option(
-        name: .customLong("log-format"),
-        help: ArgumentHelp("Log format. json writes one object per line.", valueName: "format"))
-    var logFormat = LogFormat.text
-
-    @Flag(
-        name: .customLong("until-stdin-closes"),
-        help: ArgumentHelp(
-            "Stop when standard input is closed, so that the node doesn't outlive its parent process.",
-            visibility: .hidden))
-    var untilStandardInputCloses = false
+    @OptionGroup(section: "Network") var network: NetworkOptions
+    @OptionGroup(section: "Sync") var following: FollowOptions
+    @OptionGroup(section: "Consensus client (Engine API)") var engine: EngineOptions
+    @OptionGroup(section: "External plugins") var programs: ProgramOptions
+    @OptionGroup(section: "Peers") var peers: PeerOptions
+    @OptionGroup(section: "Transports") var transports: TransportFlags
+    @OptionGroup(section: "Admission") var admission: AdmissionFlags
+    @OptionGroup(section: "Sentries") var sentry: SentryFlags
+    @OptionGroup(section: "DNS discovery") var hearsay: HearsayFlags
+    @OptionGroup(section: "NAT traversal and proxies") var reach: ReachFlags
+    @OptionGroup(section: "History") var history: HistoryOptions
+    @OptionGroup(section: "History over BitTorrent") var sharing: HistorySharingFlags
+    @OptionGroup(section: "BitTorrent") var torrent: TorrentFlags
+    @OptionGroup(section: "Database") var database: CacheOptions
+    @OptionGroup(section: "Transaction pool") var pool: PoolOptions
+    @OptionGroup(section: "JSON-RPC") var http: HTTPOptions
+    @OptionGroup(section: "Metrics") var metrics: MetricsOptions
+    @OptionGroup(section: "Sealing") var sealing: SealingOptions
+    @OptionGroup(section: "Recording") var recording: RecordingOptions
+    @OptionGroup(section: nil) var config: ConfigOptions
+    @OptionGroup(section: nil) var log: LogOptions
+    @OptionGroup var shutdown: ShutdownOption
 
     @Option(
         name: .customLong(FaultReceiver.option),
@@ -63,7 +49,6 @@ struct NodeCommand: AsyncParsableCommand {
     var clusterMember: String?
 
     func validate() throws {
-        guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         try recording.validate(self)
         try sentry.validate(self)
         try transports.validate(self)
@@ -95,9 +80,7 @@ struct NodeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let signals = SignalTrap(alsoWhenStandardInputCloses: untilStandardInputCloses)
-        // The node continues if the reader of its log closes the pipe.
-        signal(SIGPIPE, SIG_IGN)
+        let signals = shutdown.trapSignals()
         FileDescriptors.raiseLimit()
         do {
             let node = try NodeRun(self)
@@ -112,35 +95,33 @@ struct NodeCommand: AsyncParsableCommand {
 
 struct NetworkOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "Network: devnet (a private chain with one signer), mainnet, sepolia, hoodi, holesky, or another "
-                + "directory in Genesis/ that has a genesis.json.",
-            valueName: "name"), completion: .list(knownNetworks))
+        "network", value: "name",
+        help: "Network: devnet (a private chain with one signer), mainnet, sepolia, hoodi, holesky, or another "
+            + "directory in Genesis/ that has a genesis.json.", completion: .list(knownNetworks))
     var network = "devnet"
 
     @Option(
-        help: ArgumentHelp("Genesis file in go-ethereum's format. Overrides --network.", valueName: "file"),
+        "genesis", value: "file", help: "Genesis file in go-ethereum's format. Overrides --network.",
         completion: .file())
     var genesis: String?
 
     @Option(
+        "fork", value: "name",
         help: Fork.help(" Only for the devnet; an existing data directory keeps the fork that it was created with."),
-        completion: Fork.completion,
-        transform: Fork.option)
+        completion: Fork.completion, transform: Fork.option)
     var fork: Fork?
 
-    @Option(help: ArgumentHelp("Network ID in the eth handshake. Default: the chain ID.", valueName: "id"))
+    @Option("networkid", value: "id", help: "Network ID in the eth handshake. Default: the chain ID.")
     var networkid: UInt64?
 
-    @OptionGroup var overrides: ForkOptions
-
-    @OptionGroup var applications: ApplicationOptions
+    @OptionGroup(section: nil) var overrides: ForkOptions
+    @OptionGroup(section: nil) var applications: ApplicationOptions
 
     @Option(
-        name: .customLong("datadir"),
-        help: ArgumentHelp(
+        "datadir", value: "directory",
+        help:
             "Data directory for the database and the node key. Default: \(DefaultDirectory.root), or \(DefaultDirectory.root)/NETWORK "
-                + "for a public network.", valueName: "directory"), completion: .directory)
+            + "for a public network.", completion: .directory)
     var givenDatadir: String?
 
     var datadir: String { givenDatadir ?? DefaultDirectory.path(of: isPublic ? network : nil) }
@@ -163,12 +144,11 @@ struct NetworkOptions: ParsableArguments {
 
 struct FollowOptions: ParsableArguments {
     @Option(
-        name: [.customLong("sync"), .customLong("syncmode")],
-        help: ArgumentHelp(
-            "Sync mode. full: download and execute every block from genesis. snap: download blocks and "
-                + "receipts, and a recent state from peers, which is faster. headers: no bodies and no state. "
-                + "Default: snap with a consensus client, otherwise full. With --checkpoint or --unsafe-follow, full "
-                + "doesn't execute blocks unless --transfers-only is set.", valueName: "mode"),
+        "sync", "syncmode", value: "mode",
+        help: "Sync mode. full: download and execute every block from genesis. snap: download blocks and "
+            + "receipts, and a recent state from peers, which is faster. headers: no bodies and no state. "
+            + "Default: snap with a consensus client, otherwise full. With --checkpoint or --unsafe-follow, full "
+            + "doesn't execute blocks unless --transfers-only is set.",
         completion: .list(SyncMode.allCases.map(\.rawValue)),
         transform: { text in
             guard let mode = SyncMode(rawValue: text) else {
@@ -179,23 +159,21 @@ struct FollowOptions: ParsableArguments {
     var givenSync: SyncMode?
 
     @Option(
-        help: ArgumentHelp(
-            "Hash of a trusted block. The node downloads the chain that leads to it.", valueName: "hash"))
+        "checkpoint", value: "hash", help: "Hash of a trusted block. The node downloads the chain that leads to it.")
     var checkpoint: String?
 
     @Flag(
-        name: .customLong("unsafe-follow"),
+        "unsafe-follow",
         help: "Follow the head that most peers report. Unsafe: colluding peers can feed the node a fake chain.")
     var unsafeFollow = false
 
     @Flag(
-        name: .customLong("transfers-only"),
+        "transfers-only",
         help:
             """
             With --checkpoint or --unsafe-follow, execute every block from genesis. Despite the name, this includes \
             contract calls.
-            """
-    )
+            """)
     var transfersOnly = false
 
     /// Whether a person or the peers say which blocks to trust, and no consensus client.
@@ -210,26 +188,27 @@ struct FollowOptions: ParsableArguments {
 
 struct SealingOptions: ParsableArguments {
     @Flag(
+        "mine",
         help:
             "Seal blocks. On the devnet this is the default, unless --bootnodes, --staticnodes, --dns or --lan is set.")
     var mine = false
 
     @Option(
-        name: .customLong("miner.key"),
-        help: ArgumentHelp(
+        "miner.key", value: "file",
+        help:
             "File with the validator's private key. Implies --mine. Default: the node key, or the devnet's signer key.",
-            valueName: "file"), completion: .file())
+        completion: .file())
     var key: String?
 
     @Option(
-        name: .customLong("miner.gaslimit"),
-        help: ArgumentHelp(
-            "Target gas limit of this node's blocks. Default: the network's current limit, or 30000000 if that is more.",
-            valueName: "gas"))
+        "miner.gaslimit", value: "gas",
+        help:
+            "Target gas limit of this node's blocks. Default: the network's current limit, or 30000000 if that is more."
+    )
     var gasLimit: UInt64?
 
     @Flag(
-        name: .customLong("miner.blobs"),
+        "miner.blobs",
         help: "Accept and mine blob transactions without a consensus client. For test networks; set it on every node.")
     var buildsWithBlobs: Bool = false
 }

@@ -8,19 +8,16 @@ import Recording
 /// The options of `starling node` about its record (docs/guides/replay.md).
 struct RecordingOptions: ParsableArguments {
     @Option(
-        name: .customLong("record"),
-        help: ArgumentHelp(
-            "Record all of the node's inputs for 'replay'. A relative path is in --datadir. Earlier recordings "
-                + "are renamed to FILE.1, FILE.2 and so on.", valueName: "file"), completion: .file())
+        "record", value: "file",
+        help: "Record all of the node's inputs for 'replay'. A relative path is in --datadir. Earlier recordings "
+            + "are renamed to FILE.1, FILE.2 and so on.", completion: .file())
     var file: String?
 
-    @Option(
-        name: .customLong("record-limit"),
-        help: ArgumentHelp("Size in MiB at which recording stops. The node keeps running.", valueName: "size"))
+    @Option("record-limit", value: "size", help: "Size in MiB at which recording stops. The node keeps running.")
     var limit = 1024
 
     @Flag(
-        name: .customLong("record-keys"),
+        "record-keys",
         help:
             "Include the node key and the validator key in the recording, so that anyone can replay it. For test networks only."
     )

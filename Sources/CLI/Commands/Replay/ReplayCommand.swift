@@ -51,16 +51,9 @@ struct ReplayCommand: ParsableCommand {
     @Option(name: .customLong("break"), help: ArgumentHelp("In a debugger, halt before this step.", valueName: "step"))
     var breakStep: Int?
 
-    @Option(help: ArgumentHelp("Log level: 0=none, 1=error, 2=warning, 3=info, 4=debug, 5=trace.", valueName: "level"))
-    var verbosity = 3
-
-    @Option(
-        name: .customLong("log-format"),
-        help: ArgumentHelp("Log format. json writes one object per line.", valueName: "format"))
-    var logFormat = LogFormat.text
+    @OptionGroup var log: LogOptions
 
     func validate() throws {
-        guard (0...5).contains(verbosity) else { throw ValidationError("--verbosity must be 0 to 5") }
         guard until ?? 1 > 0, breakStep ?? 1 > 0 else {
             throw ValidationError("--until and --break must be at least 1")
         }

@@ -79,7 +79,7 @@ struct ConfigCommand: ParsableCommand {
     private static let names = OptionTable.names.joined(separator: ", ")
 
     private static func table(_ name: String) throws -> OptionTable {
-        guard let table = try OptionTable.named(name) else {
+        guard let table = OptionTable.named(name) else {
             throw ValidationError("'\(name)' doesn't read config files; use one of \(names)")
         }
         return table

@@ -6,11 +6,9 @@ struct ConfigOptions: ParsableArguments {
     static let name = "config"
 
     @Option(
-        name: .customLong(name),
-        help: ArgumentHelp(
-            "TOML config file, with keys such as port = 30303. Environment variables such as STARLING_PORT "
-                + "override it, and command-line flags override both. Can be repeated; later files override earlier "
-                + "ones.", valueName: "file"),
-        completion: .file())
+        name, value: "file",
+        help: "TOML config file, with keys such as port = 30303. Environment variables such as STARLING_PORT "
+            + "override it, and command-line flags override both. Can be repeated; later files override earlier "
+            + "ones.", completion: .file())
     var files: [String] = []
 }

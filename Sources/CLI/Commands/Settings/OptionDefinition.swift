@@ -1,33 +1,33 @@
 /// An option of a subcommand, with its names on the command line, in config files and in the environment.
 ///
-/// It is derived from the option's `@Option` or `@Flag` declaration, which is the only place that defines the option.
+/// `OptionDeclarations` derives it from the option's `@Option` or `@Flag` declaration.
 struct OptionDefinition: Hashable {
     /// The type of an option's value, with its default. A default is nil if there is none, or if it depends on other options.
     enum Kind: Hashable {
         /// A Boolean. Its inverse name, such as `no-http`, turns it off.
         case flag(default: Bool, inverseName: String?)
         case single(default: String?)
-        /// A list in one argument. Its value name ends with a comma and an ellipsis: `enode,…`.
-        case commaSeparated(default: String?)
         /// A list with one occurrence of the option per element.
-        case repeated(default: String?)
+        case repeated
     }
 
     /// The long names without dashes, the preferred one first: `http.port`.
     let names: [String]
-    var kind: Kind
+    let kind: Kind
     /// The placeholder for the value in `--help`, such as `port`.
     let valueName: String
     let help: String
     /// The title of the option's section in `--help`.
-    let section: String?
+    var section: String?
     /// Whether other options begin with this name and a dot. TOML doesn't allow a key to be both a value and a table.
     var hasTable: Bool = false
 
     var name: String { names[0] }
     var inverseName: String? { if case .flag(_, let name) = kind { name } else { nil } }
     var isFlag: Bool { if case .flag = kind { true } else { false } }
-    var isRepeated: Bool { if case .repeated = kind { true } else { false } }
+    var isRepeated: Bool { kind == .repeated }
+    /// Whether one argument is a list. Its value name ends with a comma and an ellipsis: `enode,…`.
+    var isCommaSeparated: Bool { valueName.hasSuffix(",…") }
     /// Whether the value is a path, in which a leading `~` is expanded.
     var isPath: Bool { ["file", "directory", "path"].contains(valueName) }
     /// Whether the value must never be printed.

@@ -11,43 +11,34 @@ struct OptionTable {
     /// The names of the subcommands that have a table.
     static var names: [String] { commands.compactMap { $0.configuration.commandName } }
 
-    /// The tables of all those subcommands, built on first use.
-    static let all: Result<[OptionTable], OptionTableError> = Result { () throws(OptionTableError) in
-        var tables: [OptionTable] = []
-        for command in commands { tables.append(try OptionTable(command)) }
-        let owners: [String: String] = Dictionary(
-            tables.flatMap { table in [table.entries.keys, table.variables.keys].joined().map { ($0, table.name) } }
-        ) { first, _ in first }
-        for index in tables.indices { tables[index].owners = owners }
-        return tables
-    }
+    /// The tables of all those subcommands. They are built only to look up a name that the running subcommand doesn't have.
+    static let all: [OptionTable] = commands.map { OptionTable($0) }
 
     let name: String
     private(set) var options: [OptionDefinition]
     private var entries: [String: Entry] = [:]
     private var variables: [String: Entry] = [:]
-    /// The first subcommand that accepts each key or environment variable.
-    private(set) var owners: [String: String] = [:]
 
     /// Returns a subcommand's table, or nil if the subcommand reads no config files.
-    static func named(_ name: String) throws(OptionTableError) -> OptionTable? {
-        names.contains(name) ? try all.get().first { $0.name == name } : nil
+    static func named(_ name: String) -> OptionTable? {
+        commands.first { $0.configuration.commandName == name }.map { OptionTable($0) }
     }
 
-    init(_ command: any ParsableCommand.Type) throws(OptionTableError) {
+    /// Returns the first subcommand that accepts a key or an environment variable.
+    static func owner(of key: String) -> String? {
+        all.first { $0.entries[key] != nil || $0.variables[key] != nil }?.name
+    }
+
+    init(_ command: any ParsableCommand.Type) {
         name = command.configuration.commandName ?? ""
-        options = try HelpDump.options(of: name, in: HelpDump.json(of: command))
+        options = OptionDeclarations.options(of: command)
         let tables: Set<Substring> = Set(
             options.flatMap(\.names).compactMap { $0.split(separator: ".").dropLast().first })
         for index in options.indices { options[index].hasTable = tables.contains(options[index].name[...]) }
         for option in options {
             for (key, isInverse) in option.keys {
-                let variable: String = OptionDefinition.variable(key)
-                if let other = variables[variable], other != (option, isInverse) {
-                    throw .conflict(variable: variable, other.option.name, option.name)
-                }
                 entries[key] = (option, isInverse)
-                variables[variable] = (option, isInverse)
+                variables[OptionDefinition.variable(key)] = (option, isInverse)
             }
         }
     }
@@ -66,7 +57,7 @@ struct OptionTable {
     func unknown(_ key: String, nearest: String?) -> String {
         let start: String = "\(key) is not an option of '\(StarlingProgram.name) \(name)'"
         if let nearest { return start + "; did you mean \(nearest)?" }
-        return start + (owners[key].map { "; it belongs to '\($0)'." } ?? ".")
+        return start + (Self.owner(of: key).map { "; it belongs to '\($0)'." } ?? ".")
     }
 
     /// Returns the key that is closest to a misspelled one, or nil if none is close.
@@ -99,23 +90,5 @@ struct OptionTable {
             }
         }
         return row[second.count]
-    }
-}
-
-/// A reason why an `OptionTable` can't be built. It indicates a bug in the binary, not in the user's settings.
-enum OptionTableError: Error, Hashable, CustomStringConvertible {
-    case unreadableDump(String)
-    /// Two options have the same environment variable.
-    case conflict(variable: String, String, String)
-
-    var description: String {
-        let start: String = "this binary can't read config files or environment variables: "
-        return switch self {
-        case .unreadableDump(let reason):
-            start + "ArgumentParser's option list is unreadable (\(reason)). "
-                + "Rebuild with the version of swift-argument-parser in Starling's Tools/versions"
-        case .conflict(let variable, let first, let second):
-            start + "--\(first) and --\(second) both map to \(variable). Rename one of them"
-        }
     }
 }

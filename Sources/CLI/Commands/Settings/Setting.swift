@@ -70,8 +70,8 @@ struct Setting: Hashable {
             self = Setting(flag: entry, isSet: isSet, from: source)
             return
         case (.flag, _): throw invalid("must be true or false, without quotes")
-        case (.single, .list): throw invalid("takes one value, not a list")
-        case (.repeated, .list([])) where option.valueName.hasSuffix(",…"): values = [.text("")]
+        case (.single, .list) where !option.isCommaSeparated: throw invalid("takes one value, not a list")
+        case (.repeated, .list([])) where option.isCommaSeparated: values = [.text("")]
         case (.repeated, .list([])): throw invalid("is an empty list, which has no effect; remove it")
         case (_, .list(let list)): values = list
         case (_, .text), (_, .number), (_, .boolean): values = [value]

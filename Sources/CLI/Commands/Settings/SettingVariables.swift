@@ -3,16 +3,10 @@ import Foundation
 /// The settings in environment variables, such as `STARLING_HTTP_PORT`.
 struct SettingVariables {
     static let prefix = "STARLING_"
-    /// The folder of networks, as ever; since there are variables for options, the file of `--genesis` too.
+    /// Either the file of `--genesis`, or a directory of networks.
     private static let genesis = "STARLING_GENESIS"
-
-    /// Variables that are no options: of the service's unit, of `simulate`, and of this project's builds and tests.
-    static let others: Set<String> = [
-        "STARLING_OPTIONS", "STARLING_SCENARIOS", "STARLING_COMMIT", "STARLING_ERA1", "STARLING_ETHEREUM_TESTS",
-        "STARLING_FUZZ", "STARLING_FUZZ_SEEDS", "STARLING_FUZZ_TARGET", "STARLING_GETH", "STARLING_LONG",
-        "STARLING_OLD", "STARLING_PYTHON", "STARLING_REGENERATE",
-        "STARLING_RPC_TESTS", "STARLING_CHAT", "STARLING_TESTS", "STARLING_VECTORS",
-    ]
+    /// The variables of the systemd unit and of `simulate`, which aren't options.
+    static let reserved: Set<String> = ["STARLING_OPTIONS", "STARLING_SCENARIOS"]
 
     private(set) var settings: [Setting] = []
     private(set) var errors: [SettingError] = []
@@ -58,7 +52,7 @@ struct SettingVariables {
     /// The variables that may be settings, sorted.
     private static func candidates(_ environment: [String: String]) -> [(name: String, value: String)] {
         environment.filter { name, value in
-            name.hasPrefix(prefix) && !others.contains(name) && !isOfKubernetes(name, value)
+            name.hasPrefix(prefix) && !reserved.contains(name) && !isOfKubernetes(name, value)
         }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
@@ -67,7 +61,8 @@ struct SettingVariables {
     /// Removes the variables of options from this process, so that programs it starts don't have them: a cluster's nodes would all
     /// take the same port and key.
     static func remove(from environment: [String: String], _ table: OptionTable) {
-        for (name, value) in candidates(environment) where table.owners[name] != nil {
+        for (name, value) in candidates(environment)
+        where table.entry(variable: name) != nil || OptionTable.owner(of: name) != nil {
             if name != genesis || isFolder(value) == false { unsetenv(name) }
         }
     }
@@ -75,7 +70,8 @@ struct SettingVariables {
     /// Whether Kubernetes has set it in every container, because a service's name begins with "starling":
     /// `STARLING_PORT=tcp://10.0.0.1:8545`.
     private static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
-        name.contains(/_SERVICE_(HOST|PORT)/) || name.contains(/_PORT_[0-9]+_(TCP|UDP|SCTP)/)
+        name.contains("_SERVICE_HOST") || name.contains("_SERVICE_PORT")
+            || name.contains("_PORT_") && name.contains(/_PORT_[0-9]+_(TCP|UDP|SCTP)/)
             || name.hasSuffix("_PORT") && value.contains("://")
     }
 

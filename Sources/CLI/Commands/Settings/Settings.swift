@@ -55,7 +55,7 @@ struct Settings {
     func command() throws -> any ParsableCommand {
         guard errors.isEmpty else { throw SettingErrors(errors: errors) }
         do {
-            return try RootCommand.parseAsRoot(arguments)
+            return try RootCommand.parseCommandLine(arguments)
         } catch {
             let message = RootCommand.message(for: error)
             guard let culprit = culprit(message), culprit.source != .commandLine else { throw error }
@@ -104,7 +104,7 @@ struct SettingErrors: Error, CustomStringConvertible {
 extension RootCommand {
     /// Parses the command line, merged with config files and environment variables if the subcommand reads them.
     ///
-    /// - Throws: `OptionTableError`, or the errors of `Settings.command`.
+    /// - Throws: the errors of `Settings.command`.
     static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
         if arguments.first == DevCommand.configuration.commandName { try ForkingFlags.check(arguments) }
         let arguments: [String] =
@@ -114,9 +114,9 @@ extension RootCommand {
             || arguments.contains {
                 $0.hasPrefix("--\(ConfigOptions.name)") || $0.hasSuffix("=true") || $0.hasSuffix("=false")
             }
-        guard needsSettings, let name = arguments.first, let table = try OptionTable.named(name),
+        guard needsSettings, let name = arguments.first, let table = OptionTable.named(name),
             !CommandLineSettings(Array(arguments.dropFirst()), table).requestsHelp
-        else { return try node(arguments) ?? parseAsRoot(arguments) }
+        else { return try parseCommandLine(arguments) }
         let settings: Settings = Settings(table, arguments: Array(arguments.dropFirst()), environment: environment)
         // A node logs the warnings, so that all of its output has the log's format.
         var log: Logger?
@@ -126,17 +126,19 @@ extension RootCommand {
             }
         }
         let command: any ParsableCommand = try settings.command()
-        log = (command as? NodeCommand).map { NodeLog(verbosity: $0.verbosity, format: $0.logFormat).logger }
+        log = (command as? NodeCommand)?.log.makeLog().logger
         SettingVariables.remove(from: environment, table)
         return command
     }
 
-    /// A fast path for a valid `node` command line. If it returns nil, the root command parses again and reports any error.
+    /// Parses a valid `node` command line directly, and any other through the root command, which also reports the errors.
     ///
     /// ArgumentParser reflects on a command's options four times through the root command, but only twice directly. Reflection is
     /// a large part of a node's startup time.
-    private static func node(_ arguments: [String]) -> NodeCommand? {
-        guard arguments.first == NodeCommand.configuration.commandName else { return nil }
-        return (try? NodeCommand.parseAsRoot(Array(arguments.dropFirst()))) as? NodeCommand
+    fileprivate static func parseCommandLine(_ arguments: [String]) throws -> any ParsableCommand {
+        guard arguments.first == NodeCommand.configuration.commandName,
+            let node = try? NodeCommand.parseAsRoot(Array(arguments.dropFirst())) as? NodeCommand
+        else { return try parseAsRoot(arguments) }
+        return node
     }
 }

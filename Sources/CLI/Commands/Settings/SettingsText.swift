@@ -66,15 +66,15 @@ extension OptionDefinition {
     fileprivate var defaultText: String? {
         switch kind {
         case .flag(let isOn, _): "\(isOn)"
-        case .single(let text): text.map { TOMLValue.text($0).literal }
-        case .commaSeparated(let text), .repeated(let text): text.map { TOMLValue.list([.text($0)]).literal }
+        case .single(let text?): (isCommaSeparated ? TOMLValue.list([.text(text)]) : .text(text)).literal
+        case .single(nil), .repeated: nil
         }
     }
 
     /// The default in TOML, or else a placeholder.
     fileprivate var example: String {
         if let defaultText { return defaultText }
-        if case .single = kind { return "\"<\(valueName)>\"" }
+        if !isRepeated, !isCommaSeparated { return "\"<\(valueName)>\"" }
         return "[\"<\(valueName.prefix { $0 != "," })>\"]"
     }
 }

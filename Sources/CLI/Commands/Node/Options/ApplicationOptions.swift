@@ -9,10 +9,9 @@ import Primitives
 /// The applications of a chain: the program's own, and programs outside the node (docs/guides/applications.md).
 struct ApplicationOptions: ParsableArguments {
     @Option(
-        name: .customLong("application"),
-        help: ArgumentHelp(
-            "Application that runs as an external plugin, with its Unix socket; see "
-                + "Examples/application-program. Can be repeated.", valueName: "name@path"))
+        "application", value: "name@path",
+        help: "Application that runs as an external plugin, with its Unix socket; see "
+            + "Examples/application-program. Can be repeated.")
     var given: [String] = []
 
     private var programs: [(name: String, path: String)] {

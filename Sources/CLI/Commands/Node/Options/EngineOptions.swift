@@ -11,32 +11,26 @@ struct EngineOptions: ParsableArguments {
     private static let defaultPort = 8551
 
     @Option(
-        name: [.customLong("engine-port"), .customLong("authrpc.port")],
-        help: ArgumentHelp(
-            "Engine API port. Default: \(defaultPort) on proof-of-stake networks, unless --checkpoint or "
-                + "--unsafe-follow is set.", valueName: "port"))
+        "engine-port", "authrpc.port", value: "port",
+        help: "Engine API port. Default: \(defaultPort) on proof-of-stake networks, unless --checkpoint or "
+            + "--unsafe-follow is set.")
     var port: UInt16?
 
-    @Option(
-        name: [.customLong("engine-addr"), .customLong("authrpc.addr")],
-        help: ArgumentHelp("Address that the Engine API listens on.", valueName: "host"))
+    @Option("engine-addr", "authrpc.addr", value: "host", help: "Address that the Engine API listens on.")
     var address = "127.0.0.1"
 
     @Option(
-        name: [.customLong("jwt-secret"), .customLong("authrpc.jwtsecret")],
-        help: ArgumentHelp(
-            "File with the JWT secret shared with the consensus client. Default: jwtsecret in --datadir. It is "
-                + "generated if it doesn't exist.", valueName: "file"), completion: .file())
+        "jwt-secret", "authrpc.jwtsecret", value: "file",
+        help: "File with the JWT secret shared with the consensus client. Default: jwtsecret in --datadir. It is "
+            + "generated if it doesn't exist.", completion: .file())
     var secretFile: String?
 
     @Option(
-        name: .customLong("authrpc.vhosts"),
-        help: ArgumentHelp(
-            "Comma-separated host names to accept in the Host header of a consensus client; * for any.",
-            valueName: "host,…"))
+        "authrpc.vhosts", value: "host,…",
+        help: "Comma-separated host names to accept in the Host header of a consensus client; * for any.")
     var virtualHosts: String = "*"
 
-    @Flag(name: .customLong("no-engine"), help: "Disable the Engine API.")
+    @Flag("no-engine", help: "Disable the Engine API.")
     var isDisabled = false
 
     func validate() throws {

@@ -4,32 +4,21 @@ import Networks
 /// Options that move forks, named as in go-ethereum.
 struct ForkOptions: ParsableArguments {
     @Option(
-        name: .customLong("override.osaka"),
-        help: ArgumentHelp(
-            "Activate Osaka at this Unix timestamp, overriding the genesis file.",
-            valueName: "time"))
+        "override.osaka", value: "time", help: "Activate Osaka at this Unix timestamp, overriding the genesis file.")
     var osaka: UInt64?
 
-    @Option(
-        name: .customLong("override.bpo1"),
-        help: ArgumentHelp("Activate BPO1 at this Unix timestamp.", valueName: "time"))
+    @Option("override.bpo1", value: "time", help: "Activate BPO1 at this Unix timestamp.")
     var bpo1: UInt64?
 
-    @Option(
-        name: .customLong("override.bpo2"),
-        help: ArgumentHelp("Activate BPO2 at this Unix timestamp.", valueName: "time"))
+    @Option("override.bpo2", value: "time", help: "Activate BPO2 at this Unix timestamp.")
     var bpo2: UInt64?
 
-    @Option(
-        name: .customLong("override.amsterdam"),
-        help: ArgumentHelp("Activate Amsterdam at this Unix timestamp.", valueName: "time"))
+    @Option("override.amsterdam", value: "time", help: "Activate Amsterdam at this Unix timestamp.")
     var amsterdam: UInt64?
 
     @Option(
-        name: .customLong("override.ubt"),
-        help: ArgumentHelp(
-            "Schedule the unified binary trie fork at this Unix timestamp. Only the fork id changes.", valueName: "time"
-        ))
+        "override.ubt", value: "time",
+        help: "Schedule the unified binary trie fork at this Unix timestamp. Only the fork id changes.")
     var ubt: UInt64?
 
     func apply(to network: inout NetworkDefinition) throws(SetupError) {

@@ -6,15 +6,16 @@ import NodeLists
 /// The options of `starling node` about nodes that are named in DNS.
 struct HearsayFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "DNS node list for peer discovery: enrtree://KEY@DOMAIN (EIP-1459). Can be repeated. Default: the "
-                + "network's list, unless --nodiscover is set.", valueName: "url"))
+        "dns", value: "url",
+        help: "DNS node list for peer discovery: enrtree://KEY@DOMAIN (EIP-1459). Can be repeated. Default: the "
+            + "network's list, unless --nodiscover is set.")
     var dns: [String] = []
 
-    @Flag(name: .customLong("no-dns"), help: "Disable the network's DNS node list.")
+    @Flag("no-dns", help: "Disable the network's DNS node list.")
     var isWithoutDNS = false
 
     @Flag(
+        "lan",
         help: """
             Find nodes on the local network by multicast DNS, and announce this node there. With --addr, only on the \
             interface that has the address.

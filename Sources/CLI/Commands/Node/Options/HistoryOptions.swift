@@ -7,13 +7,14 @@ struct HistoryOptions: ParsableArguments {
     static let minBlocks: UInt64 = 128
 
     @Option(
-        help: ArgumentHelp(
+        "history", value: "blocks",
+        help:
             "Number of recent blocks whose bodies and receipts are kept, at least \(minBlocks); older ones are pruned permanently. "
-                + "Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
-                + "Sepolia isn't downloaded; 'all' downloads it too.", valueName: "blocks"))
+            + "Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
+            + "Sepolia isn't downloaded; 'all' downloads it too.")
     var history: String?
 
-    @OptionGroup var states: StateHistoryOptions
+    @OptionGroup(section: nil) var states: StateHistoryOptions
 
     /// As `EthConfiguration.history`.
     var length: UInt64? { history.flatMap(StateHistoryOptions.blocks) }
@@ -27,14 +28,14 @@ struct HistoryOptions: ParsableArguments {
 
 struct StateHistoryOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "Number of recent blocks whose state can be queried, at least \(StateHead.rowsKept). 'all' makes "
-                + "this an archive node from now on. The value is saved in the data directory. Default: the saved "
-                + "value, or \(StateHead.rowsKept).", valueName: "blocks")
-    )
+        "state-history", value: "blocks",
+        help: "Number of recent blocks whose state can be queried, at least \(StateHead.rowsKept). 'all' makes "
+            + "this an archive node from now on. The value is saved in the data directory. Default: the saved "
+            + "value, or \(StateHead.rowsKept).")
     var stateHistory: String?
 
-    @Flag(help: "Allow a --state-history below the saved value, which deletes the older states.")
+    @Flag(
+        "shrink-state-history", help: "Allow a --state-history below the saved value, which deletes the older states.")
     var shrinkStateHistory: Bool = false
 
     /// The number of blocks; `.max` for all, nil if it isn't given.

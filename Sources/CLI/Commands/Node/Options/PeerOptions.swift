@@ -4,107 +4,98 @@ import NodeCore
 
 struct PeerOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "TCP port for peers, and UDP port for discovery unless --discovery.port is set.", valueName: "port"))
+        "port", value: "port", help: "TCP port for peers, and UDP port for discovery unless --discovery.port is set.")
     var port: UInt16 = 30303
 
-    @Option(
-        name: .customLong("discovery.port"),
-        help: ArgumentHelp("UDP port for discovery. Default: the same as --port.", valueName: "port"))
+    @Option("discovery.port", value: "port", help: "UDP port for discovery. Default: the same as --port.")
     var discoveryPort: UInt16?
 
     @Option(
-        help: ArgumentHelp(
+        "addr", value: "ip",
+        help:
             "IP address to listen on for peers. Default: all addresses of this machine, IPv4 and IPv6 (::), or 127.0.0.1 if "
-                + "a validator's private key is public, as on the devnet.", valueName: "ip"))
+            + "a validator's private key is public, as on the devnet.")
     var addr: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs that bootstrap discovery. Default: the network's bootnodes.",
-            valueName: "enode,…"))
+        "bootnodes", value: "enode,…",
+        help: "Comma-separated enode URLs or ENRs that bootstrap discovery. Default: the network's bootnodes.")
     var bootnodes: String?
 
     @Option(
-        help: ArgumentHelp(
-            "Comma-separated enode URLs or ENRs of nodes to stay connected to. They need a free slot, but are exempt "
-                + "from subnet limits and connection throttling.", valueName: "enode,…"))
+        "staticnodes", value: "enode,…",
+        help: "Comma-separated enode URLs or ENRs of nodes to stay connected to. They need a free slot, but are exempt "
+            + "from subnet limits and connection throttling.")
     var staticnodes: String?
 
     @Option(
-        help: ArgumentHelp(
+        "trustednodes", value: "enode,…",
+        help:
             "Comma-separated enode URLs or ENRs of nodes that can always connect: above --maxpeers, from any address, "
-                + "and regardless of subnet limits and connection throttling.", valueName: "enode,…"))
+            + "and regardless of subnet limits and connection throttling.")
     var trustednodes: String?
 
     @Option(
-        help: ArgumentHelp(
+        "nodekey", value: "file",
+        help:
             "File with the node's private key. Default: nodekey in --datadir, which is generated if it doesn't exist.",
-            valueName: "file"), completion: .file())
+        completion: .file())
     var nodekey: String?
 
-    @Option(help: ArgumentHelp("The node's private key as 64 hexadecimal digits, for tests.", valueName: "hex"))
+    @Option("nodekeyhex", value: "hex", help: "The node's private key as 64 hexadecimal digits, for tests.")
     var nodekeyhex: String?
 
-    @Option(help: ArgumentHelp("Maximum number of peers.", valueName: "count"))
+    @Option("maxpeers", value: "count", help: "Maximum number of peers.")
     var maxpeers = Self.defaultMaxPeers
 
     @Option(
-        name: .customLong("max-upload"),
-        help: ArgumentHelp(
-            "Maximum upload rate, such as 500KB/s or 2MiB/s. New blocks and transactions take precedence over "
-                + "responses to syncing peers. Default: no limit.", valueName: "bytes/s"))
+        "max-upload", value: "bytes/s",
+        help: "Maximum upload rate, such as 500KB/s or 2MiB/s. New blocks and transactions take precedence over "
+            + "responses to syncing peers. Default: no limit.")
     var maxUpload: String?
 
     @Option(
-        name: .customLong("max-upload-per-day"),
-        help: ArgumentHelp(
-            "Maximum upload per day, such as 20GB, spread over the day. The count starts again when the node is "
-                + "restarted. Can be combined with --max-upload. Default: no limit.", valueName: "bytes"))
+        "max-upload-per-day", value: "bytes",
+        help: "Maximum upload per day, such as 20GB, spread over the day. The count starts again when the node is "
+            + "restarted. Can be combined with --max-upload. Default: no limit.")
     var maxUploadPerDay: String?
 
     @Option(
-        help: ArgumentHelp(
-            "File that changes how peers are scored. 'starling peers table' prints the default as a template.",
-            valueName: "file"), completion: .file())
+        "reputation-table", value: "file",
+        help: "File that changes how peers are scored. 'starling peers table' prints the default as a template.",
+        completion: .file())
     var reputationTable: String?
 
     @Option(
-        name: .customLong("min-node-id-work"),
-        help: ArgumentHelp(
-            "Minimum proof of work for a peer's node ID, in leading zero bits of its hash. For private networks.",
-            valueName: "bits"))
+        "min-node-id-work", value: "bits",
+        help: "Minimum proof of work for a peer's node ID, in leading zero bits of its hash. For private networks.")
     var minNodeIDWork = 0
 
     @Option(
-        name: .customLong("timeout-scale"),
-        help: ArgumentHelp(
+        "timeout-scale", value: "factor",
+        help:
             "Factor for the timeouts of discovery, handshakes and requests, for links with a round trip above 3 s. Use 1.5 "
-                + "times the round trip in seconds, at both ends.", valueName: "factor"))
+            + "times the round trip in seconds, at both ends.")
     var timeoutScale: Int = 1
 
     @Option(
-        name: .customLong("eth-version"),
-        help: ArgumentHelp(
-            "Highest eth protocol version to offer, such as 69. Default: the latest.", valueName: "number"))
+        "eth-version", value: "number", help: "Highest eth protocol version to offer, such as 69. Default: the latest.")
     var ethVersion: UInt64?
 
-    @Flag(help: "Disable node discovery.")
+    @Flag("nodiscover", help: "Disable node discovery.")
     var nodiscover = false
 
     @Option(
-        help: ArgumentHelp(
-            "Discovery protocol versions, which share one UDP port: v4, v5 or both.", valueName: "version"))
+        "discovery", value: "version", help: "Discovery protocol versions, which share one UDP port: v4, v5 or both.")
     var discovery = DiscoveryMode.both
 
     @Option(
-        name: .customLong("capability"),
-        help: ArgumentHelp(
-            "Subprotocol that a sidecar process serves over the Unix socket at <path>; <count> is its number "
-                + "of message IDs. Can be repeated.", valueName: "name/version/count@path"))
+        "capability", value: "name/version/count@path",
+        help: "Subprotocol that a sidecar process serves over the Unix socket at <path>; <count> is its number "
+            + "of message IDs. Can be repeated.")
     var capability: [String] = []
 
-    @Option(help: ArgumentHelp("Custom node name, which becomes part of the client ID.", valueName: "name"))
+    @Option("identity", value: "name", help: "Custom node name, which becomes part of the client ID.")
     var identity: String?
 
     static let defaultMaxPeers: Int = 50

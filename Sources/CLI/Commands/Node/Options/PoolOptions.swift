@@ -5,42 +5,34 @@ import Primitives
 /// The options of the transaction pool, named as in go-ethereum.
 struct PoolOptions: ParsableArguments {
     @Option(
-        name: .customLong("txpool.accountslots"),
-        help: ArgumentHelp(
-            "Number of pool slots guaranteed to each account, even if other transactions pay more.",
-            valueName: "count"))
+        "txpool.accountslots", value: "count",
+        help: "Number of pool slots guaranteed to each account, even if other transactions pay more.")
     var accountSlots = PoolLimits().slotsPerSender
 
-    @Option(
-        name: .customLong("txpool.globalslots"),
-        help: ArgumentHelp("Maximum number of transactions in the pool.", valueName: "count"))
+    @Option("txpool.globalslots", value: "count", help: "Maximum number of transactions in the pool.")
     var globalSlots = PoolLimits().maxCount
 
     @Option(
-        name: .customLong("txpool.accountqueue"),
-        help: ArgumentHelp(
-            "Maximum number of queued transactions per account, which wait for an earlier nonce. "
-                + "Default: \(PoolLimits().maxQueuedPerSender), or --txpool.accountslots if that is more.",
-            valueName: "count"))
+        "txpool.accountqueue", value: "count",
+        help: "Maximum number of queued transactions per account, which wait for an earlier nonce. "
+            + "Default: \(PoolLimits().maxQueuedPerSender), or --txpool.accountslots if that is more.")
     var accountQueue: Int?
 
-    @Option(
-        name: .customLong("txpool.globalqueue"),
-        help: ArgumentHelp("Maximum number of queued transactions of all accounts.", valueName: "count"))
+    @Option("txpool.globalqueue", value: "count", help: "Maximum number of queued transactions of all accounts.")
     var globalQueue = PoolLimits().maxQueued
 
     @Option(
-        name: [.customLong("txpool.pricelimit"), .customLong("miner.gasprice")],
-        help: ArgumentHelp(
+        "txpool.pricelimit", "miner.gasprice", value: "wei",
+        help:
             "Minimum priority fee in wei; with 0, transactions may be free. The default doesn't apply while the base fee "
-                + "is 0.", valueName: "wei"))
+            + "is 0.")
     var priceLimit: UInt64 = 1
 
     @Option(
-        name: .customLong("blob-verifier"),
-        help: ArgumentHelp(
+        "blob-verifier", value: "path",
+        help:
             "Unix socket of an external plugin that verifies blobs instead of the node, such as Examples/blob-verifier.",
-            valueName: "path"), completion: .file())
+        completion: .file())
     var blobVerifier: String?
 
     /// The valid numbers. The pool's memory is bounded in bytes in any case.

@@ -6,17 +6,15 @@ import Execution
 /// The programs outside the node that work for its chain (docs/guides/plugins.md).
 struct ProgramOptions: ParsableArguments {
     @Option(
-        name: .customLong("executor"),
-        help: ArgumentHelp(
-            "Unix socket of an external plugin that executes transactions instead of the built-in EVM, such as "
-                + "Examples/contracts/executor.py.", valueName: "path"), completion: .file())
+        "executor", value: "path",
+        help: "Unix socket of an external plugin that executes transactions instead of the built-in EVM, such as "
+            + "Examples/contracts/executor.py.", completion: .file())
     var executorPath: String?
 
     @Option(
-        name: .customLong("consensus-program"),
-        help: ArgumentHelp(
-            "Unix socket of an external consensus plugin, such as Examples/consensus-program. For chains with "
-                + "the consensus \(Self.consensusNames).", valueName: "path"), completion: .file())
+        "consensus-program", value: "path",
+        help: "Unix socket of an external consensus plugin, such as Examples/consensus-program. For chains with "
+            + "the consensus \(Self.consensusNames).", completion: .file())
     var consensusPath: String?
 
     /// The consensus that programs decide on, for sentences.

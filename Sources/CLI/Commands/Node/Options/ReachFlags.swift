@@ -10,41 +10,37 @@ import Reach
 /// The options of `starling node` about routers and proxies (docs/guides/nat.md).
 struct ReachFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            """
+        "nat", value: "method",
+        help: """
             NAT traversal method. any, upnp, pmp or pcp request a port mapping from the router; pmp:<ip> and \
             pcp:<ip> set the router's address. stun:<host>[:<port>] gets the external address from a STUN server. \
             extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, sets it explicitly. none advertises the address that \
             ten other nodes report, and --addr until then.
-            """, valueName: "method"))
+            """)
     var nat = "none"
 
-    @Flag(
-        name: .customLong("no-hole-punching"),
-        help: "Disable hole punching and relayed connections to nodes that peers introduce.")
+    @Flag("no-hole-punching", help: "Disable hole punching and relayed connections to nodes that peers introduce.")
     var isWithoutHolePunching = false
 
-    @Flag(help: "Relay traffic between peers that can't connect directly, up to 2 GiB per hour.")
+    @Flag("relay", help: "Relay traffic between peers that can't connect directly, up to 2 GiB per hour.")
     var relay = false
 
     @Option(
-        help: ArgumentHelp(
-            """
+        "proxy", value: "url",
+        help: """
             SOCKS5 proxy for all outbound connections and peer name resolution, such as Tor at socks5://127.0.0.1:9050. Needs \
             --nodiscover and --addr 127.0.0.1. To log in, use socks5://USER:PASSWORD@HOST:PORT.
-            """, valueName: "url"))
+            """)
     var proxy: String?
 
     @Flag(
-        name: .customLong("proxy.reveal"),
+        "proxy.reveal",
         help: "Start with --proxy even if discovery, the listener or DNS reveal this machine's IP address.")
     var reveals = false
 
     @Flag(
-        name: .customLong("private-transactions"),
-        help:
-            "Send local transactions to one outbound peer first, to hide that they originate from this node."
-    )
+        "private-transactions",
+        help: "Send local transactions to one outbound peer first, to hide that they originate from this node.")
     var hasPrivateTransactions = false
 
     /// Whether the node must not ask the name server for the node list of its network.

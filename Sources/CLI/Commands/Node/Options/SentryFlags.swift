@@ -7,16 +7,17 @@ import StarlingRuntime
 /// The options of `starling node` that hide a validator behind sentry nodes (docs/guides/sentries.md).
 struct SentryFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
+        "sentries", value: "enode,…",
+        help:
             "On a validator: comma-separated enode URLs of its sentries, which become its only peers. Disables discovery "
-                + "and NAT traversal, and makes --addr default to 127.0.0.1.", valueName: "enode,…"))
+            + "and NAT traversal, and makes --addr default to 127.0.0.1.")
     var sentries: String?
 
     @Option(
-        name: .customLong("private-peers"),
-        help: ArgumentHelp(
+        "private-peers", value: "key,…",
+        help:
             "On a sentry: comma-separated public keys or enode URLs of its validators. They always have a slot, and are "
-                + "never revealed to other nodes.", valueName: "key,…"))
+            + "never revealed to other nodes.")
     var privatePeers: String?
 
     /// Refuses the options that would connect a hidden validator to other nodes, or reveal its address.

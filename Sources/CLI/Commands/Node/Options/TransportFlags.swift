@@ -5,31 +5,29 @@ import NodeCore
 /// The options of `starling node` for transports besides TCP (docs/guides/transports.md).
 struct TransportFlags: ParsableArguments {
     @Option(
-        name: .customLong("quic.port"),
-        help: ArgumentHelp(
+        "quic.port", value: "port",
+        help:
             "Experimental: accept QUIC on this UDP port, and prefer it when dialing nodes that offer it. With --browser.port, "
-                + "the port also accepts WebTransport. Not recommended for validators. Default: off.", valueName: "port"
-        ))
+            + "the port also accepts WebTransport. Not recommended for validators. Default: off.")
     var quicPort: UInt16?
 
     @Option(
-        name: .customLong("browser.port"),
-        help: ArgumentHelp(
-            "Accept browser tabs as peers over WebSocket on this TCP port, which also serves a demo page. Default: off.",
-            valueName: "port"))
+        "browser.port", value: "port",
+        help:
+            "Accept browser tabs as peers over WebSocket on this TCP port, which also serves a demo page. Default: off."
+    )
     var browserPort: UInt16?
 
     @Option(
-        name: .customLong("browser.maxpeers"),
-        help: ArgumentHelp(
-            "Maximum number of browser tabs, in addition to --maxpeers. Default: 100.", valueName: "count"))
+        "browser.maxpeers", value: "count",
+        help: "Maximum number of browser tabs, in addition to --maxpeers. Default: 100.")
     var maxBrowsers: Int?
 
     @Option(
-        name: .customLong("browser.topics"),
-        help: ArgumentHelp(
-            "Comma-separated topics that the node relays for browser tabs. Each must begin with browser/. Default: browser/chat,browser/signal.",
-            valueName: "topic,…"))
+        "browser.topics", value: "topic,…",
+        help:
+            "Comma-separated topics that the node relays for browser tabs. Each must begin with browser/. Default: browser/chat,browser/signal."
+    )
     var browserTopics: String?
 
     /// The most topics to relay, which leaves the other half of a node's subscriptions to its capabilities.

@@ -1,0 +1,66 @@
+import ArgumentParser
+import Foundation
+import NodeRPC
+import SansIO
+
+/// The `--rpc.evmtimeout` option of `node` and `dev`.
+struct EVMTimeoutOption: ParsableArguments {
+    @Option(
+        "rpc.evmtimeout", value: "time",
+        help: "Execution timeout of eth_call and similar methods, such as 500ms; 0s for no limit.")
+    var text: String = "5s"
+
+    var duration: Duration { Duration(goText: text) ?? RPCOptions().callTime }
+
+    func validate() throws {
+        if Duration(goText: text) == nil {
+            throw ValidationError(
+                "--rpc.evmtimeout: '\(text)' is not a duration; use a value such as 5s or 500ms, up to 24h")
+        }
+    }
+}
+
+/// The `--http.corsdomain` option of `node` and `dev`.
+struct CORSOption: ParsableArguments {
+    @Option(
+        "http.corsdomain", value: "origin,…",
+        help: "Comma-separated origins from which browsers may send requests; * for any. Default: none.")
+    var text: String = ""
+
+    var origins: [String] { HTTPOptions.list(text) }
+}
+
+/// The `--until-stdin-closes` flag of `node` and `dev`.
+struct ShutdownOption: ParsableArguments {
+    @Flag(
+        help: ArgumentHelp(
+            "Stop when standard input is closed, so that the node doesn't outlive its parent process.",
+            visibility: .hidden))
+    var untilStdinCloses: Bool = false
+
+    func trapSignals() -> SignalTrap {
+        // The node continues if the reader of its log closes the pipe.
+        signal(SIGPIPE, SIG_IGN)
+        return SignalTrap(alsoWhenStandardInputCloses: untilStdinCloses)
+    }
+}
+
+/// The `--verbosity` option of `node`, `cluster` and `replay`.
+struct VerbosityOption: ParsableArguments {
+    @Option("verbosity", value: "level", help: "Node log level: 0=none, 1=error, 2=warning, 3=info, 4=debug, 5=trace.")
+    var level: Int = 3
+
+    func validate() throws {
+        guard (0...5).contains(level) else { throw ValidationError("--verbosity must be 0 to 5") }
+    }
+}
+
+/// The log options of `node` and `replay`.
+struct LogOptions: ParsableArguments {
+    @OptionGroup(section: nil) var verbosity: VerbosityOption
+
+    @Option("log-format", value: "format", help: "Log format. json writes one object per line.")
+    var format: LogFormat = .text
+
+    func makeLog() -> NodeLog { NodeLog(verbosity: verbosity.level, format: format) }
+}
