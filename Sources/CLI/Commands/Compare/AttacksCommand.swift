@@ -86,7 +86,7 @@ struct AttacksCommand: ParsableCommand {
     func run() throws {
         var rows: [AttackRow] = []
         var table = TextTable(AttackRow.titles)
-        let bar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         // No attackers, the maximum, and bisection to a precision of an eighth.
         let steps = 2 + log2(mostRatio / 0.125).rounded(.up)
         let searches = Double(try chosenAttacks.count * chosenPolicies.count)
@@ -112,7 +112,7 @@ struct AttacksCommand: ParsableCommand {
                 table.append(AttackRow(budget).cells)
             }
         }
-        bar.clear()
+        bar.end()
         print(table.text)
         try CompareOutput.write(rows, to: json)
     }

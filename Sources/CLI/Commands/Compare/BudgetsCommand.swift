@@ -52,14 +52,14 @@ struct BudgetsCommand: ParsableCommand {
         var rows: [BudgetRow] = []
         do {
             for scenario in try chosen() {
-                let bar = ProgressBar(isShown: !quiet)
+                let bar = ProgressLine(showsBar: !quiet)
                 let budget = try DeliveryBudget.search(
                     scenario, seeds: (1...UInt64(seeds)).map { $0 }, mostRatio: mostRatio, crypto: .plain,
                     jobs: jobs ?? ProcessInfo.processInfo.activeProcessorCount
                 ) { attackers, progress in
                     bar.update(progress, "\(scenario.name), \(attackers) hostile: ")
                 }
-                bar.clear()
+                bar.end()
                 rows.append(BudgetRow(budget))
                 // Each search takes long, so the results so far are saved in case a later one fails.
                 try CompareOutput.write(rows, to: json)

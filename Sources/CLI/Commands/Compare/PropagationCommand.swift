@@ -205,7 +205,7 @@ struct PropagationCommand: ParsableCommand {
         let scenario = try scenario()
         let variants = ablate ? Ablation.allCases.map { ($0.policy, Optional($0)) } : try chosen.map { ($0, nil) }
         var results: [(row: PropagationRow, result: Propagation)] = []
-        let bar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         for (policy, ablation) in variants {
             let name = ablation?.rawValue ?? policy.rawValue
             bar.update(Double(results.count) / Double(variants.count), "\(name), \(nodes) nodes")
@@ -215,7 +215,7 @@ struct PropagationCommand: ParsableCommand {
             if let ablation, attackSeeds > 0 { row.inTime = inTime(ablation, scenario) }
             results.append((row, result))
         }
-        bar.clear()
+        bar.end()
         let rows = results.map(\.row)
         var table = TextTable(PropagationRow.titles(of: rows))
         for row in rows { table.append(row.cells(against: rows).map(\.text)) }

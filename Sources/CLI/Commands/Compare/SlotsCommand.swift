@@ -45,7 +45,7 @@ struct SlotsCommand: ParsableCommand {
 
     func run() throws {
         var table = TextTable(["attack", "budget", "honest % at budget, worst / median", "passes at", "fails at"])
-        let bar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         let attacks = try chosen
         for (index, attack) in attacks.enumerated() {
             let budget = SlotBudget.search(attack, most: most) { scenario in
@@ -58,7 +58,7 @@ struct SlotsCommand: ParsableCommand {
                 "\(budget.holds)", budget.fails.map(String.init) ?? "-",
             ])
         }
-        bar.clear()
+        bar.end()
         print(table.text)
     }
 

@@ -27,7 +27,7 @@ struct CIDCommand: ParsableCommand {
     var car: String?
 
     func run() throws {
-        let bar: ProgressBar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         // Without a CAR file there is nothing to clean up, and Ctrl-C must also end a wait for a pipe.
         let signals: SignalTrap? = car == nil ? nil : SignalTrap()
         let total: UInt64 = paths.reduce(0) { $0 &+ Self.size(of: $1) } &* (car == nil ? 1 : 2)
@@ -41,13 +41,13 @@ struct CIDCommand: ParsableCommand {
         // Standard output may be the CAR file.
         let output: OutputDescriptor = car.map(OutputFile.isStandardOutput) == true ? .standardError : .standardOutput
         do throws(ArchiveError) {
-            defer { bar.clear() }
+            defer { bar.end() }
             for path in paths { try Self.check(path) }
             var roots: [CID]?
             if let car { roots = try CARFile.write(files: paths, to: car, progress: progress) }
             for (index, path) in paths.enumerated() {
                 let cid: CID = if let roots { roots[index] } else { try CID(ofFile: path, progress: progress) }
-                bar.clear()
+                bar.end()
                 let failure: Int32 = output.write(Array("\(cid)  \(path.visible)\n".utf8)).error
                 guard failure == 0 else { throw .unwritable(FileError(failure, "the output")) }
             }

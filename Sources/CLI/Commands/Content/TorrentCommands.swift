@@ -76,7 +76,7 @@ struct TorrentCommands: ParsableCommand {
             }
             let chosen: TorrentSources = try sources.choose(listed: metainfo.mirrors, metainfo.trackers)
             try await network.withNode(isServer: true) { node in
-                let progress: TransferProgress = TransferProgress()
+                let progress = ProgressLine()
                 defer { progress.end() }
                 node.warnIfRestricted(chosen.peers, "peer")
                 try await node.seed(
@@ -141,7 +141,7 @@ struct TorrentCommands: ParsableCommand {
             let resume: String = "Interrupted. Run the same command again to resume."
             let options = DownloadOptions(files: select, overwrites: overwrite)
             try await network.withNode(isServer: seed, interrupted: resume) { [dir, seed, list] node in
-                let progress: TransferProgress = TransferProgress()
+                let progress = ProgressLine()
                 defer { progress.end() }
                 node.warnIfRestricted(link.peers + chosen.peers, "peer")
                 let metainfo: Metainfo
@@ -157,9 +157,9 @@ struct TorrentCommands: ParsableCommand {
                 progress.end()
                 guard !list else { return try Self.printFiles(of: metainfo, options.files) }
                 let files = try metainfo.select(options.files)
-                let size = TransferProgress.size(files.reduce(0) { $0 + metainfo.files[$1].length })
+                let size = formatSize(files.reduce(0) { $0 + metainfo.files[$1].length })
                 let part = options.files.isEmpty ? "" : "\(files.count) of \(try metainfo.select([]).count) files in "
-                let received: String = TransferProgress.size(node.status(of: link.infoHash)?.downloadedBytes ?? 0)
+                let received: String = formatSize(node.status(of: link.infoHash)?.downloadedBytes ?? 0)
                 OutputDescriptor.standardOutput.writeLine(
                     "Verified \(part)\(dir)/\(metainfo.name): \(size), \(received) downloaded."
                 )
@@ -170,7 +170,7 @@ struct TorrentCommands: ParsableCommand {
         private static func printFiles(of metainfo: Metainfo, _ patterns: [String]) throws {
             do {
                 for index in try metainfo.select(patterns) {
-                    let size = TransferProgress.size(metainfo.files[index].length)
+                    let size = formatSize(metainfo.files[index].length)
                     print(
                         String(repeating: " ", count: max(0, 9 - size.count))
                             + "\(size)  \(metainfo.files[index].path.visible)")
@@ -207,7 +207,7 @@ extension Metainfo {
             progress.withLock { progress in
                 progress.bytes += count
                 if progress.bytes > 100_000_000 {
-                    progress.line.show("hashing, \(TransferProgress.size(progress.bytes))")
+                    progress.line.show("hashing, \(formatSize(progress.bytes))")
                 }
             }
         } onSkip: {
@@ -219,8 +219,8 @@ extension Metainfo {
 extension TorrentNode {
     /// Shows the upload until Ctrl-C.
     fileprivate func keepSeeding(_ torrent: Metainfo) async throws {
-        let (progress, output): (TransferProgress, OutputDescriptor) = (TransferProgress(), .standardError)
-        let size = TransferProgress.size(status(of: torrent.infoHash)?.totalBytes ?? torrent.totalLength)
+        let (progress, output): (ProgressLine, OutputDescriptor) = (ProgressLine(), .standardError)
+        let size = formatSize(status(of: torrent.infoHash)?.totalBytes ?? torrent.totalLength)
         output.writeLine("Seeding \(size) on \(portsText). Ctrl-C stops.")
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             // A warning has given the reason.

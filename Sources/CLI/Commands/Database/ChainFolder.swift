@@ -101,7 +101,7 @@ struct ChainFolder {
 
 /// How far it is: a bar in a terminal, else a line now and then.
 private final class TakeoverProgress {
-    private let bar = ProgressBar(isShown: true)
+    private let bar = ProgressLine()
     private let isScreen = OutputDescriptor.standardError.isScreen
     private let say: (String) -> Void
     private var last = ContinuousClock.now
@@ -119,5 +119,5 @@ private final class TakeoverProgress {
         }
     }
 
-    func end() { bar.clear() }
+    func end() { bar.end() }
 }

@@ -88,8 +88,8 @@ extension DatabaseCommand {
         private func exportEre(_ chain: ChainStore, named name: String) throws -> UInt64 {
             guard let last = try chain.head()?.number else { return 0 }
             let signals: SignalTrap = SignalTrap()
-            let bar: ProgressBar = ProgressBar(isShown: true)
-            defer { bar.clear() }
+            let bar = ProgressLine()
+            defer { bar.end() }
             let checksums = "\(path)/\(MirrorIndex.checksumsName)"
             guard !FileManager.default.fileExists(atPath: checksums) else { throw FileError.exists(path: checksums) }
             var entries: [MirrorIndex.Entry] = []

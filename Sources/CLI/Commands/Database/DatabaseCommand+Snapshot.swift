@@ -76,8 +76,8 @@ extension DatabaseCommand {
 /// Runs `body` with a progress callback that draws a bar, and that stops the work at Ctrl-C.
 private func withSnapshotProgress<Value>(_ body: (StateSnapshot.Progress) throws -> Value) rethrows -> Value {
     let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
-    let bar: ProgressBar = ProgressBar(isShown: true)
-    defer { bar.clear() }
+    let bar = ProgressLine()
+    defer { bar.end() }
     return try body { phase, share, snapshot in
         bar.update(share, "\(phase.rawValue): \(snapshot.accounts) accounts, \(snapshot.slots) slots")
         return !signals.wasCaught

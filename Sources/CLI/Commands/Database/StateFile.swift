@@ -40,8 +40,8 @@ struct StateFile {
     }
 
     private func load(into chain: ChainStore?, _ verb: String) throws -> (root: Hash32, rest: WriteBatch) {
-        let bar = ProgressBar(isShown: true)
-        defer { bar.clear() }
+        let bar = ProgressLine()
+        defer { bar.end() }
         var loader = StateLoader(into: chain)
         for (index, entry) in dump.accounts.enumerated() {
             // The writing pass has deleted the old state, so it isn't interrupted.

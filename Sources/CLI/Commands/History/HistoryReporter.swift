@@ -6,7 +6,7 @@ import Synchronization
 /// Shows the events of seeding or fetching: with a progress bar on a terminal, and otherwise with a line every ten seconds.
 final class HistoryReporter: Sendable {
     private struct Progress {
-        let bar: ProgressBar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         var shownAt: ContinuousClock.Instant = .now
     }
 
@@ -25,10 +25,10 @@ final class HistoryReporter: Sendable {
         progress.withLock { progress in
             switch event {
             case .info(let text):
-                if hasBar { progress.bar.clear() }
+                if hasBar { progress.bar.end() }
                 inform(text, on: .standardOutput)
             case .warning(let text):
-                if hasBar { progress.bar.clear() }
+                if hasBar { progress.bar.end() }
                 if let logger { logger.warning("history: \(text)") } else { warn(text) }
             case .progress(let done, let total, let text):
                 guard progress.shownAt + (hasBar ? .milliseconds(100) : .seconds(10)) <= .now else { return }
@@ -40,7 +40,7 @@ final class HistoryReporter: Sendable {
         }
     }
 
-    func end() { progress.withLock { $0.bar.clear() } }
+    func end() { progress.withLock { $0.bar.end() } }
 
     private func inform(_ text: String, on output: OutputDescriptor) {
         if let logger { logger.info("history: \(text)") } else { output.writeLine(text) }

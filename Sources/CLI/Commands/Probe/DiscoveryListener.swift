@@ -17,8 +17,8 @@ struct DiscoveryListener {
         _ key: PrivateKey, by version: DiscoveryVersion, host: String, ports: ClosedRange<UInt16>,
         bootnodes: [NodeContact]
     ) async throws {
-        let progress = ProgressBar(isShown: ports.count > 1)
-        defer { progress.clear() }
+        let progress = ProgressLine(showsBar: ports.count > 1)
+        defer { progress.end() }
         var nodes: [DiscoveryNode] = []
         do {
             for port in ports {

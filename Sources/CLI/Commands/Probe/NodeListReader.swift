@@ -65,8 +65,8 @@ struct NodeListReader {
     ///
     /// - Throws: if the list itself can't be read. Lists that it links to may fail; that is a warning.
     mutating func read() async throws {
-        let progress = ProgressBar(isShown: true)
-        defer { progress.clear() }
+        let progress = ProgressLine()
+        defer { progress.end() }
         var random = NodeRandom(seed: 1)
         var retries = Self.retries
         while true {

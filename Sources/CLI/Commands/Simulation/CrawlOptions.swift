@@ -32,7 +32,7 @@ struct CrawlOptions: ParsableArguments {
         scenario.deadShare = dead / 100
         scenario.loss = loss / 100
         guard (2...1_000_000).contains(scenario.nodes) else { throw ValidationError("--nodes must be 2 to 1000000") }
-        let bar = ProgressBar(isShown: !quiet)
+        let bar = ProgressLine(showsBar: !quiet)
         let clock = ContinuousClock()
         let (begin, processor) = (clock.now, Foundation.clock())
         bar.update(0, "creating \(scenario.nodes) nodes")
@@ -43,7 +43,7 @@ struct CrawlOptions: ParsableArguments {
                 "\(result.duration.inSeconds.text(0)) s: \(result.found) nodes have responded, \(result.silent) haven't"
             )
         }
-        bar.clear()
+        bar.end()
         let took = begin.duration(to: clock.now).inSeconds
         let worked = Double(Foundation.clock() - processor) / Double(CLOCKS_PER_SEC)
         let share = Double(result.found) / Double(result.alive)

@@ -242,12 +242,12 @@ struct SimulateCommand: ParsableCommand {
     private func run(_ scenario: Scenario, _ seed: UInt64) throws -> Int32 {
         let run = try ScenarioRun(scenario, seed: seed, crypto: crypto.simulated)
         run.use(threads: threads ?? min(ProcessInfo.processInfo.activeProcessorCount, Self.mostThreads))
-        let bar = ProgressBar(isShown: !quiet)
+        let bar = ProgressLine(showsBar: !quiet)
         let clock = ContinuousClock()
         let begin = clock.now
         let processor = Foundation.clock()
         try run.run { bar.update($0) }
-        bar.clear()
+        bar.end()
         let took = begin.duration(to: clock.now) / .seconds(1)
         var report = run.report(realSeconds: took)
         report.processorSeconds = Double(Foundation.clock() - processor) / Double(CLOCKS_PER_SEC)
@@ -262,18 +262,18 @@ struct SimulateCommand: ParsableCommand {
 
     /// Runs many seeds. Prints a line for each, in their order, and a summary.
     private func run(_ scenario: Scenario, _ seeds: ClosedRange<UInt64>) throws -> Int32 {
-        let bar = ProgressBar(isShown: !quiet)
+        let bar = ProgressLine(showsBar: !quiet)
         var summary = SeedSummary()
         let cores = ProcessInfo.processInfo.activeProcessorCount
         try SeedRuns.each(
             Array(seeds), of: scenario, crypto: crypto.simulated, jobs: jobs ?? cores, progress: { bar.update($0) }
         ) { report in
-            bar.clear()
+            bar.end()
             summary.add(report)
             // Unbuffered, so that a reader of a log file sees it at once.
             OutputDescriptor.standardOutput.writeLine(SeedSummary.line(report, command: command(report.seed)))
         }
-        bar.clear()
+        bar.end()
         print(summary.text)
         return summary.exitCode
     }

@@ -24,11 +24,11 @@ struct TwinsOptions: ParsableArguments {
     func run(_ plugin: any ConsensusPlugin.Type, seed: UInt64, quiet: Bool) throws {
         let campaign = try TwinsCampaign(plugin, validators: validators)
         let count = cases ?? campaign.systematic.count + 1000
-        let bar = ProgressBar(isShown: !quiet)
+        let bar = ProgressLine(showsBar: !quiet)
         let failure = try campaign.run(count, seed: seed) { done in
             bar.update(Double(done) / Double(count), "\(done) of \(count) cases")
         }
-        bar.clear()
+        bar.end()
         guard let failure else {
             return print(
                 "\(count) cases with \(validators) validators: no conflicting finalized blocks, and no stall")

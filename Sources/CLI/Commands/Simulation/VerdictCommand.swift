@@ -98,9 +98,9 @@ struct VerdictCommand: ParsableCommand {
         plan.sizes = Set(sizes).subtracting([4]).sorted()
         let signals: SignalTrap = SignalTrap()
         plan.isInterrupted = { signals.wasCaught }
-        let bar = ProgressBar(isShown: true)
+        let bar = ProgressLine()
         let verdict = ConsensusVerdict(of: contender, plan) { bar.update($0, $1) }
-        bar.clear()
+        bar.end()
         print(verdict.report(command: command))
         if !verdict.holds { throw ExitCode.failure }
         if verdict.wasInterrupted { throw ExitCode(130) }
