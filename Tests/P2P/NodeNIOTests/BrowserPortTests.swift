@@ -22,6 +22,10 @@ struct BrowserPortTests {
         try await node.start()
         let response = try? await Self.get("/node.json", port: Int(transport.port ?? 0))
         #expect((response?.hasPrefix("HTTP/1.1 200") ?? false) == isServed)
+        rules.networks = [try #require(AddressRange(isServed ? "10.0.0.0/8" : "127.0.0.0/8"))]
+        try await node.setAdmissionPolicy(rules)
+        let afterChange = try? await Self.get("/node.json", port: Int(transport.port ?? 0))
+        #expect((afterChange?.hasPrefix("HTTP/1.1 200") ?? false) != isServed)
         await node.stop()
     }
 

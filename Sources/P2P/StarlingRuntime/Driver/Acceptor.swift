@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NodeCore
 import Primitives
+import StarlingAdmission
 import Synchronization
 
 /// Assigns IDs to accepted connections, and limits how many are open.
@@ -17,11 +18,14 @@ final class Acceptor: Sendable {
     private let limit: Int
     private let browserLimit: Int
     private let trusted = Atomic<Int>(0)
+    /// A copy of the kernel's admission policy, for transports on other event loops.
+    let policy: Mutex<(any AdmissionPolicy)?>
 
     /// The maximum number of open connections that aren't peers: those in a handshake or about to be closed.
     private static let maxHandshakes = 256
 
     init(_ node: NodeConfiguration) {
+        policy = Mutex(node.admission?.policy)
         limit = node.maxPeers + Self.maxHandshakes
         browserLimit = node.browsers.map { $0.maxPeers + Self.maxHandshakes } ?? 0
     }

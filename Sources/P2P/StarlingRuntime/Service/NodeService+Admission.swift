@@ -1,6 +1,7 @@
 import DevP2P
 import NodeCore
 public import StarlingAdmission
+import Synchronization
 
 extension NodeService {
     /// Replaces the admission policy, and disconnects the peers that the new one refuses.
@@ -8,6 +9,7 @@ extension NodeService {
     /// - Throws: `notRunning`; `noSuchCapability` if the node has no `NodeConfiguration.admission`.
     public func setAdmissionPolicy(_ policy: any AdmissionPolicy) throws(NodeServiceError) {
         try running(AdmissionGate.name).handle(.setAdmissionPolicy(policy))
+        acceptor.policy.withLock { $0 = policy }
     }
 
     /// Stores a revocation and forwards it to the peers. Returns the reason if the node rejects it.

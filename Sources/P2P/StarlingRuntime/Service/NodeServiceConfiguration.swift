@@ -17,7 +17,7 @@ public struct NodeServiceConfiguration: Sendable {
     package var faults: FaultBoard?
     /// The port mapping method. It takes effect only if `NodeConfiguration.reach` is set.
     public var portMapping: PortMapping?
-    /// The proxy for all outbound TCP connections. Discovery and the listener still reveal this machine's address.
+    /// The proxy for all outbound TCP connections. Discovery, DNS node lists and the listener still reveal this machine's address.
     public var proxy: SOCKSProxy?
     /// The transports besides TCP, in order of preference for dials. With `proxy` they only accept connections.
     public var transports: [any Transport] = []
@@ -39,7 +39,7 @@ public struct NodeServiceConfiguration: Sendable {
     public var jobThreads = 2
     /// The maximum time that `stop` waits for peers and jobs.
     public var stopTimeout = Duration.seconds(5)
-    /// The logger. The node logs only at the `trace` and `debug` levels, and never logs payloads or keys.
+    /// The logger. Only local discovery logs above the `debug` level. The node never logs payloads or keys.
     public var logger = Logger(label: "starling.node")
     /// The per-connection timeouts and buffer sizes.
     public var connectionLimits = ConnectionLimits.standard

@@ -6,6 +6,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import StarlingAdmission
+import Synchronization
 
 /// The transports of one node besides TCP: starts and stops them, and dials through them.
 ///
@@ -55,7 +56,7 @@ final class TransportSet: @unchecked Sendable {
                 accept: { [name = transport.name] in acceptor.accept($0, of: name) },
                 advertise: { [weak self, home] entries in home.execute { [self] in self?.advertise(entries) } })
             context.admitsBrowsers = configuration.node.browsers != nil
-            if let policy = configuration.node.admission?.policy { context.allows = { policy.allows($0) } }
+            context.allows = { address in acceptor.policy.withLock { $0 }?.allows(address) ?? true }
             do {
                 try await transport.start(context)
             } catch {
