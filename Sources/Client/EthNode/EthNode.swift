@@ -164,7 +164,8 @@ public struct EthNode: CapabilityHosting {
     private mutating func nodeFound(_ contact: NodeContact) {
         node.checkForkID(of: contact)
         node.call(.consensus, .nodeFound(contact))
-        if !node.hosts.roster.effects.isEmpty { deadline = node.now }
+        let hasWork = !node.hosts.roster.effects.isEmpty || !node.hosts.consensus.chain.requests.isEmpty
+        deadline = hasWork ? node.now : .earliest(deadline, node.hosts.roster.deadline)
     }
 
     private mutating func started() {

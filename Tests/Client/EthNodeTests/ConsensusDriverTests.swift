@@ -4,6 +4,7 @@ import DevP2P
 import EthCrypto
 import EthNode
 import NodeCore
+import NodeRecord
 import Primitives
 import SansIO
 import Storage
@@ -39,6 +40,12 @@ private struct Scripted: ConsensusDriver {
     }
 
     mutating func transactionsReady(_ node: inout CapabilityContext<Self>) { node.emit(.ready) }
+
+    /// Sets a timer of as many milliseconds as the node's port, or makes a request for port 0.
+    mutating func nodeFound(_ contact: NodeContact, _ node: inout CapabilityContext<Self>) {
+        guard contact.tcpPort > 0 else { return chain.requests.append(.setHead(.zero)) }
+        node.deadline = node.now + .milliseconds(contact.tcpPort)
+    }
 
     mutating func commandReceived(_ request: ChainRequest, _ node: inout CapabilityContext<Self>) {
         chain.requests.append(request)
@@ -161,6 +168,14 @@ struct ConsensusDriverTests {
             let submission = Submission(pooled, impersonating: Address(), ReplyTo { if case nil = $0 { refused() } })
             stage.handle(.chain(.submit(submission)))
         }
+    }
+
+    @Test("a timer or request that follows from discovery wakes the node", arguments: [0, 3] as [UInt16])
+    func nodeFound(port: UInt16) throws {
+        var host = try #require(stage.node.chain)
+        var kernel = HostContext<any Sendable>(now: stage.now, random: NodeRandom(seed: 1))
+        host.take(.nodeFound(NodeContact(publicKey: key.publicKey, ip: .loopback, udpPort: 1, tcpPort: port)), &kernel)
+        #expect(host.deadline == stage.now + .milliseconds(port))
     }
 
     @Test("of too many requests the last are refused")
