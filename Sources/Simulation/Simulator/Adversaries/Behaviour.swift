@@ -83,6 +83,6 @@ extension SimulatedNode {
         }
     }
 
-    /// The node's connections, in the order in which they were opened.
+    /// The node's connections, sorted by ID.
     public var connectionIDs: [ConnectionID] { connections.keys.sorted() }
 }
