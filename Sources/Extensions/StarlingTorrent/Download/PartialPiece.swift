@@ -86,7 +86,9 @@ struct PartialPiece: Sendable {
     var hasFile: Bool { receivedCount > buffered.count }
 
     /// Whether only the owner is asked for blocks, so that another corrupt copy is likely to have one sender.
-    var isExclusive: Bool { failures > 0 }
+    ///
+    /// An owner that sends less than a block per second can't hold up the piece. Each failure allows a slower owner.
+    func isExclusive(now: Instant) -> Bool { now < started + .seconds(failures * (30 + receivedCount)) }
 
     /// The blocks that are requested and haven't arrived, in order.
     var pendingBlocks: [BlockRange] { requested.members.map(range) }

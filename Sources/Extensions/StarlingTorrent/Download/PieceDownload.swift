@@ -213,7 +213,8 @@ struct PieceDownload: Sendable {
         // The endgame, in which blocks are requested twice, begins when no further piece can be started, and earlier for
         // a piece that takes long.
         let isEndgame = claimed.count == metainfo.pieceCount || partials.count >= Self.maxPartials
-        for place in partials.indices where peer.pieces[partials[place].index] && !partials[place].isExclusive {
+        for place in partials.indices
+        where peer.pieces[partials[place].index] && !partials[place].isExclusive(now: resources.now) {
             guard isEndgame || resources.now >= partials[place].started + .seconds(10) else { continue }
             if let range = partials[place].requestDuplicate(from: peer) { return range }
         }
@@ -224,7 +225,8 @@ struct PieceDownload: Sendable {
     private mutating func duplicateRun(
         from mirror: Supplier, limit: Int, besides isPending: (BlockRange) -> Bool, now: Instant
     ) -> [BlockRange] {
-        for place in partials.indices where mirror.pieces[partials[place].index] && !partials[place].isExclusive {
+        for place in partials.indices
+        where mirror.pieces[partials[place].index] && !partials[place].isExclusive(now: now) {
             guard now >= partials[place].started + .seconds(2) else { continue }
             let blocks = partials[place].pendingBlocks.filter { !isPending($0) }
             guard let first = blocks.first else { continue }
@@ -255,7 +257,7 @@ struct PieceDownload: Sendable {
         }
         guard var place = chosen else {
             guard maxHolders == .max else { return nil }
-            return partials.firstIndex { supplier.pieces[$0.index] && !$0.isExclusive && $0.openCount > 0 }
+            return partials.firstIndex { supplier.pieces[$0.index] && !$0.isExclusive(now: now) && $0.openCount > 0 }
         }
         if partials[place].restarts(for: supplier) { place = begin(discard(at: place), now: now) }
         partials[place].owner = supplier.id
