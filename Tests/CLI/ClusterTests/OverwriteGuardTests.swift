@@ -34,9 +34,9 @@ final class OverwriteGuardTests {
         #expect(try [path, copy].map { try String(contentsOfFile: $0, encoding: .utf8) } == ["edited", playbook.text])
     }
 
-    @Test func aStateDumpDoesNotReplaceAnArchive() throws {
+    @Test(arguments: [UInt64.max, 100_000]) func aStateDumpDoesNotReplaceAnArchive(statesKept: UInt64) throws {
         var chain = ChainStore(MemoryStore())
-        chain.statesKept = .max
+        chain.statesKept = statesKept
         let genesis = try GenesisState.commit(NetworkDefinition.named("devnet").genesis, into: chain)
         var state = try WorldState(after: genesis.hash, in: chain)
         var batch = WriteBatch()

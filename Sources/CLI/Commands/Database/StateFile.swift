@@ -21,9 +21,9 @@ struct StateFile {
         guard try chain.stateHead()?.block.hash != head.hash else {
             return print("the state of the head is already stored")
         }
-        if try chain.statesKept == .max && chain.stateHead()?.block.number ?? 0 > 0 {
+        if try chain.statesKept > StateHead.rowsKept && chain.stateHead()?.block.number ?? 0 > 0 {
             throw SetupError(
-                "--state would delete this archive's states; to give them up, add --state-history "
+                "--state would delete the states that --state-history keeps; to give them up, add --state-history "
                     + "\(StateHead.rowsKept) --shrink-state-history")
         }
         // First only the root: a wrong file changes nothing.
