@@ -101,13 +101,14 @@ let core = layer(
         system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev"),
         .target(name: "CKeccak"),
         .target(name: "CSpawn"),
+        module("StarlingLibC"),
         module("Primitives"),
         module("SansIO", "HeapModule DequeModule"),
         module("JSONText"),
         module("KeyValue", "Primitives"),
         module("RLP", "Primitives"),
         module("EthCrypto", "CSecp256k1 CLibCrypto CKeccak Primitives"),
-        module("Files", "Primitives CSpawn"),
+        module("Files", "Primitives CSpawn StarlingLibC"),
     ])
 
 /// The networking stack, which needs no chain.
@@ -140,7 +141,8 @@ let p2p = layer(
             "StarlingRuntime",
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
-            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix
+            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix \
+            StarlingLibC
             """),
     ])
 
@@ -196,8 +198,9 @@ let client = layer(
             Consensus Gossip Sync NodeCore DequeModule
             """),
         system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
-        module("RocksStore", "CRocksDB KeyValue"),
-        module("BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files"),
+        module("RocksStore", "CRocksDB KeyValue StarlingLibC"),
+        module(
+            "BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files StarlingLibC"),
         module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
         .target(name: "CEmbedded", cSettings: commit),
         module("StarlingAssets", "CEmbedded"),
@@ -211,7 +214,7 @@ let client = layer(
             "StarlingPlugins",
             """
             Primitives SansIO RLP EthCrypto Chain Storage Execution Applications DevP2P Sidecar Consensus NodeCore \
-            EthNode NodeNIO NIOCore NIOPosix
+            EthNode NodeNIO NIOCore NIOPosix StarlingLibC
             """),
         module(
             "EthService",
@@ -228,7 +231,7 @@ let rpc = layer(
         module(
             "StarlingHTTP",
             """
-            Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket
+            Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket StarlingLibC
             """),
         module(
             "StarlingBrowserPeers", "Primitives StarlingAssets StarlingRuntime StarlingHTTP NIOCore NIOHTTP1",
@@ -237,7 +240,7 @@ let rpc = layer(
             "StarlingJSONRPC",
             """
             Primitives SansIO JSONText KeyValue EthCrypto Chain Storage Execution Applications NodeRecord Gossip Sync \
-            NodeCore EthNode Files StarlingHTTP NIOCore NIOPosix
+            NodeCore EthNode Files StarlingHTTP NIOCore NIOPosix StarlingLibC
             """),
         module(
             "StarlingEthRPC",
@@ -268,7 +271,7 @@ let rpc = layer(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
             StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
-            Logging NIOCore NIOHTTP1
+            Logging NIOCore NIOHTTP1 StarlingLibC
             """, exclude: ["Dashboard/Page"]),
         module(
             "NodeRPC",
@@ -304,7 +307,7 @@ let extensions = layer(
             StarlingContent NodeCore Files StarlingRuntime
             """),
         .target(name: "CErasure"),
-        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files"),
+        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files StarlingLibC"),
         module(
             "StarlingHistory",
             """
@@ -348,7 +351,7 @@ let simulation = layer(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
             NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO \
-            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent
+            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent StarlingLibC
             """),
     ])
 

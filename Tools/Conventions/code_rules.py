@@ -12,10 +12,10 @@ DRIVERS = {
     "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
     "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
     "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
-    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory",
+    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory", "StarlingLibC",
 }
 IMPURE_APIS = [
-    "import Foundation", "import Dispatch", "import NIO", "import Logging", "import Glibc", "import Darwin",
+    "import Foundation", "import Dispatch", "import NIO", "import Logging", "import Glibc", "import Darwin", "import StarlingLibC",
     "ContinuousClock", "SuspendingClock", "Date()", "SystemRandomNumberGenerator", ".shuffled()", ".randomElement()",
     "Task {", "Task.detached", "actor ", "AsyncStream", "DispatchQueue", "NSLock", "print(",
 ]

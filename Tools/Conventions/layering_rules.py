@@ -16,7 +16,7 @@ P2P_MODULES = {
     "CCurl", "CKeccak", "CLibCrypto", "CResolver", "CRouters", "CSecp256k1", "CSnappy", "CSpawn", "DequeModule",
     "DevP2P", "Discovery", "EthCrypto", "Faults", "Files", "HeapModule", "KeyValue", "Logging", "NIOCore", "NIOPosix",
     "NodeCore", "NodeLists", "NodeRecord", "PeerBook", "Primitives", "RLP", "RLPx", "Reach", "SansIO", "Sidecar",
-    "StarlingAdmission", "StarlingMessaging", "StarlingP2P", "StarlingRuntime", "StarlingSockets", "Topics",
+    "StarlingAdmission", "StarlingLibC", "StarlingMessaging", "StarlingP2P", "StarlingRuntime", "StarlingSockets", "Topics",
 }
 KERNEL_MODULES = {"DevP2P", "Discovery", "PeerBook", "Topics", "NodeCore"}
 CHAIN_MODULES = {"Chain", "Trie", "EthWire", "Storage", "Execution", "Consensus", "Gossip", "Sync", "EthNode"}

@@ -1,13 +1,6 @@
 import Chain
 import Files
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 extension BlockFile {
     /// Returns the blocks that an archive claims to have, from its first header and the count that ends its index.

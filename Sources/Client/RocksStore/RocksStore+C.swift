@@ -1,11 +1,6 @@
 import CRocksDB
 import KeyValue
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 extension RocksStore {
     typealias ErrorText = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>

@@ -1,11 +1,6 @@
 import CRocksDB
 public import KeyValue
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 // The files of a database before and after it is opened.
 extension RocksStore {

@@ -1,11 +1,6 @@
 import CRocksDB
 package import KeyValue
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 // Large changes of a whole database that are made completely or not at all, whatever ends the process meanwhile.
 //

@@ -1,11 +1,6 @@
 import CRocksDB
 import KeyValue
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A sorted file that is written beside the database, and then becomes one of its own.
 final class SortedFile: SortedLoader {

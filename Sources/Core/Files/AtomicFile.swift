@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Small files that are written completely or not at all, whatever happens meanwhile: a full disk, a power failure, the
 /// end of the process.

@@ -1,13 +1,6 @@
 import CSpawn
+import StarlingLibC
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// A child process, started with `posix_spawn`.
 ///

@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The disk space that a folder's files use, and the free space of its file system.
 package struct DiskUsage: Hashable, Sendable {

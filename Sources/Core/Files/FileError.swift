@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Why a file could not be written. The description is one sentence for the user.
 package enum FileError: Error, Hashable, Sendable, CustomStringConvertible {

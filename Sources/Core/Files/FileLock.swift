@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// An exclusive advisory lock on a file, held until this object is released or the process exits.
 package final class FileLock: Sendable {

@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Names of files that aren't UTF-8, as old systems have them: `kühl` in Latin-1. Swift replaces such bytes in the program's
 /// arguments, so the name would be another.

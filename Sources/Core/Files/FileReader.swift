@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A file, a pipe, a device or the standard input (`-`), read once from its beginning to its end. What is packed is unpacked on
 /// the way, whatever its name is.

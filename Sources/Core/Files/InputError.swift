@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Why a file that the user named can't be read. The description is one sentence for him.
 package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {

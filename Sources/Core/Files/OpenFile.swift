@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The descriptor of an open file, closed with this object.
 final class OpenFile: Sendable {

@@ -1,12 +1,5 @@
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The descriptor of an open file, pipe or terminal to write to. Errors are returned: neither a reader that closes the
 /// pipe nor a full disk ends the process.

@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A large file that is written piece by piece, and gets its name when it is complete. Until then it has another one, which ends in
 /// `.part`; if it isn't finished, it is removed with this object.

@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A form in which people pack files, known by its first bytes, and the system's program that unpacks it.
 struct Packing: Sendable {

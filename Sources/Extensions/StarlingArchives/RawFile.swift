@@ -1,14 +1,7 @@
 import CLibCrypto
 import Files
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A file that is read byte for byte. `FileReader` would decompress it, which changes its hash.
 final class RawFile {

@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A connected Unix socket. Each call blocks the thread until it completes or its deadline passes.
 final class PluginSocket: Sendable {

@@ -1,14 +1,7 @@
 import NIOCore
 import NodeCore
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 extension Obstacle {
     /// The obstacle behind a failed dial without a proxy.

@@ -5,14 +5,7 @@ import NIOCore
 import NIOPosix
 import NodeCore
 import Sidecar
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The Unix socket of one capability, which one external plugin at a time serves.
 ///

@@ -1,14 +1,7 @@
 import Files
 package import KeyValue
+import StarlingLibC
 package import StarlingSockets
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// The file system. Each call opens its file, so that thousands of torrents need no file descriptors while they are idle.
 package struct DiskFiles: FileAccess {

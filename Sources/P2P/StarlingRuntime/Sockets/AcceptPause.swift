@@ -1,13 +1,6 @@
 import Files
 package import NIOCore
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Stops a listener for a second when the process has too few file descriptors left: the last ones are reserved for the
 /// database. It is the first handler in the pipeline of the listening channel.

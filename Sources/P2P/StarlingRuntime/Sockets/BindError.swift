@@ -1,13 +1,6 @@
 import NIOCore
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// A transport protocol that a node listens on.
 public enum ListeningProtocol: String, Sendable, Hashable {

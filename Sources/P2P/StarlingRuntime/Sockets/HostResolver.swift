@@ -2,12 +2,7 @@ import NIOPosix
 package import NodeCore
 package import NodeRecord
 public import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import StarlingLibC
 
 /// Resolves host names to IP addresses.
 public struct HostResolver: Sendable {

@@ -3,14 +3,7 @@ import NIOCore
 import NIOPosix
 import NodeLists
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The multicast DNS socket, with one channel per interface and address family.
 ///

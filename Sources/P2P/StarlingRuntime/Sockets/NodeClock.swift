@@ -1,13 +1,6 @@
 import NIOCore
 package import SansIO
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The clock of a node: it starts at the system clock's time and follows the monotonic clock of the event loops.
 ///

@@ -1,13 +1,6 @@
 import Dispatch
+import StarlingLibC
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Catches SIGINT (Ctrl-C) and SIGTERM for a graceful shutdown. A second signal terminates the process immediately.
 public final class SignalTrap: @unchecked Sendable {

@@ -1,14 +1,7 @@
 import Dispatch
 import Files
 import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// Line-based terminal input and output for interactive programs, such as Examples/Chat.
 public enum Terminal {

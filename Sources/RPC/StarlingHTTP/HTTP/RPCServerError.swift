@@ -1,13 +1,6 @@
 import NIOCore
+import StarlingLibC
 import StarlingRuntime
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Why the RPC server doesn't start. The description says what to do about it.
 public enum RPCServerError: Error, Hashable, Sendable, CustomStringConvertible {

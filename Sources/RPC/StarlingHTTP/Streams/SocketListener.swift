@@ -1,15 +1,8 @@
 import NIOCore
 import NIOPosix
 import Primitives
+import StarlingLibC
 import StarlingRuntime
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Why JSON-RPC has no Unix socket, in a sentence.
 package struct SocketPathError: Error, Hashable, CustomStringConvertible {

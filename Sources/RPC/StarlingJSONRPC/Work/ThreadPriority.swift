@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import StarlingLibC
 
 enum ThreadPriority {
     /// Gives the other threads of the machine precedence over this one, for good. Without effect where the system has no priority for a

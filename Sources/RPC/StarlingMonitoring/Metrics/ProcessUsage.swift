@@ -1,12 +1,5 @@
 import Files
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import StarlingLibC
 
 /// The resources of this process, as Prometheus' own client libraries report them. What the system doesn't tell is nil.
 struct ProcessUsage: Sendable {

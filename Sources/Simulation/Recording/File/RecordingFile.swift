@@ -1,13 +1,6 @@
 import Files
+import StarlingLibC
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// A memory-mapped recording file. Copying an entry puts it in the page cache without a system call, so it survives a trap and
 /// SIGKILL, though not a power failure.

@@ -1,13 +1,6 @@
 import KeyValue
+import StarlingLibC
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Appends entries to a recording from all threads of a node, and tracks which step each thread is running.
 final class EntryWriter: Sendable {
