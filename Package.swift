@@ -276,7 +276,7 @@ let rpc = layer(
         module(
             "NodeRPC",
             """
-            Primitives SansIO Consensus Files NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
+            Primitives SansIO Consensus NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
             StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOHTTP1
             """),
     ])
@@ -303,7 +303,7 @@ let extensions = layer(
         module(
             "StarlingBitTorrent",
             """
-            Primitives KeyValue EthCrypto DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT \
+            Primitives KeyValue EthCrypto DevP2P StarlingBencode StarlingTorrent StarlingDHT \
             StarlingContent NodeCore Files StarlingRuntime
             """),
         .target(name: "CErasure"),
@@ -324,7 +324,7 @@ let extensions = layer(
 let simulation = layer(
     "Simulation",
     [
-        module("Links", "Primitives SansIO Faults HeapModule"),
+        module("Links", "SansIO Faults HeapModule"),
         module("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
         module(
             "Simulator",
@@ -342,7 +342,7 @@ let simulation = layer(
         module(
             "Scenarios",
             """
-            Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P EthWire \
+            Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P \
             Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
             StarlingAdmission Simulator Trials DequeModule
             """),

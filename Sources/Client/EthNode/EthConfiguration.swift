@@ -10,7 +10,6 @@ public import NodeCore
 public import Primitives
 public import SansIO
 import Storage
-import Sync
 
 /// The configuration of a chain that a node follows. It creates an `EthNode`.
 public struct EthConfiguration: HostConfiguration {

@@ -1,7 +1,6 @@
 import Chain
 import Consensus
 import DevP2P
-import EthWire
 import Execution
 import Gossip
 import Primitives

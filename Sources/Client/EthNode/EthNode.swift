@@ -2,8 +2,6 @@ import Chain
 import Consensus
 import DequeModule
 public import DevP2P
-import EthWire
-import Execution
 import Gossip
 import KeyValue
 import NodeCore

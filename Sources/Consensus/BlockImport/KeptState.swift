@@ -1,4 +1,3 @@
-import ConsensusPort
 import Execution
 import KeyValue
 import Storage

@@ -1,6 +1,5 @@
 public import ConsensusPort
 public import Execution
-import Primitives
 public import Storage
 
 /// How far a call of `ChainImporter.advanceState` has moved the state.

@@ -1,6 +1,5 @@
 import DevP2P
 import EthCrypto
-import Primitives
 import SansIO
 
 /// Messages that wait until they are checked, or until their height begins. Each peer has a share.

@@ -1,5 +1,4 @@
 import ConsensusPort
-import DevP2P
 import KeyValue
 import RLP
 import Storage

@@ -1,6 +1,4 @@
 import Chain
-import EthCrypto
-import Primitives
 import RLP
 
 /// The proposer of a round proposes a block.

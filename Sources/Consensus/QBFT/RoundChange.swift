@@ -1,5 +1,4 @@
 import Chain
-import EthCrypto
 import Primitives
 import RLP
 

@@ -1,4 +1,3 @@
-import Primitives
 import RLP
 
 /// What a validator must remember over a restart, so that it doesn't contradict itself.

@@ -1,7 +1,6 @@
 import Files
 import Foundation
 import StarlingRuntime
-import StarlingSockets
 public import StarlingTorrent
 
 extension Metainfo {

@@ -6,7 +6,6 @@ import Primitives
 public import StarlingBencode
 import StarlingContent
 package import StarlingRuntime
-import StarlingSockets
 public import StarlingTorrent
 import Synchronization
 

@@ -1,5 +1,4 @@
 import Primitives
-import StarlingBencode
 import StarlingDHT
 
 /// Follows a name to its newest manifest, and keeps both available to others.

@@ -1,4 +1,3 @@
-import Files
 import Primitives
 import StarlingArchives
 import StarlingBencode

@@ -9,7 +9,6 @@ import Primitives
 import Reach
 public import SansIO
 import StarlingAdmission
-import Topics
 
 /// A node: connections, discovery, peers and capabilities, composed into one deterministic state machine. It knows no
 /// chain; capabilities define all messages after Hello.

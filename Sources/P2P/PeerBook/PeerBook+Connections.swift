@@ -1,6 +1,5 @@
 package import DevP2P
 import EthCrypto
-import NodeRecord
 package import Primitives
 package import SansIO
 

@@ -1,5 +1,4 @@
 package import DevP2P
-import EthCrypto
 package import NodeRecord
 package import Primitives
 package import SansIO

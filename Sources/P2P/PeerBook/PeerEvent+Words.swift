@@ -1,5 +1,4 @@
 public import DevP2P
-import SansIO
 
 // The words of logs and for the operator. Programs use the raw values and `PeerEvent.label`, which stay as they are.
 

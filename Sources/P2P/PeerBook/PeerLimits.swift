@@ -1,5 +1,3 @@
-import SansIO
-
 /// The limits of a peer book. The defaults are go-ethereum's where it has the limit.
 package struct PeerLimits: Hashable, Sendable {
     // MARK: Slots

@@ -1,6 +1,3 @@
-import EthCrypto
-import Primitives
-
 /// Seals and opens the frames of one RLPx connection (rlpx.md of the devp2p specification, "Framing").
 ///
 /// Sending appends to a buffer of the caller. Receiving is incremental: `append` received bytes, `open` messages. Once

@@ -1,5 +1,3 @@
-import DevP2P
-
 /// An error caused by an external plugin. The node sends the plugin its description and closes the connection.
 public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A frame whose length prefix is 0, so it lacks even the type byte.

@@ -1,4 +1,3 @@
-import Files
 import NIOHTTP1
 import Primitives
 import StarlingEngineAPI

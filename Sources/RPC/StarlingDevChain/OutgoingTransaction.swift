@@ -1,6 +1,5 @@
 import Chain
 import EthCrypto
-import Execution
 import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC

@@ -1,4 +1,3 @@
-import Chain
 import Consensus
 import EthNode
 import EthService

@@ -1,5 +1,4 @@
 import Chain
-import Primitives
 import SansIO
 import StarlingEthRPC
 import StarlingJSONRPC

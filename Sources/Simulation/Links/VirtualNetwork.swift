@@ -1,5 +1,4 @@
 package import Faults
-import Primitives
 package import SansIO
 
 /// The network between the nodes: decides whether and when packets arrive.

@@ -1,5 +1,4 @@
 import Faults
-import KeyValue
 public import NodeCore
 import SansIO
 

@@ -1,6 +1,5 @@
 import DevP2P
 package import Links
-import NodeCore
 import Primitives
 import Reach
 import SansIO

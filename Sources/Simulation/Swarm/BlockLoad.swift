@@ -1,5 +1,4 @@
 import Links
-import SansIO
 
 /// The sizes of a workload's blocks, and the transactions of each that a node already has in its pool.
 struct BlockLoad: Sendable {

@@ -1,6 +1,5 @@
 public import Consensus
 import Dispatch
-import SansIO
 import Synchronization
 
 /// What a search for the mistakes of a consensus has found (docs/guides/fuzzer.md). In a test:

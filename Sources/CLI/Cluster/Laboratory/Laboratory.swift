@@ -1,5 +1,4 @@
 import Faults
-import Files
 import Foundation
 import Links
 import NodeNIO

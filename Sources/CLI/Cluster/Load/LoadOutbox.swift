@@ -1,5 +1,4 @@
 import Chain
-import Primitives
 import Scenarios
 
 /// The signed transactions of one sender that its node hasn't accepted yet, and which of them to send next. It has no I/O.

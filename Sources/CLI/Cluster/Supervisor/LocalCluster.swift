@@ -1,9 +1,6 @@
-import Chain
-import EthCrypto
 import Files
 import Foundation
 import Links
-import Networks
 import NodeRPC
 import Primitives
 

@@ -2,7 +2,6 @@ import Files
 import Foundation
 import Logging
 import NodeNIO
-import NodeRPC
 import NodeRecord
 import StarlingAdmission
 import StarlingRuntime

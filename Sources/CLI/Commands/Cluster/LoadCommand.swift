@@ -1,7 +1,6 @@
 import ArgumentParser
 import Cluster
 import Foundation
-import NodeRPC
 import SansIO
 
 struct LoadCommand: AsyncParsableCommand {

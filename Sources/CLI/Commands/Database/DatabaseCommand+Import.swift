@@ -1,7 +1,6 @@
 import ArgumentParser
 import Chain
 import Consensus
-import EthNode
 import Execution
 import Files
 import Foundation

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Chain
-import Consensus
 import EthNode
 import Execution
 import Files

@@ -2,7 +2,6 @@ import ArgumentParser
 import Chain
 import Foundation
 import Networks
-import NodeRPC
 
 /// A chain for tests of contracts.
 struct DevCommand: AsyncParsableCommand {

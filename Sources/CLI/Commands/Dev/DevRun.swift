@@ -2,7 +2,6 @@ import Applications
 import Chain
 import EthCrypto
 import EthNode
-import EthService
 import Execution
 import Files
 import Foundation

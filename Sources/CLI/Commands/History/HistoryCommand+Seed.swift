@@ -1,5 +1,4 @@
 import ArgumentParser
-import Chain
 import Primitives
 import StarlingBitTorrent
 import StarlingHistory

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Networks
 import StarlingHistory
 import Storage
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Chain
 import Networks
 import Primitives
 import RocksStore

@@ -1,7 +1,6 @@
 import ArgumentParser
 import EthCrypto
 import Foundation
-import NodeRecord
 import Primitives
 
 struct KeyCommand: ParsableCommand {

@@ -1,7 +1,6 @@
 import EthNode
 import Logging
 import NodeCore
-import Reach
 
 /// A part of the node whose lines may have a level of their own, as go-ethereum's packages by debug_vmodule.
 enum LogPart: String, CaseIterable {

@@ -11,7 +11,6 @@ import Networks
 import NodeCore
 import NodeNIO
 import NodeRPC
-import NodeRecord
 import PeerBook
 import Primitives
 import Reach

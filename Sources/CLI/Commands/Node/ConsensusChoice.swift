@@ -1,10 +1,8 @@
 import Chain
 import Consensus
 import EthCrypto
-import EthNode
 import Execution
 import Networks
-import Primitives
 
 /// How the program keeps the chain of a network: by one of its consensus and with execution, or else by following blocks that
 /// are decided elsewhere.

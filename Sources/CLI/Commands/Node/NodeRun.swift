@@ -1,10 +1,8 @@
 import ArgumentParser
-import Chain
 import Cluster
 import EthCrypto
 import EthNode
 import EthService
-import Files
 import Foundation
 import KeyValue
 import Logging

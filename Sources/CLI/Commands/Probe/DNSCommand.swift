@@ -4,7 +4,6 @@ import Files
 import Foundation
 import NodeLists
 import NodeRecord
-import Primitives
 
 struct DNSCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

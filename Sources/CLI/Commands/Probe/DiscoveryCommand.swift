@@ -2,7 +2,6 @@ import ArgumentParser
 import Discovery
 import EthCrypto
 import Files
-import NodeCore
 import NodeNIO
 import NodeRecord
 import Primitives

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Chain
 import Cluster
 import EthCrypto
 import NodeRPC

@@ -16,9 +16,6 @@ struct BlockRecord: Sendable {
     /// The gas that counts for the block.
     var gasUsed: UInt64 { max(executionGas, stateGas) }
 
-    /// The number of addresses and slots, which the gas limit bounds.
-    var itemCount: Int { accounts.values.reduce(accounts.count) { $0 + $1.slots.count + $1.readSlots.count } }
-
     /// Goes on from what comes before all transactions to the first one.
     mutating func beginTransactions() { index += 1 }
 

@@ -3,7 +3,6 @@ import EVM
 import EthCrypto
 import KeyValue
 public import Primitives
-import RLP
 public import Storage
 
 /// All accounts after a block, with the changes made since.

@@ -2,7 +2,6 @@ import Chain
 import EthCrypto
 import KeyValue
 public import Primitives
-import Trie
 
 extension ChainStore {
     /// The most bytes of corrected accounts in memory before they are written.

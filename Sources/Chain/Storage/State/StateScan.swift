@@ -1,5 +1,4 @@
 import Chain
-import EthCrypto
 import KeyValue
 public import Primitives
 import RLP

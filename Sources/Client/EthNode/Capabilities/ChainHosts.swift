@@ -1,7 +1,6 @@
 import Chain
 import Consensus
 import DevP2P
-import EthWire
 import Gossip
 import Primitives
 import Storage

@@ -1,6 +1,5 @@
 import Chain
 import Consensus
-import DevP2P
 import Gossip
 import Primitives
 import SansIO

@@ -3,7 +3,6 @@ import Consensus
 import DevP2P
 import EthCrypto
 import EthWire
-import KeyValue
 import Primitives
 import SansIO
 import Storage

@@ -1,7 +1,6 @@
 import DevP2P
 import EthWire
 import Gossip
-import Primitives
 
 // Peers without `blocks/1`: other clients, and Starling's first release.
 

@@ -1,5 +1,4 @@
 import Chain
-import DevP2P
 package import EthWire
 import Primitives
 import RLP

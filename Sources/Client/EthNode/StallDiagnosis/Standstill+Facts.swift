@@ -1,7 +1,4 @@
-import Chain
 public import Consensus
-import DevP2P
-import EthCrypto
 import KeyValue
 public import Primitives
 public import Storage

@@ -1,5 +1,4 @@
 import Chain
-import EthCrypto
 public import Execution
 public import Gossip
 public import Primitives

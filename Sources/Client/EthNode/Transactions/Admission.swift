@@ -4,7 +4,6 @@ import DevP2P
 import EthWire
 import Gossip
 import Primitives
-import SansIO
 
 /// The validation queue. Batches are validated one at a time on a worker thread, because validation recovers signatures
 /// and reads accounts.

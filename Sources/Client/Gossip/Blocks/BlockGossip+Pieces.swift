@@ -1,7 +1,6 @@
 package import Chain
 package import DevP2P
 package import Primitives
-import SansIO
 package import Topics
 
 // Blocks that travel over `st.piece/1`. Such a block changes no state here until its header and body are validated.

@@ -1,6 +1,5 @@
 public import Chain
 public import DevP2P
-import EthWire
 public import Primitives
 public import SansIO
 import Topics

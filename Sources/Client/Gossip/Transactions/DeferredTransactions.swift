@@ -1,4 +1,3 @@
-import Chain
 import DequeModule
 import DevP2P
 import Primitives

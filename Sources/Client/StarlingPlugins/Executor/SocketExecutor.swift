@@ -1,7 +1,6 @@
 public import Chain
 public import Execution
 public import Primitives
-import RLP
 import Synchronization
 
 /// A contract executor that delegates to an external plugin (docs/guides/plugins.md; Examples/contracts).

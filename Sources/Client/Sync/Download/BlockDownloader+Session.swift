@@ -1,5 +1,4 @@
 import Chain
-import Consensus
 import DevP2P
 import Primitives
 import SansIO

@@ -1,8 +1,6 @@
 public import DevP2P
 public import EthWire
-import Primitives
 import SansIO
-import Storage
 
 /// The capability `snap`: answers peers that fetch states from this node, and passes on what they answer.
 public struct SnapSessions: Capability {

@@ -2,7 +2,6 @@ import Chain
 import ConsensusPort
 import EthCrypto
 import Primitives
-import RLP
 import SansIO
 import Storage
 

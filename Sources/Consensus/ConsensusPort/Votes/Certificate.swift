@@ -1,4 +1,3 @@
-import Chain
 public import EthCrypto
 public import RLP
 

@@ -1,6 +1,5 @@
 import BlockFiles
 import StarlingArchives
-import Storage
 
 /// Imports files, directories and mirrors into the database of a stopped node.
 ///

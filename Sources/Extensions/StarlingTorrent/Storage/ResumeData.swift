@@ -1,5 +1,3 @@
-import Primitives
-import StarlingBencode
 import StarlingSockets
 
 /// The directory `.starling-INFOHASH` beside an unfinished download. For use in jobs.

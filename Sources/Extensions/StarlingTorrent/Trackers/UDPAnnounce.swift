@@ -1,5 +1,4 @@
 import Primitives
-import SansIO
 import StarlingBencode
 import StarlingSockets
 

@@ -1,4 +1,3 @@
-import EthCrypto
 import NodeRecord
 import Primitives
 import SansIO

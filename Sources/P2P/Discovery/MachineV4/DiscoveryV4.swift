@@ -1,5 +1,4 @@
 import EthCrypto
-import NodeRecord
 import Primitives
 import SansIO
 

@@ -1,4 +1,3 @@
-import NodeRecord
 public import Primitives
 import RLP
 

@@ -1,4 +1,3 @@
-import DevP2P
 import Primitives
 import SansIO
 

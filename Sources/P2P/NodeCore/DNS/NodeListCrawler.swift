@@ -1,8 +1,6 @@
 import DevP2P
 import KeyValue
 import NodeLists
-import NodeRecord
-import Primitives
 import SansIO
 
 /// Crawls DNS node lists (EIP-1459) while the node has free outbound slots.

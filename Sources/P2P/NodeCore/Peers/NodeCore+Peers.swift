@@ -4,7 +4,6 @@ import NodeRecord
 import PeerBook
 package import Primitives
 import SansIO
-import Topics
 
 // Peer persistence across restarts, and the message filter for ignored peers.
 extension NodeCore {

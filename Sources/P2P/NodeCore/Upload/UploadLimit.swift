@@ -1,5 +1,3 @@
-import SansIO
-
 /// A limit on the upload of a node: the sum of all connections and datagrams, in bytes on the wire.
 ///
 /// In any interval, the node sends at most the interval's share of the limit plus twice `burst`, one for relaying and

@@ -1,4 +1,3 @@
-import Primitives
 import SansIO
 
 /// What a walk knows of one list.

@@ -1,5 +1,4 @@
 public import NodeRecord
-import Primitives
 public import SansIO
 
 /// An incremental crawler of DNS node lists (EIP-1459). It makes a few lookups at a time, and only on demand.

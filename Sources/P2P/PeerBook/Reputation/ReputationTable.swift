@@ -1,5 +1,4 @@
 public import DevP2P
-import SansIO
 
 /// The peer scoring rules: points for offences and merits, and score thresholds. A file can override any of them.
 ///

@@ -1,4 +1,3 @@
-import EthCrypto
 import Primitives
 import RLP
 

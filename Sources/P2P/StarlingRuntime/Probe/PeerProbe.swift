@@ -1,5 +1,4 @@
 package import DevP2P
-import EthCrypto
 import Logging
 import NIOCore
 import NodeRecord

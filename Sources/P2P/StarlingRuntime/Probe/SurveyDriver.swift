@@ -3,7 +3,6 @@ import EthCrypto
 import Logging
 import NIOCore
 import NIOPosix
-import NodeRecord
 import Primitives
 import SansIO
 

@@ -1,5 +1,4 @@
 import NIOCore
-import Primitives
 import StarlingLibC
 
 /// A transport protocol that a node listens on.

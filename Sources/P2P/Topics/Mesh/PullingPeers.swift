@@ -1,5 +1,3 @@
-import SansIO
-
 /// The peers that request an announced message at once, and the round trips to all peers. It decides which of these
 /// peers get a message unasked.
 ///

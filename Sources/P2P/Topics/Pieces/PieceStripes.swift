@@ -1,5 +1,3 @@
-import SansIO
-
 /// Divides the piece indices among peers, so that every latency class carries each piece once.
 ///
 /// Peers with similar round-trip times are probably in the same region. Whichever region a payload starts in, a node's

@@ -1,5 +1,4 @@
 public import DevP2P
-import Primitives
 import SansIO
 
 /// `topics/1`: messages between capabilities of nodes any number of hops apart (docs/specs/topics-1.md).

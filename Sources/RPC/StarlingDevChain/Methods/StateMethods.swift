@@ -1,4 +1,3 @@
-import Chain
 import EthNode
 import Execution
 import KeyValue

@@ -1,4 +1,3 @@
-import Chain
 import EthCrypto
 import Primitives
 package import StarlingJSONRPC

@@ -5,7 +5,6 @@ package import Gossip
 public import Logging
 import NIOPosix
 package import Primitives
-import StarlingJSONRPC
 
 /// A file with the local transactions, which clients of JSON-RPC have sent. They are added to the pool again when the
 /// node starts: peers may have dropped them, and the client relies on them.

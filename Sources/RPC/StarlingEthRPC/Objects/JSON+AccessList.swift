@@ -1,4 +1,3 @@
-import Chain
 import Primitives
 import RLP
 package import StarlingJSONRPC

@@ -1,5 +1,4 @@
 package import EthNode
-import SansIO
 import Synchronization
 
 /// One call of a client.

@@ -1,6 +1,5 @@
 import EthNode
 import Files
-import NodeCore
 import SansIO
 import Sync
 

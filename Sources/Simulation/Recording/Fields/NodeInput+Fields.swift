@@ -4,7 +4,6 @@ import DevP2P
 import EthNode
 import NodeCore
 import NodeLists
-import NodeRecord
 import Primitives
 import Reach
 import StarlingAdmission

@@ -3,7 +3,6 @@ import Discovery
 import EthCrypto
 import NodeCore
 import NodeLists
-import NodeRecord
 import PeerBook
 import Primitives
 import Reach

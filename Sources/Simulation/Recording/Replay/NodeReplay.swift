@@ -4,7 +4,6 @@ package import EthCrypto
 import EthNode
 package import NodeCore
 import NodeNIO
-import Primitives
 import SansIO
 import StarlingContent
 

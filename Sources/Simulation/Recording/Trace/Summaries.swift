@@ -2,10 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthNode
-import Gossip
 import NodeCore
-import NodeLists
-import NodeRecord
 import Primitives
 
 // One-line summaries of inputs and effects. `names` are the node's capabilities, to which messages refer by index.

@@ -1,5 +1,4 @@
 import Discovery
-import EthCrypto
 import EthNode
 import Gossip
 import Links

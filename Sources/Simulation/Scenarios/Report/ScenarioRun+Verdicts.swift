@@ -1,5 +1,4 @@
 import Discovery
-import EthCrypto
 import EthNode
 import Faults
 import NodeCore

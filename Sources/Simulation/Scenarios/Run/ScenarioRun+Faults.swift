@@ -1,7 +1,6 @@
 import EthNode
 import Faults
 import Gossip
-import Links
 import NodeCore
 import NodeRecord
 import Primitives

@@ -2,7 +2,6 @@ import Consensus
 import DevP2P
 import EthCrypto
 import EthNode
-import EthWire
 import Faults
 import Gossip
 import NodeCore

@@ -1,13 +1,9 @@
 import Chain
-import DevP2P
 import EthCrypto
 import EthNode
 import Execution
 import Faults
-import Gossip
 import NodeCore
-import PeerBook
-import Primitives
 import SansIO
 public import Simulator
 import Storage

@@ -1,5 +1,3 @@
-import Primitives
-
 /// The counters of a run.
 struct Tally {
     struct Ban: Hashable {

@@ -1,7 +1,6 @@
 public import DevP2P
 import Discovery
 import EthCrypto
-import EthWire
 import Gossip
 import NodeCore
 public import NodeRecord

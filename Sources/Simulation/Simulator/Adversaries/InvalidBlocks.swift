@@ -1,6 +1,5 @@
 public import DevP2P
 import EthNode
-import NodeCore
 import Primitives
 public import SansIO
 import Storage

@@ -2,7 +2,6 @@ import Chain
 import DevP2P
 public import EthCrypto
 import EthWire
-import NodeCore
 public import Primitives
 public import SansIO
 

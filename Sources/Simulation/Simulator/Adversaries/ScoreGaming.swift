@@ -1,6 +1,5 @@
 public import DevP2P
 import EthWire
-import Gossip
 import PeerBook
 import Primitives
 public import SansIO

@@ -1,5 +1,4 @@
 import DevP2P
-import Links
 import NodeCore
 import Primitives
 import Reach

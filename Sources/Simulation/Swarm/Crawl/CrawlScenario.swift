@@ -1,5 +1,4 @@
 public import Primitives
-import SansIO
 
 /// A network of discv5 nodes, and a crawl of it that begins with one of them.
 ///

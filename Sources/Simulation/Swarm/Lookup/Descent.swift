@@ -1,5 +1,3 @@
-import SansIO
-
 /// A search with one query at a time, always to the nearest known node not asked yet. It ends when no known node is
 /// nearer than the nearest one that has responded. At dead nodes it goes back.
 struct Descent {

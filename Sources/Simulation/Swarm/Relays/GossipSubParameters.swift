@@ -1,5 +1,3 @@
-import SansIO
-
 /// The parameters of gossipsub v1.1 with their defaults (libp2p/specs, pubsub/gossipsub, v1.0 and v1.1;
 /// go-libp2p-pubsub where the specification names none).
 struct GossipSubParameters: Sendable {

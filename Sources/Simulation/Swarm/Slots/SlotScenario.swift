@@ -1,8 +1,4 @@
-import DevP2P
 public import Links
-import NodeRecord
-import PeerBook
-import Primitives
 import SansIO
 
 /// A node that dials peers while an attacker offers it his own: who gets the slots for dialed peers?

@@ -1,6 +1,5 @@
 package import Chain
 package import DevP2P
-import Primitives
 import RLP
 package import SansIO
 package import Storage

@@ -1,6 +1,5 @@
 import ArgumentParser
 import DevP2P
-import Discovery
 import Foundation
 import NodeCore
 import NodeNIO

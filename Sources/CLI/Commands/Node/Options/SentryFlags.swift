@@ -1,6 +1,5 @@
 import ArgumentParser
 import NodeCore
-import NodeRecord
 import Primitives
 import StarlingRuntime
 

@@ -3,7 +3,6 @@ import KeyValue
 import Primitives
 import RLP
 import Storage
-import Trie
 
 /// A response to a request for a part of the state: checks it, and says what it has brought and what is still missing.
 struct StateCheck: Sendable {

@@ -1,6 +1,5 @@
 package import DevP2P
 package import EthWire
-import Primitives
 package import SansIO
 package import Storage
 

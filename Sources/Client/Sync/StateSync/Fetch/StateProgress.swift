@@ -1,4 +1,3 @@
-import KeyValue
 import Primitives
 import RLP
 public import Storage

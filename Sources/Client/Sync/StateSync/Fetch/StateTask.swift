@@ -1,6 +1,5 @@
 import Chain
 import DevP2P
-import EthWire
 import KeyValue
 import Primitives
 public import Storage
