@@ -2,6 +2,7 @@ import ArgumentParser
 import Discovery
 import EthCrypto
 import Files
+import NodeCore
 import NodeNIO
 import NodeRecord
 import Primitives

@@ -2,6 +2,7 @@ package import Chain
 import EthCrypto
 import Execution
 import Primitives
+import StarlingJSONRPC
 
 // What go-ethereum checks of a call before it is executed, in its order (`stateTransition.preCheck`, `buyGas`).
 extension CallSite {
