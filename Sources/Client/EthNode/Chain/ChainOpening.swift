@@ -25,7 +25,6 @@ enum ChainOpening {
         let config = configuration.genesis.config
         let conflict: String?
         do throws(StorageError) {
-            try ChainHistory(store).repairPrunedRange()
             let stored = try StoredForks(store.store)
             conflict = stored?.conflict(with: config, head: head.header)
             if conflict == nil, stored?.matches(config) != true { try StoredForks.write(config, to: store.store) }

@@ -29,6 +29,11 @@ struct SyncCoordinator: Sendable {
     init(_ configuration: EthConfiguration, _ store: ChainStore, genesis: Hash32, head: ChainHead) throws(StorageError)
     {
         history = History(length: configuration.history, start: try store.historyStart())
+        // An earlier release could rewind into the pruned blocks.
+        if history.start > head.number + 1 {
+            try ChainHistory(store).repairPrunedRange()
+            history.start = try store.historyStart()
+        }
         let mayHaveGaps = configuration.trust != nil || configuration.executor == nil || history.start > 0
         gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : try ChainHistory(store).gaps() ?? HistoryGaps()
         mergeBlock = configuration.history == .max ? 0 : History.mergeBlock(ofGenesis: genesis)
