@@ -76,6 +76,7 @@ struct SettingsTests {
     /// A file, and what is said of it after the path.
     private static let mistakes: [(String, String)] = [
         ("[http]\nprt = 1", ":2: http.prt is not an option of"), ("[http]\nprt = 1", "did you mean http.port?"),
+        ("datadri = 1", "did you mean datadir?"),
         ("max_peers = 1", "did you mean maxpeers?"), ("nonsense = 1", "nonsense is not an option of"),
         ("\nport = 99999", ":2: The value '99999' is invalid for '--port <port>'"),
         ("port = 'abc'", ":1: The value 'abc' is invalid"), ("port = true", ":1: port takes a value (port), not true"),

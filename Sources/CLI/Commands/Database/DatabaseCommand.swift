@@ -56,6 +56,11 @@ struct DatabaseCommand: AsyncParsableCommand {
 
         /// Opens the database, and checks that it belongs to the network. The caller must close it.
         func openChain(_ access: Access) throws -> (RocksStore, NetworkDefinition) {
+            guard network.genesis != nil || !FileManager.default.fileExists(atPath: network.folder + "/dev.json") else {
+                throw SetupError(
+                    "\(network.folder) holds a chain of 'starling dev', which 'db' can't open; use anvil_dumpState to export its state"
+                )
+            }
             let network = try NodeSetup.network(network)
             let store = try open(access)
             do {

@@ -74,7 +74,9 @@ struct OptionTable {
         func plain(_ text: String) -> [Character] { text.lowercased().map { ".-_".contains($0) ? "-" : $0 } }
         let best = names.sorted().map { (name: $0, distance: distance(plain($0), plain(word))) }
             .min { $0.distance < $1.distance }
-        return best.flatMap { $0.distance <= max(1, word.count / 4) ? $0.name : nil }
+        guard let best else { return nil }
+        let isTransposition = best.distance == 2 && plain(best.name).sorted() == plain(word).sorted()
+        return isTransposition || best.distance <= max(1, word.count / 4) ? best.name : nil
     }
 
     /// Returns the Levenshtein distance.

@@ -15,7 +15,7 @@ extension ChainIdentityError: CustomStringConvertible {
         switch self {
         case .otherNetwork(let expected, let found):
             "datadir belongs to another network: it holds \(found), but this node is "
-                + "configured for \(expected); choose another datadir, or select that network"
+                + "configured for \(expected); choose another datadir, or select that network with --network or --genesis"
         case .otherSchema(let supported, let found):
             "datadir was written by another version of Starling in format \(found), "
                 + "but this version writes format \(supported): run the version that wrote it, or a later one"
