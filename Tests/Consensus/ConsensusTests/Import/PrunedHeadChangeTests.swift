@@ -74,7 +74,9 @@ struct PrunedHeadChangeTests {
 
     @Test func aReorgToHeadersInThePrunedRangeChangesNothing() throws {
         _ = try node.chain.dropHistory(below: 3, limit: 70)
-        try expectNoChange(reorganize(by: .trustedBlock, hasBodies: false))
+        let outcome = try reorganize(by: .trustedBlock, hasBodies: false)
+        #expect(outcome.failure?.error.reorgRefusal != nil)
+        try expectNoChange(outcome)
     }
 
     @Test mutating func aLostStateIsKeptUnlessItCanBeRebuilt() throws {
