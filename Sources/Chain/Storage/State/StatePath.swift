@@ -19,6 +19,8 @@ struct StatePath: Sendable {
 
     /// The longest way whose blocks are named. A chain that keeps more states than the rules need has longer ones.
     static let maxNamed = StateHead.rowsKept + Schema.historyWindow
+    /// Up to this distance, a walk is too cheap to justify checking first that its target was executed.
+    private static let shortDistance: UInt64 = 16
 
     /// The way to nowhere.
     init(at block: BlockID) { ancestor = block }
@@ -30,11 +32,13 @@ struct StatePath: Sendable {
         from head: StateHead, to block: BlockID, in store: any KeyValueReader, naming maxNamed: UInt64
     ) throws(StorageError) {
         guard block.number >= head.rowsFrom else { return nil }
-        // Otherwise each block of an unexecuted branch would cost a walk from the head down to its height.
-        if block != head.block, try store.get(Schema.blockKey(block.number, block.hash), in: .states) == nil {
+        let distance = head.block.number - min(head.block.number, block.number)
+        // Otherwise each block of an unexecuted branch would cost a long walk from the head down to its height.
+        if distance > min(maxNamed, Self.shortDistance),
+            try store.get(Schema.blockKey(block.number, block.hash), in: .states) == nil
+        {
             return nil
         }
-        let distance = head.block.number - min(head.block.number, block.number)
         guard distance <= maxNamed else {
             for end in [head.block, block] {
                 guard try store.get(Schema.numberKey(end.number), in: .canonical) == end.hash.bytes else { return nil }
