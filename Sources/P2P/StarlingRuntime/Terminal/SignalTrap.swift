@@ -8,7 +8,7 @@ public final class SignalTrap: @unchecked Sendable {
     private let lock = Mutex<Void>(())
     private var isShutdownRequested = false
     private var signals = 0
-    private var waiting: [CheckedContinuation<Void, Never>] = []
+    private var waiting: [UInt64: AsyncStream<Void>.Continuation] = [:]
     private var sources: [any DispatchSourceSignal] = []
 
     private static let trapped = Mutex<Set<Int32>>([])
@@ -47,25 +47,22 @@ public final class SignalTrap: @unchecked Sendable {
     /// Whether shutdown was requested.
     public var wasCaught: Bool { lock.withLock { _ in isShutdownRequested } }
 
-    /// Waits until shutdown is requested.
+    /// Waits until shutdown is requested or the task is cancelled. `wasCaught` tells the two apart.
     public func wait() async {
-        await withCheckedContinuation { continuation in
-            let isRequested = lock.withLock { _ in
-                if !isShutdownRequested { waiting.append(continuation) }
-                return isShutdownRequested
-            }
-            if isRequested { continuation.resume() }
-        }
+        let (shutdown, waiter) = AsyncStream.makeStream(of: Void.self)
+        let id = UInt64.random(in: .min ... .max)
+        lock.withLock { _ in if isShutdownRequested { waiter.finish() } else { waiting[id] = waiter } }
+        for await _ in shutdown {}
+        lock.withLock { _ in waiting[id] = nil }
     }
 
     /// Requests a graceful shutdown, as the first signal does.
     package func requestShutdown() {
-        let resumed: [CheckedContinuation<Void, Never>] = lock.withLock { _ in
-            defer { waiting = [] }
+        let waiters = lock.withLock { _ in
             isShutdownRequested = true
             return waiting
         }
-        for continuation in resumed { continuation.resume() }
+        for waiter in waiters.values { waiter.finish() }
     }
 
     private func handleSignal() {
