@@ -10,6 +10,8 @@ package enum KernelCommand: Sendable {
     case reach(ReachInput)
     /// Sets the addresses from which a trusted node is expected to connect.
     case expect(NodeID, at: [IPAddress])
+    /// Lets discovery start from a static peer, as from a bootnode.
+    case seedDiscovery(NodeID)
     /// Sets an entry of the node record. An empty value removes the entry.
     case setRecordEntry(String, rlp: [UInt8])
     /// A node without `NodeConfiguration.admission` ignores these.

@@ -15,14 +15,23 @@ extension NodeConfiguration {
     /// Topics ignore peers beyond their table's capacity, so tabs must leave entries for nodes, including trusted ones.
     package static let maxPeersWithBrowsers: Int = TopicMesh.maxPeers - 12
 
+    /// Clamps a number of slots to more than a process can use, so that arithmetic on it can't overflow.
+    package static func usableSlots(_ count: Int) -> Int { min(max(0, count), 1 << 20) }
+
     func validate() throws(NodeError) {
+        guard (.zero ... .seconds(3600)).contains(slotPolicy.inboundThrottle), slotPolicy.maxPeersPerSubnet > 0 else {
+            throw .record(
+                "slotPolicy needs an inboundThrottle of 0 to 3600 seconds, and a maxPeersPerSubnet of at least 1")
+        }
         guard Self.timeoutScales.contains(timeoutScale) else {
             throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
         }
         if let topic = browsers?.foreignTopic {
             throw .record("browsers.topics has \(topic); each topic must begin with \(BrowserOptions.topicPrefix)")
         }
-        guard let slots = browsers?.maxPeers, slots < 1 || slots > Self.maxPeersWithBrowsers - maxPeers else { return }
+        guard let slots = browsers?.maxPeers, slots < 1 || slots > Self.maxPeersWithBrowsers - max(0, maxPeers) else {
+            return
+        }
         throw .record(
             "browsers.maxPeers is \(slots); it must be at least 1, and at most \(Self.maxPeersWithBrowsers) together with maxPeers"
         )
@@ -37,7 +46,11 @@ extension NodeConfiguration {
     }
 
     func makePeerBook(random: NodeRandom, now: Instant) -> PeerBook {
-        var limits = PeerLimits(maxPeers: maxPeers)
+        var limits = PeerLimits(maxPeers: Self.usableSlots(maxPeers))
+        limits.inboundThrottle = slotPolicy.inboundThrottle
+        limits.maxPeersPerSubnet = Self.usableSlots(slotPolicy.maxPeersPerSubnet)
+        limits.reservesDialedSlots = slotPolicy.reservesOutboundSlots
+        limits.rotatesPeers = slotPolicy.rotatesPeers
         (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = reach != nil
         (limits.minNodeIDWork, limits.maxBrowsers) = (minNodeIDWork, browsers?.maxPeers ?? 0)

@@ -51,6 +51,8 @@ public struct NodeConfiguration: Sendable {
     public var trustedPeers: [PublicKey] = []
     /// The maximum number of peers.
     public var maxPeers = 50
+    /// The limits on which nodes get and keep those slots.
+    public var slotPolicy: PeerSlotPolicy = .publicNetwork
     /// The slots and topics for browser tabs, which connect through a `BrowserTransport`. Nil admits no tab.
     public var browsers: BrowserOptions?
     /// The upload bandwidth limits, all of which are enforced. Empty by default.

@@ -85,6 +85,7 @@ extension NodeCore {
         var peer = connection.makePeer(
             id, key, hello, isConfigured: peers.isOperatorPeer(key.nodeID), configuration, now: now)
         peer.shared = hello.shared.map { hosts.roster.descriptors[$0].name }
+        if peers.isContested(id, now: now) { peer.traits.contestedFor = peers.limits.duplicateGrace }
         connections[id]?.hello = hello
         connections[id]?.session = PendingSession(peer)
         if hosts.gate == nil { admitted(id) } else { withHosts { $0.requestAdmission(of: peer, &$1) } }

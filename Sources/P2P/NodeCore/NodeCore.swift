@@ -167,6 +167,12 @@ public struct NodeCore: Sendable {
         switch command {
         case .reach(let input): handle(input)
         case .expect(let id, let addresses): for ip in addresses { peers.expect(id, at: ip) }
+        case .seedDiscovery(let id):
+            guard configuration.discoveryEnabled, let contact = peers.contact(of: id), contact.udpPort != 0 else {
+                return
+            }
+            discovery.seed([contact])
+            discovery.meet(contact, now: now)
         case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
         case .admission(let command): withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
         case .socket(let input): deliver(.socket(input), to: .sockets)

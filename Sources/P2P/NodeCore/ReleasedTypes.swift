@@ -21,6 +21,7 @@ extension NodeInput {
         switch command {
         case .reach: .command(ReachCapability.name, command)
         case .expect: .command(CapabilityName("trusted", version: 0), command)
+        case .seedDiscovery: .command(CapabilityName("seed", version: 0), command)
         case .setRecordEntry: .command(CapabilityName("record", version: 0), command)
         case .admission: .command(AdmissionGate.name, command)
         case .socket: .command(.sockets, command)

@@ -34,8 +34,7 @@ extension PeerBook {
         connections.identify(connection, as: id, now: now)
         candidates.setBusy(id)
         if !link.isInbound { candidates.noteReached(id, at: link.endpoint) }
-        for other in connections.links(of: id)
-        where other.connection != connection && duplicates.isWinner(link, over: other, node: id, now: now) {
+        for other in connections.links(of: id) where duplicates.isWinner(link, over: other, node: id, now: now) {
             close(other.connection, .alreadyConnected, now: now)
         }
         return nil
@@ -79,6 +78,11 @@ extension PeerBook {
         return nil
     }
 
+    /// Whether a dial is under way that would replace this connection if it succeeded within `PeerLimits.duplicateGrace`.
+    package func isContested(_ connection: ConnectionID, now: Instant) -> Bool {
+        duplicates.isContested(connection, in: connections, now: now)
+    }
+
     /// A peer whose session can't open is about to be disconnected.
     ///
     /// - Parameters:
@@ -101,11 +105,7 @@ extension PeerBook {
         if id == localID { return .isSelf }
         if let expected = link.node, expected != id { return .unexpectedIdentity }
         if let refusal = reputationRefusal(of: id, link, now: now) { return refusal }
-        let others = connections.links(of: id).filter { $0.connection != link.connection }
-        return others.allSatisfy {
-            duplicates.isWinner(link, over: $0, node: id, now: now) || $0.phase == .opening
-                || duplicates.hasMoved(from: $0, to: link, now: now)
-        } ? nil : .alreadyConnected
+        return duplicates.allows(link, as: id, in: connections, now: now) ? nil : .alreadyConnected
     }
 
     /// Why a node is refused for its offences, for those of its subnet, or for its id. None of them counts for the
@@ -131,8 +131,6 @@ extension PeerBook {
     /// A node that is connected and connects again may have lost the old connection, for instance by a power failure. Its next
     /// attempt succeeds, once the old connection is found to be dead.
     private mutating func checkOldSessions(of id: NodeID, now: Instant) {
-        for old in connections.links(of: id) where old.isReady(for: limits.duplicateGrace, now: now) {
-            demandAnswer(of: old.connection)
-        }
+        for old in duplicates.oldSessions(of: id, in: connections, now: now) { demandAnswer(of: old) }
     }
 }

@@ -17,8 +17,9 @@ extension PeerBook {
             guard let id = link.node, link.isBrowser == areBrowsers else { return nil }
             return SlotHolder(
                 connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
-                since: link.since, isExempt: isOperatorPeer(id), isIgnored: isIgnored(id, now: now),
-                usefulness: link.usefulness, sessionContribution: link.usefulness.contribution(table, now: now),
+                since: link.since, isExempt: isOperatorPeer(id) || !limits.rotatesPeers && !areBrowsers,
+                isIgnored: isIgnored(id, now: now), usefulness: link.usefulness,
+                sessionContribution: link.usefulness.contribution(table, now: now),
                 contribution: contribution(of: link, now: now))
         }
     }

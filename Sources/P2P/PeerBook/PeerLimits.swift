@@ -8,6 +8,9 @@ package struct PeerLimits: Hashable, Sendable {
     /// One in `dialRatio` peers is one that this node dials; the other slots are for inbound peers. 0 to dial nobody.
     package var dialRatio = 3
 
+    /// Whether inbound peers must leave the dialed slots free.
+    package var reservesDialedSlots: Bool = true
+
     /// Minimum number of dialed slots, up to half of all slots; 0 for go-ethereum's rule. With three or four dialed
     /// peers, one of many nodes has hostile ones only.
     package var minDialed = 0
@@ -95,6 +98,9 @@ package struct PeerLimits: Hashable, Sendable {
 
     // MARK: Rotation (see `Rotation`)
 
+    /// If false, every node keeps its slot, as static ones do.
+    package var rotatesPeers: Bool = true
+
     /// Time between two rotations at random, drawn from this range (go-ethereum eth/dropper.go).
     package var rotationInterval = Duration.seconds(180)...Duration.seconds(420)
 
@@ -165,7 +171,7 @@ extension PeerLimits {
     package var maxDialedIfUnreachable: Int { maxDialed > 0 ? max(maxDialed, maxPeers - maxPeers / 4) : 0 }
 
     /// Number of inbound slots.
-    package var maxInbound: Int { maxPeers - maxDialed }
+    package var maxInbound: Int { reservesDialedSlots ? maxPeers - maxDialed : maxPeers }
 
     /// Maximum number of dialed peers in one `NetworkGroup` that aren't static and have never delivered a block.
     /// Otherwise a few subnets in each of a few groups could fill the dialed slots when a node starts.

@@ -29,6 +29,10 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The node has stopped.
     case stopped
 
+    /// The `connectionFailed` error for a closed port.
+    public static let connectionRefused: Self = .connectionFailed(
+        "connection refused; check that the other node is running, and listens on the address and port in its URL")
+
     public var description: String {
         switch self {
         case .connectionFailed(let reason), .coding(let reason), .subscriptionRefused(let reason): reason

@@ -74,8 +74,8 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     }
 
     public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        sessions[peer.connection] = PeerSession()
-        node.send(MessageFrame(.credit(UInt64(PeerSession.window))), to: peer)
+        sessions[peer.connection] = PeerSession(opensAt: node.now + peer.traits.contestedFor)
+        sendQueued(to: peer, &node)
     }
 
     public mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
@@ -104,11 +104,11 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         pending.add(command)
         switch command.operation {
         case .awaitPeer(let id, let timeout):
-            if let peer = openPeers(node).first(where: { $0.id == id }) {
+            if let peer = node.peers.first(where: { $0.id == id && isEstablished($0) }) {
                 return pending.succeed(ticket, .init(peers: [peer]), &node)
             }
             pending.setDeadline(node.now + timeout, of: ticket, &node)
-        case .listPeers: pending.succeed(ticket, .init(peers: openPeers(node)), &node)
+        case .listPeers: pending.succeed(ticket, .init(peers: node.peers), &node)
         case .disconnect(let peer):
             if sessions[peer.connection] != nil { node.disconnect(peer, .requested) }
             pending.succeed(ticket, .init(), &node)
@@ -140,8 +140,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         for ticket in pending.tickets(where: { _ in true }) { pending.fail(ticket, .stopped, &node) }
     }
 
-    private func openPeers(_ node: borrowing Context) -> [Peer] {
-        node.peers.filter { sessions[$0.connection]?.isOpen == true }
+    /// Whether both sides have sent their first Credit.
+    func isEstablished(_ peer: Peer) -> Bool {
+        sessions[peer.connection].map { $0.isOpen && $0.opensAt == nil } ?? false
     }
 
     /// Fails an operation, and frees its place in a queue.

@@ -103,9 +103,9 @@ public final class P2PNode: Sendable {
     /// Connects to the node with an `enode://` URL or an `enr:` record.
     ///
     /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
-    /// again to get the peer of the new connection.
+    /// again to get the peer of the new connection. Discovery also starts from that node, as from a bootnode.
     ///
-    /// - Throws: `connectionFailed`, with the cause of the last attempt.
+    /// - Throws: `connectionFailed`, with the cause of the last attempt. For a closed port, it is `connectionRefused`.
     @discardableResult
     public func connect(_ url: String, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
         let reference: NodeReference
@@ -126,6 +126,7 @@ public final class P2PNode: Sendable {
         do {
             let peer: RemotePeer = try await dial(reference, timeout: timeout)
             await endAttempt(id, isConnected: true)
+            try? await service.send(.seedDiscovery(id))
             return peer
         } catch {
             await endAttempt(id, isConnected: false)
@@ -150,6 +151,8 @@ public final class P2PNode: Sendable {
 
     /// Waits in steps, so that a failure that no retry can fix ends the wait early.
     private func dial(_ reference: NodeReference, timeout: Duration) async throws(MessageError) -> RemotePeer {
+        let start = ContinuousClock.now
+        guard let nodeTime = try? await service.snapshot.takenAt else { throw .stopped }
         do {
             try await service.addPeer(reference)
         } catch {
@@ -157,24 +160,30 @@ public final class P2PNode: Sendable {
             throw .connectionFailed(error.description)
         }
         let id: NodeID = reference.publicKey.nodeID
-        let end: ContinuousClock.Instant = .now + timeout
         while true {
             do {
-                let step: Duration = min(.milliseconds(250), end - .now)
+                let step: Duration = min(.milliseconds(250), timeout - (.now - start))
                 if let peer = try await perform(.awaitPeer(id, timeout: step)).peers.first {
                     return RemotePeer(peer, of: self)
                 }
             } catch {
                 guard case .timedOut = error else { throw error }
             }
-            let session: PeerStatus? = try? await service.snapshot.peers.first { $0.peer.id == id }
+            let peers = (try? await service.snapshot.peers) ?? []
+            let session = peers.first { $0.peer.id == id }
             if let session, !session.capabilities.contains(name) {
                 throw .connectionFailed("\(id.short) doesn't run \(name); check its protocol name and version")
             }
-            let obstacle: Obstacle? = await service.obstacle(for: id)
-            if obstacle?.scope == .mismatch || .now >= end {
+            let obstacle = await service.obstacle(for: id, since: nodeTime)
+            let hasTimedOut = .now - start >= timeout
+            // A router may refuse the dial, although a common peer can still introduce the node behind it.
+            let mayTraverseNAT =
+                reference.contact?.ip.isLoopback != true
+                && peers.contains { $0.capabilities.contains(ReachCapability.name) }
+            if obstacle == .closedPort, session == nil, hasTimedOut || !mayTraverseNAT { throw .connectionRefused }
+            if obstacle?.scope == .mismatch || hasTimedOut {
                 let cause: String =
-                    obstacle?.text
+                    obstacle?.libraryText
                     ?? "no session within \(timeout); check that the node is running, and that this one has fewer than maxPeers peers"
                 throw .connectionFailed("can't connect to \(id.short): \(cause)")
             }

@@ -20,6 +20,8 @@ public struct P2PSettings: Sendable {
     public var bootnodes: [NodeReference]
     /// The maximum number of peers, including those of `P2PNode.connect`.
     public var maxPeers: Int
+    /// The limits on which nodes get and keep those slots.
+    public var slotPolicy: PeerSlotPolicy = .application
     /// Whether the node connects through NATs by hole punching or a relay. Both need a peer in common with the other node.
     public var holePunching: Bool
     /// Whether the node relays traffic between peers that can't connect directly.
@@ -57,6 +59,7 @@ public struct P2PSettings: Sendable {
         var node: NodeConfiguration = NodeConfiguration(
             key: key, clientID: clientID, advertisedIP: local ?? .loopback, udpPort: port, tcpPort: port)
         (node.bootnodes, node.maxPeers, node.addresses.learned) = (bootnodes, maxPeers, .all)
+        node.slotPolicy = slotPolicy
         node.discoveryEnabled = proxy == nil
         if !isLoopback {
             var reach: ReachOptions = ReachOptions()

@@ -6,10 +6,11 @@ import Testing
 struct P2PNodeTests {
     static let local = P2PSettings(host: "127.0.0.1")
 
-    private func withPair(_ body: (_ client: P2PNode, _ server: P2PNode, RemotePeer) async throws -> Void) async throws
-    {
+    private func withPair(
+        settings: P2PSettings = local, _ body: (_ client: P2PNode, _ server: P2PNode, RemotePeer) async throws -> Void
+    ) async throws {
         try await P2PNode.run(.tested, settings: Self.local) { server in
-            try await P2PNode.run("tested", settings: Self.local) { client in
+            try await P2PNode.run("tested", settings: settings) { client in
                 try await body(client, server, client.connect(server.enode))
             }
         }
@@ -136,25 +137,73 @@ struct P2PNodeTests {
     }
 
     @Test func aFailedConnectLeavesAConcurrentOneAlone() async throws {
-        let (key, port) = try await P2PNode.run(.tested, settings: Self.local) { node in
-            (node.service.configuration.node.key, try await node.enode.tcpPort)
+        let (resolution, resolve) = AsyncStream.makeStream(of: Void.self)
+        let settings = P2PSettings(host: "127.0.0.1") {
+            $0.resolver = HostResolver { _ in
+                for await _ in resolution {}
+                return [.loopback]
+            }
         }
-        let url = EnodeURL(publicKey: key.publicKey, host: .address(.loopback), tcpPort: port)
-        try await P2PNode.run("tested", settings: Self.local) { client in
-            let impatient = Task { try await client.connect(url, timeout: .milliseconds(500)) }
-            try await Task.sleep(for: .milliseconds(100))
-            let patient = Task { try await client.connect(url, timeout: .seconds(60)) }
-            await #expect(throws: MessageError.self) { try await impatient.value }
-            let settings = P2PSettings(host: "127.0.0.1", port: port, key: key) { $0.node.discoveryEnabled = false }
-            try await P2PNode.run(.tested, settings: settings) { _ in
+        try await P2PNode.run(.tested, settings: Self.local) { server in
+            let enode = try await server.enode
+            let url = EnodeURL(publicKey: enode.publicKey, host: .name("server.test"), tcpPort: enode.tcpPort)
+            try await P2PNode.run("tested", settings: settings) { client in
+                let impatient = Task { try await client.connect(url, timeout: .milliseconds(500)) }
+                let patient = Task { try await client.connect(url, timeout: .seconds(60)) }
+                await #expect(throws: MessageError.self) { try await impatient.value }
+                resolve.finish()
                 let sum = try await patient.value.request(Add(left: 1, right: 1))
                 #expect(sum == 2)
             }
         }
     }
 
+    @Test func aClosedPortFailsAtOnceAndCanBeRetried() async throws {
+        let (key, url) = try await P2PNode.run(.tested, settings: Self.local) { node in
+            (node.service.configuration.node.key, try await node.enode)
+        }
+        try await P2PNode.run("tested", settings: Self.local) { client in
+            await #expect(throws: MessageError.connectionRefused) {
+                try await client.connect(url, timeout: .seconds(3600))
+            }
+            let settings = P2PSettings(host: "127.0.0.1", port: url.tcpPort, key: key) {
+                $0.node.discoveryEnabled = false
+            }
+            try await P2PNode.run(.tested, settings: settings) { _ in
+                let sum = try await client.connect(url).request(Add(left: 1, right: 1))
+                #expect(sum == 2)
+            }
+        }
+    }
+
+    @Test func nodesFindEachOtherThroughTheNodeThatTheyConnectTo() async throws {
+        try await withPair { client, server, _ in
+            try await P2PNode.run(.tested, settings: P2PSettings(host: "127.0.0.1", maxPeers: .max)) { third in
+                try await third.connect(server.enode)
+                while try await client.peers.count < 2 { try await Task.sleep(for: .milliseconds(50)) }
+                await server.stop()
+                let id = try await third.enode.publicKey.nodeID
+                let sum = try await client.peers.first { $0.id == id }?.request(Add(left: 1, right: 1))
+                #expect(sum == 2)
+            }
+        }
+    }
+
+    @Test func waitingForASignalEndsWithTheTask() async {
+        // In a child process, because the trap keeps its signal handlers.
+        await #expect(processExitsWith: .success) {
+            let trap = SignalTrap()
+            let task = Task { await trap.wait() }
+            task.cancel()
+            await task.value
+            #expect(!trap.wasCaught)
+        }
+    }
+
     @Test func disconnectEndsTheConnectionOfEitherSide() async throws {
-        try await withPair { client, _, peer in
+        // Discovery could connect the two again.
+        let settings = P2PSettings(host: "127.0.0.1") { $0.node.discoveryEnabled = false }
+        try await withPair(settings: settings) { client, _, peer in
             await peer.disconnect()
             await #expect(throws: MessageError.disconnected) { try await peer.request(Add(left: 1, right: 1)) }
             let peers = try await client.peers

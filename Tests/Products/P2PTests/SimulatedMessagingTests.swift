@@ -1,7 +1,7 @@
-import StarlingTesting
 import Testing
 
 @testable import StarlingMessaging
+@testable import StarlingTesting
 
 @Suite("MessageProtocol in the simulator")
 struct SimulatedMessagingTests {
@@ -32,6 +32,13 @@ struct SimulatedMessagingTests {
         }
         simulation.crash(server)
         #expect(throws: MessageError.disconnected) { try peer.request(Add(left: 1, right: 1)) }
+    }
+
+    @Test func aPeerIsListedOnceItsEventIsEmitted() throws {
+        let (client, server) = (try simulation.add(MessageProtocol.tested), try simulation.add(MessageProtocol.tested))
+        simulation.handle(.addPeer(.contact(server.core.snapshot(now: simulation.now).contact)), at: client)
+        #expect(simulation.run(until: { _ in client.core.status.peerCount == 1 }, limit: .seconds(5)))
+        #expect(try simulation.perform(.listPeers, at: client, within: .zero).peers.count == 1)
     }
 
     @Test func abandonedRequestsKeepTheirSlotsUntilTheyAreAnswered() throws {

@@ -66,7 +66,8 @@ struct FieldTests {
             .deadlineReached, .stop, .kernel(.reach(.woke)), .kernel(.reach(.addresses([place.ip], reachable: .v6))),
             .kernel(.reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9)))),
             .kernel(.reach(.notForwarded(.v4, "why"))),
-            .kernel(.expect(key.nodeID, at: [place.ip])), .kernel(.setRecordEntry("quic", rlp: [1])),
+            .kernel(.expect(key.nodeID, at: [place.ip])), .kernel(.seedDiscovery(key.nodeID)),
+            .kernel(.setRecordEntry("quic", rlp: [1])),
         ])
     }
 
@@ -164,6 +165,7 @@ struct FieldTests {
         node.admission = AdmissionOptions(policy: rules, network: Self.hash, credential: .custom([1]))
         (node.timeoutScale, node.privatePeers) = (15, [Self.key.publicKey])
         node.browsers = BrowserOptions(maxPeers: 7)
+        node.slotPolicy = .application
         var read = try NodeConfiguration(recorded: node.recorded, key: Self.key)
         #expect(read.reputation == node.reputation && read.bootnodes == node.bootnodes)
         // Its dictionaries have no fixed order.
@@ -193,7 +195,8 @@ struct FieldTests {
         let chain = EthConfiguration(genesis: .devnet(), networkID: 1, consensus: consensus, executor: nil)
         let rules = AdmissionRules()
         let counts: [(Any, Int)] = [
-            (node, 21), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2), (node.addresses, 3),
+            (node, 22), (node.slotPolicy, 4), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2),
+            (node.addresses, 3),
             (node.peerSources, 2), (chain, 15), (chain.pool, 17),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),

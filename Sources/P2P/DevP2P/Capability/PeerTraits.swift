@@ -10,6 +10,8 @@ package struct PeerTraits: Sendable {
     package var roundTrip: Duration = .zero
     /// `NodeConfiguration.timeoutScale`.
     package var timeoutScale: Int = 1
+    /// For how long a concurrent dial to the same node may replace this connection; zero if there is none.
+    package var contestedFor: Duration = .zero
 
     package init() {}
 }

@@ -86,9 +86,10 @@ package struct ConnectionDiagnostics: Sendable {
         }
     }
 
-    /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed.
-    package func obstacle(for id: NodeID) -> Obstacle? {
-        failures[id]?.obstacle ?? localFailures.values.first { $0.obstacle.scope == .proxy }?.obstacle
+    /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed since `start`.
+    package func obstacle(for id: NodeID, since start: Instant) -> Obstacle? {
+        if let failure = failures[id], failure.last >= start { return failure.obstacle }
+        return localFailures.values.filter { $0.obstacle.scope == .proxy }.max { $0.last < $1.last }?.obstacle
     }
 
     /// Records a decision of the peer book.

@@ -26,4 +26,11 @@ package struct Obstacle: Hashable, Sendable {
 
     /// The fact, then the remedy.
     package var text: String { "\(fact); \(remedy)" }
+
+    /// The text for the library's users, without a remedy that needs the CLI's options or commands.
+    package var libraryText: String { remedy.contains("--") || remedy.contains("starling") ? fact : text }
+
+    package static let closedPort = Obstacle(
+        .transient, "connection refused",
+        remedy: "check that the other node is running, and listens on that address and port (--addr, --port)")
 }

@@ -90,8 +90,8 @@ struct ConnectionTable: Sendable {
     private var links: [ConnectionID: Link] = [:]
     /// The connections of each node, oldest first: two while both nodes have dialed.
     private var byNode: [NodeID: [ConnectionID]] = [:]
-    /// Hosts that have connected lately.
-    private var recentHosts: RecentSet<IPAddress>
+    /// Hosts that have connected lately; nil if there is no throttle.
+    private var recentHosts: RecentSet<IPAddress>?
 
     /// All connections by subnet, except provisional ones and browser tabs.
     private(set) var subnets = PrefixCounter<Subnet>()
@@ -109,7 +109,9 @@ struct ConnectionTable: Sendable {
     private var pendingByOrigin: [Origin: Int] = [:]
 
     /// - Parameter inboundThrottle: how long a host must wait between two connections to this node.
-    init(inboundThrottle: Duration) { recentHosts = RecentSet(capacity: 8192, lifetime: inboundThrottle) }
+    init(inboundThrottle: Duration) {
+        recentHosts = inboundThrottle > .zero ? RecentSet(capacity: 8192, lifetime: inboundThrottle) : nil
+    }
 
     var peerCount: Int { inboundCount + dialedCount }
 
@@ -172,10 +174,10 @@ struct ConnectionTable: Sendable {
     }
 
     /// Whether the host has connected too recently to connect again. Local networks are exempt.
-    func isThrottled(_ ip: IPAddress) -> Bool { !ip.isLAN && recentHosts.contains(ip.host) }
+    func isThrottled(_ ip: IPAddress) -> Bool { !ip.isLAN && recentHosts?.contains(ip.host) == true }
 
     /// Forgets the hosts that may connect again.
-    mutating func expireRecentHosts(now: Instant) { recentHosts.expire(now) }
+    mutating func expireRecentHosts(now: Instant) { recentHosts?.expire(now) }
 
     // MARK: Transitions
 
@@ -186,7 +188,7 @@ struct ConnectionTable: Sendable {
         if link.isInbound {
             let startsThrottle: Bool =
                 !ip.isLAN && !link.isRelayed && !link.isPunched && !link.isBrowser && link.deferral == nil
-            if startsThrottle { recentHosts.insert(ip.host, now: link.opened) }
+            if startsThrottle { recentHosts?.insert(ip.host, now: link.opened) }
         } else {
             dialedSubnets.add(ip)
         }

@@ -1,3 +1,4 @@
+import DevP2P
 import Primitives
 import SansIO
 
@@ -5,6 +6,24 @@ import SansIO
 struct DuplicateRule {
     let limits: PeerLimits
     let localID: NodeID
+
+    /// Whether a connection that was just identified may continue, given the other connections to that node.
+    func allows(_ link: ConnectionTable.Link, as id: NodeID, in table: ConnectionTable, now: Instant) -> Bool {
+        table.links(of: id).allSatisfy {
+            $0.connection == link.connection || $0.phase == .opening || isWinner(link, over: $0, node: id, now: now)
+                || hasMoved(from: $0, to: link, now: now)
+        }
+    }
+
+    /// Returns a node's sessions that are too old to be replaced by a simultaneous dial.
+    func oldSessions(of id: NodeID, in table: ConnectionTable, now: Instant) -> [ConnectionID] {
+        table.links(of: id).filter { $0.isReady(for: limits.duplicateGrace, now: now) }.map(\.connection)
+    }
+
+    func isContested(_ connection: ConnectionID, in table: ConnectionTable, now: Instant) -> Bool {
+        guard let link = table[connection], let id = link.node else { return false }
+        return table.links(of: id).contains { isWinner($0, over: link, node: id, now: now) }
+    }
 
     /// Whether a node that connects again must have lost its old session: it has dialed twice, or it has another address.
     func hasMoved(from old: ConnectionTable.Link, to link: ConnectionTable.Link, now: Instant) -> Bool {

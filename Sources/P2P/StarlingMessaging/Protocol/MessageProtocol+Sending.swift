@@ -16,6 +16,12 @@ extension MessageProtocol {
 
     /// Sends what flow control allows, and discards abandoned operations at the front of the queues.
     mutating func sendQueued(to peer: Peer, _ node: inout Context) {
+        if let opensAt = sessions[peer.connection]?.opensAt {
+            guard opensAt <= node.now else { return pending.retry(at: opensAt, &node) }
+            sessions[peer.connection]?.opensAt = nil
+            node.send(MessageFrame(.credit(UInt64(PeerSession.window))), to: peer)
+            completeConnects(to: peer, &node)
+        }
         guard var session = sessions.removeValue(forKey: peer.connection) else { return }
         var uploadBytes: Int = node.availableUploadBytes
         while let ticket = session.queuedSends.first {
@@ -50,6 +56,11 @@ extension MessageProtocol {
         sendQueued(to: peer, &node)
         guard sessions[peer.connection]?.isOpen == false else { return }
         sessions[peer.connection]?.isOpen = true
+        completeConnects(to: peer, &node)
+    }
+
+    private mutating func completeConnects(to peer: Peer, _ node: inout Context) {
+        guard isEstablished(peer) else { return }
         for ticket in pending.tickets(where: { if case .awaitPeer(peer.id, _) = $0 { true } else { false } }) {
             pending.succeed(ticket, .init(peers: [peer]), &node)
         }

@@ -16,6 +16,8 @@ struct PeerSession: Sendable {
 
     /// Whether the peer's first Credit has arrived.
     var isOpen: Bool = false
+    /// When to send this node's first Credit; nil once it is sent. Nothing else is sent before it.
+    var opensAt: Instant?
     /// The bytes that this node may still send.
     var sendCredit: Int = 0
     /// The tickets of one-way messages that wait for credit.

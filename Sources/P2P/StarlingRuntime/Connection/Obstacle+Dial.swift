@@ -17,10 +17,7 @@ extension Obstacle {
                 remedy: "check the address, that the host is up, and that firewalls on both sides allow the TCP port")
         }
         switch (error as? IOError)?.errnoCode {
-        case ECONNREFUSED?:
-            return Obstacle(
-                .transient, "connection refused",
-                remedy: "check that the other node is running, and listens on that address and port (--addr, --port)")
+        case ECONNREFUSED?: return .closedPort
         case ENETUNREACH?, EADDRNOTAVAIL?, EAFNOSUPPORT?:
             return Obstacle(
                 .local, "this machine has no \(family) route to the dialed address",

@@ -26,8 +26,8 @@ final class Acceptor: Sendable {
 
     init(_ node: NodeConfiguration) {
         policy = Mutex(node.admission?.policy)
-        limit = node.maxPeers + Self.maxHandshakes
-        browserLimit = node.browsers.map { $0.maxPeers + Self.maxHandshakes } ?? 0
+        limit = NodeConfiguration.usableSlots(node.maxPeers) + Self.maxHandshakes
+        browserLimit = node.browsers.map { NodeConfiguration.usableSlots($0.maxPeers) + Self.maxHandshakes } ?? 0
     }
 
     /// Raises the limit by the number of trusted nodes, which don't count towards the maximum number of peers.

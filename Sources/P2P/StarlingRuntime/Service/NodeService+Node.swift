@@ -3,6 +3,7 @@ import EthCrypto
 public import NodeCore
 public import NodeRecord
 public import Primitives
+package import SansIO
 
 // Reading the node's state.
 extension NodeService {
@@ -39,8 +40,12 @@ extension NodeService {
         return body(driver.core)
     }
 
-    /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed.
-    package func obstacle(for id: NodeID) -> Obstacle? { driver?.diagnostics.obstacle(for: id) }
+    /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed since `start`.
+    package func obstacle(for id: NodeID, since start: Instant) -> Obstacle? {
+        driver?.diagnostics.obstacle(for: id, since: start)
+    }
+
+    package func send(_ command: KernelCommand) throws(NodeServiceError) { try running().handle(.kernel(command)) }
 }
 
 // Controlling a running node.

@@ -71,6 +71,7 @@ extension NodeInput {
         case 36: try .kernel(.socket(fields.take()))
         case 37: try .command(.sockets, fields.take(ContentCommand.self))
         case 38: try .command(fields.take(), ChainCommand.historyStored)
+        case 39: try .kernel(.seedDiscovery(fields.take()))
         default: throw MalformedField()
         }
     }
@@ -91,6 +92,7 @@ extension KernelCommand {
         case .expect(let id, let addresses): out.byte(32).put(id).put(addresses)
         case .admission(let command): out.byte(34).put(command)
         case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
+        case .seedDiscovery(let id): out.byte(39).put(id)
         case .socket(let input): out.byte(36).put(input)
         case .host(let name, let payload):
             // One branch for each kind of `RecordedHost`.

@@ -19,6 +19,7 @@ extension NodeConfiguration {
         out.put(maxPeers).put(uploadLimits).put(maxServing)
         out.put(reputation).put(minNodeIDWork).put(reach)
         out.put(timeoutScale).put(privatePeers).put(admission).put(browsers)
+        if slotPolicy != .publicNetwork { out.put(slotPolicy) }
         return withExtendedLifetime(out) { Array(out.written) }
     }
 
@@ -41,6 +42,7 @@ extension NodeConfiguration {
         )
         // Version 3 ends here.
         if !fields.isAtEnd { browsers = try fields.take(BrowserOptions?.self) }
+        if !fields.isAtEnd { slotPolicy = try fields.take() }
     }
 }
 
@@ -50,6 +52,20 @@ extension BrowserOptions: Field {
     func write(to out: FieldWriter) { out.put(maxPeers).put(topics) }
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         try Self(maxPeers: fields.take(), topics: fields.take())
+    }
+}
+
+extension PeerSlotPolicy: Field {
+    func write(to out: FieldWriter) {
+        out.put(inboundThrottle).put(maxPeersPerSubnet).put(reservesOutboundSlots).put(rotatesPeers)
+    }
+    static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
+        var policy = publicNetwork
+        policy.inboundThrottle = try fields.take()
+        policy.maxPeersPerSubnet = try fields.take()
+        policy.reservesOutboundSlots = try fields.take()
+        policy.rotatesPeers = try fields.take()
+        return policy
     }
 }
 
