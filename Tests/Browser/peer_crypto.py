@@ -31,7 +31,7 @@ APPLY = """
 
 
 def known_answers(name):
-    return json.loads((HERE.parent / "KnownAnswers" / f"{name}.json").read_text())
+    return json.loads((HERE.parent / "Support/KnownAnswers" / f"{name}.json").read_text())
 
 
 def apply(tab, function, cases):
