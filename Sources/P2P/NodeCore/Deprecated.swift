@@ -1,4 +1,5 @@
 public import EthCrypto
+public import NodeRecord
 public import PeerBook
 public import Primitives
 
@@ -30,5 +31,29 @@ extension NodeConfiguration {
     public var hearsay: PeerSourceOptions {
         get { peerSources }
         set { peerSources = newValue }
+    }
+}
+
+/// Gives `NodeConfiguration` its properties with their former types. A type can't overload its own properties, but a protocol can.
+public protocol FormerNodeConfiguration {
+    /// As `NodeConfiguration.bootnodes`.
+    var bootnodes: [NodeReference] { get set }
+    /// As `NodeConfiguration.staticPeers`.
+    var staticPeers: [NodeReference] { get set }
+}
+
+extension NodeConfiguration: FormerNodeConfiguration {}
+
+extension FormerNodeConfiguration {
+    /// The bootnodes that have an IP address.
+    @_disfavoredOverload public var bootnodes: [NodeContact] {
+        get { (bootnodes as [NodeReference]).compactMap(\.contact) }
+        set { bootnodes = newValue.map(NodeReference.contact) }
+    }
+
+    /// The static peers that have an IP address.
+    @_disfavoredOverload public var staticPeers: [NodeContact] {
+        get { (staticPeers as [NodeReference]).compactMap(\.contact) }
+        set { staticPeers = newValue.map(NodeReference.contact) }
     }
 }

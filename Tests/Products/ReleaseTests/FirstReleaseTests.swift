@@ -9,8 +9,6 @@ import Storage
 import Testing
 
 /// Programs that were written for the first release: its examples, as they were, and what ran them.
-///
-/// Contacts of other nodes have another type since then (`NodeReference`).
 @Suite("Programs for the first release")
 struct FirstReleaseTests {
     @available(*, deprecated, message: "uses deprecated API on purpose")
@@ -23,7 +21,7 @@ struct FirstReleaseTests {
             let key = PrivateKey.generate(using: &random)
             var node = NodeConfiguration.bare(
                 key: key, clientID: "toy/\(index)", advertisedIP: .v4(0x0a00_0001 + UInt32(index)), port: 30303)
-            node.bootnodes = first.map { [.contact($0)] } ?? []
+            node.bootnodes = first.map { [$0] } ?? []
             first =
                 first ?? NodeContact(publicKey: key.publicKey, ip: node.advertisedIP, udpPort: 30303, tcpPort: 30303)
             let me = key.publicKey.nodeID

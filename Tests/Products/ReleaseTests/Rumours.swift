@@ -46,7 +46,7 @@ struct Rumours: Capability {
             var node = NodeConfiguration.bare(
                 key: key, clientID: "rumour/\(index)", advertisedIP: .v4(0x0a00_0001 + UInt32(index)), port: 30303)
             node.discoveryEnabled = false
-            node.staticPeers = last.map { [.contact($0)] } ?? []
+            node.staticPeers = last.map { [$0] } ?? []
             last = NodeContact(publicKey: key.publicKey, ip: node.advertisedIP, udpPort: 30303, tcpPort: 30303)
             try simulation.add(node) { $0.register(Rumours()) }
         }
