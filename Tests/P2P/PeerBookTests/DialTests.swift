@@ -198,11 +198,12 @@ import Testing
         let targets = rounds.dials()
         #expect(targets.first?.id == friend.id && targets.first?.isStatic == true)
         #expect(rounds.complete(targets[0]) == nil)
-        // Whatever it says, it is dialed again after 35 s, and never given up.
+        // Whatever it says, it is dialed again within 35 s, and never given up.
         var connection = targets[0].connection
-        for _ in 0..<12 {
+        for attempt in 0..<12 {
             rounds.book.disconnected(connection, .remote(.uselessPeer), now: rounds.now)
-            #expect(!rounds.dials(after: .seconds(34)).contains { $0.id == friend.id })
+            // After a session, this reason only means that the node rotates its peers.
+            #expect(!rounds.dials(after: .seconds(attempt == 0 ? 4 : 34)).contains { $0.id == friend.id })
             let again = try #require(rounds.dials(after: .seconds(2)).first { $0.id == friend.id })
             connection = again.connection
         }

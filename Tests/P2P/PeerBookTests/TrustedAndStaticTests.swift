@@ -156,14 +156,23 @@ struct TrustedAndStaticTests {
         #expect(rounds.complete(target) == nil)
         rounds.now = rounds.now + .seconds(30)
         rounds.book.disconnected(target.connection, .remote(.quitting), now: rounds.now)
-        for _ in 0..<3 {
+        for _ in 0..<30 {
             target = try #require(rounds.dials(after: .seconds(5)).first)
             rounds.book.dialFailed(target.connection, now: rounds.now)
         }
-        // After a short session, the other node's throttle may apply.
-        target = try #require(rounds.dials(after: .seconds(5)).first)
+    }
+
+    @Test(arguments: [CloseCause.network, .remote(.tooManyPeers), .remote(.alreadyConnected)])
+    func aStaticNodeThatMayThrottleIsRedialedEveryFiveSecondsForAMinute(cause: CloseCause) throws {
+        var rounds = Rounds()
+        add(Node(1), as: .staticNode, to: &rounds)
+        let target = try #require(rounds.dials().first)
         #expect(rounds.complete(target) == nil)
         rounds.book.disconnected(target.connection, .network, now: rounds.now)
+        for _ in 0..<12 {
+            let again = try #require(rounds.dials(after: .seconds(5)).first)
+            rounds.book.disconnected(again.connection, cause, now: rounds.now)
+        }
         #expect(rounds.dials(after: .seconds(34)).isEmpty && rounds.dials(after: .seconds(1)).count == 1)
     }
 }

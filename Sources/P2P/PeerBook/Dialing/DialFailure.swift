@@ -70,16 +70,21 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
 
     /// The longest delay before a static node is dialed again.
     ///
-    /// It is 35 s only where the node may throttle this one (see `delay`), or has been down for a while. No throttle
-    /// applies on a private network, after a session that outlasted it, or while the port refuses connections, as
-    /// during a restart. A node that has only static peers, such as a validator behind sentries, never waits long for one
-    /// that is down.
+    /// It is 5 s after a failure that a restart or the other node's throttle (see `delay`) can explain. A throttled dial
+    /// doesn't prolong the throttle, and Starling exempts its static and trusted nodes from it, so an early dial can only help.
+    /// After a minute of such failures it is 35 s, unless the dials fail at once and so occupy no dial slot, or this node has
+    /// only static peers, like a validator behind sentries.
     func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
     {
-        let hasOutlastedThrottle: Bool = self == .closed && link.isReady(for: limits.inboundThrottle, now: now)
-        let isRestarting: Bool = now - link.opened < .seconds(2) && failures <= 6
-        let isUrgent: Bool = self == .unreachable && (isRestarting || limits.maxPeers == 0)
-        return link.endpoint.ip.isLAN || hasOutlastedThrottle || isUrgent ? .seconds(5) : .seconds(35)
+        let isEager = failures <= 12 || limits.maxPeers == 0
+        let isSoon =
+            switch self {
+            case .unreachable: isEager || now - link.opened < .seconds(2)
+            case .closed: isEager || link.isReady(for: limits.inboundThrottle, now: now)
+            case .badHandshake, .tooManyPeers, .alreadyConnected: isEager
+            case .useless, .wrongIdentity, .accused, .misbehaved: false
+            }
+        return isSoon || link.endpoint.ip.isLAN ? .seconds(5) : .seconds(35)
     }
 
     /// The delay after the first failure, and the limit for its doubling.
