@@ -72,6 +72,40 @@ struct DownloadsTests {
         #expect(numbers.count > 3 && Set(numbers).count == numbers.count)
     }
 
+    @Test("a peer whose chain ends before a block doesn't count as offering it", arguments: [0, 3])
+    func prunedBesideANewcomer(newcomerHead: Int) throws {
+        var downloads = downloads
+        var peers = [peer, try TestPeer(2, chain: local)]
+        for (peer, range) in zip(peers, [20...40, 0...newcomerHead]) {
+            let status = EthStatus(
+                version: .eth69, networkID: 1, genesisHash: local.blocks[0].hash, forkID: ForkID(hash: 0, next: 0),
+                range: BlockRange(
+                    earliest: UInt64(range.lowerBound), latest: UInt64(range.upperBound),
+                    latestHash: peer.chain.blocks[range.upperBound].hash))
+            downloads.peerJoined(peer.peer, status, snap: nil, now: now)
+        }
+        var skipped: [UInt64] = []
+        func exchange() {
+            while case let actions = takeActions(&downloads), !actions.isEmpty {
+                for action in actions {
+                    switch action {
+                    case .send(let request, let receiver):
+                        let answer = peers[receiver == peer.peer ? 0 : 1].answer(request)
+                        if let answer { downloads.received(answer, from: receiver, now: now) }
+                    case .run(let job): downloads.jobCompleted(job.run(store), now: now)
+                    case .importHeaders(let headers, _): skipped += headers.map { $0.number }
+                    default: break
+                    }
+                }
+            }
+        }
+        exchange()
+        #expect(downloads.blocks.prunedBlock == 4 && downloads.oldestOffered(reaching: 4) == 20)
+        _ = downloads.blocks.skipPrunedBodies(now: now)
+        exchange()
+        #expect(skipped == Array(4..<20))
+    }
+
     @Test("a request that was forgotten among thousands may still be answered")
     func forgotten() {
         var log = RequestLog()

@@ -81,7 +81,6 @@ struct SyncCoordinator: Sendable {
         facts.target = downloads.target(above: head)
         facts.prunedBlock = downloads.blocks.prunedBlock
         facts.pivot = downloads.states.downloader.pivot?.block.number
-        facts.oldestOffered = downloads.oldestOffered
         facts.hasStatePeers = downloads.states.downloader.hasPeers
         facts.isStateOffered = downloads.states.inquiry.isOffered
         let trusted = downloads.headers.chain
@@ -90,6 +89,7 @@ struct SyncCoordinator: Sendable {
             facts.linked = top.number
             facts.firstMissingBody = downloads.bodies.firstMissing.map { max($0, bodiesFrom) }
         }
+        facts.oldestOffered = downloads.oldestOffered(reaching: facts.neededBlock)
         return facts
     }
 

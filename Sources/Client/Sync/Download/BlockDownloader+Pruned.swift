@@ -12,7 +12,7 @@ extension BlockDownloader {
         var ready: (headers: [Header], id: UInt64)?
 
         func block(among peers: some Collection<DownloadPeer>) -> UInt64? {
-            block.flatMap { $0 < peers.oldestOffered && peers.contains { !$0.isHeadKnown } ? $0 : nil }
+            block.flatMap { $0 < peers.oldestOffered(for: $0) && peers.contains { !$0.isHeadKnown } ? $0 : nil }
         }
     }
 
@@ -31,8 +31,8 @@ extension BlockDownloader {
 
     /// Begins to import the pruned blocks at the front of the queue, and returns whether there are any.
     mutating func importPruned(session: UInt64) -> Bool {
-        guard pruning.isSkipping else { return false }
-        let headers: [Header] = queue.takeHeaders(below: peers.values.oldestOffered, maxCount: limits.maxImportBlocks)
+        guard pruning.isSkipping, let first = queue.firstNumber else { return false }
+        let headers = queue.takeHeaders(below: peers.values.oldestOffered(for: first), maxCount: limits.maxImportBlocks)
         guard !headers.isEmpty else { return false }
         let id: UInt64 = nextID()
         importing = Import(id: id, session: session, count: headers.count, bytes: 0)
@@ -42,6 +42,8 @@ extension BlockDownloader {
 }
 
 extension Collection<DownloadPeer> {
-    /// The oldest block whose body any of these peers claims to have.
-    fileprivate var oldestOffered: UInt64 { lazy.map(\.earliest).min() ?? 0 }
+    /// The oldest body that is offered by a peer whose chain reaches a block. Other peers, such as new nodes, offer nothing of use.
+    fileprivate func oldestOffered(for block: UInt64) -> UInt64 {
+        lazy.filter { peer in peer.head.number.map { $0 >= block } ?? !peer.isHeadKnown }.map(\.earliest).min() ?? 0
+    }
 }

@@ -71,8 +71,8 @@ package struct Downloads: Sendable {
     /// The last block of the chain that is being downloaded, from peers' announcements or by trust; nil if none is.
     package func target(above head: UInt64) -> UInt64? { blocks.progress?.target ?? trustedTarget(above: head) }
 
-    /// The oldest block whose body any peer claims to have; nil without peers.
-    package var oldestOffered: UInt64? { bodies.oldestOffered }
+    /// The oldest block whose body is offered by the peers whose chains reach `block`; nil without peers.
+    package func oldestOffered(reaching block: UInt64) -> UInt64? { bodies.oldestOffered(reaching: block) }
 
     /// Handles timeouts. Call it when `deadline` is reached.
     package mutating func deadlineReached(now: Instant) {

@@ -57,7 +57,7 @@ package struct SyncFacts: Sendable {
 
     // MARK: Peers
 
-    /// The oldest block whose body any peer claims to have; nil without peers.
+    /// The oldest block whose body is offered by the peers whose chains reach `neededBlock`; nil without peers.
     package var oldestOffered: UInt64?
     package var hasStatePeers: Bool = false
     /// Whether a peer has proven that it serves a recent state.
@@ -84,6 +84,13 @@ package struct SyncFacts: Sendable {
     /// The newest gap, as far as its history is wanted.
     var wantedGap: Range<UInt64> {
         keepsBodies ? gaps.ranges.last?.clamped(to: max(1, historyFloor) ..< .max) ?? 0..<0 : 0..<0
+    }
+
+    /// The block whose body is needed most urgently; 0 if none is.
+    package var neededBlock: UInt64 {
+        if let block = cursor(of: .bodies) { return block }
+        if case .awaitingBlock(let block) = state { return block + 1 }
+        return wantedGap.last ?? 0
     }
 
     /// Whether many known blocks have yet to join the chain.

@@ -134,8 +134,12 @@ public struct RecordDownloader: Sendable {
         return (max(first, wanted.first) - wanted.first, wanted.count)
     }
 
-    /// The oldest block that any peer claims to have; nil without peers.
-    var oldestOffered: UInt64? { peers.values.lazy.map(\.range.lowerBound).min() }
+    /// The oldest block offered by a peer that has announced `block`, or by any peer if none has; nil without peers.
+    func oldestOffered(reaching block: UInt64) -> UInt64? {
+        let ranges = peers.values.lazy.map(\.range)
+        return ranges.filter { $0.upperBound - EthLimits.rangeUpdateBlocks >= block }.map(\.lowerBound).min()
+            ?? ranges.map(\.lowerBound).min()
+    }
 
     /// Adds a peer that has sent its Status.
     ///
