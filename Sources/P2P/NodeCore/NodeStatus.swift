@@ -73,7 +73,9 @@ extension NodeCore {
     public var capabilityStatuses: [CapabilityStatus] { hosts.capabilityStatuses }
 
     /// The names of the capabilities that every node has.
-    public static var builtIn: [CapabilityName] { [TopicsCapability.name, PiecesCapability.name] }
+    public static var builtIn: [CapabilityName] {
+        [TopicsCapability.name, PiecesCapability.name, Topics2Capability.name]
+    }
 
     /// The peer count, start time and node record (ENR).
     ///
@@ -106,6 +108,8 @@ extension NodeCore {
 
     /// The number of trusted nodes, which may connect in addition to `NodeConfiguration.maxPeers`.
     package var trustedCount: Int { peers.trusted.count }
+
+    package func isTrusted(_ id: NodeID) -> Bool { peers.isTrusted(id) }
 
     /// The address and record of a node that is being dialed; nil if the dial must use TCP.
     ///

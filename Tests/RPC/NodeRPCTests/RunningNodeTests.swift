@@ -163,7 +163,12 @@ struct RunningNodeTests {
                 let arrivals = try #require(try await second.result("starling_blockArrivals").array)
                 #expect(arrivals.map { $0["sealedHere"] } == [.bool(false)])
 
-                #expect(try await second.result("admin_removePeer", #""\#(url)""#) == .bool(true))
+                // Resetting the connection doesn't end the trust.
+                for method in ["admin_addTrustedPeer", "admin_removePeer", "admin_addPeer"] {
+                    #expect(try await second.result(method, #""\#(url)""#) == .bool(true))
+                }
+                try await Self.first(events[1]) { if case .peerConnected = $0 { () } else { nil } }
+                #expect(try await second.result("admin_peers")[0]?["network"]?["trusted"] == .bool(true))
             }
         }
         for service in services { await service.stop() }

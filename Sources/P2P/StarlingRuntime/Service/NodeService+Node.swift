@@ -74,6 +74,16 @@ extension NodeService {
         try running().handle(.removePeer(id))
     }
 
+    /// Removes a static peer and disconnects it. A trusted node stays trusted, as in go-ethereum.
+    ///
+    /// - Throws: `notRunning`.
+    package func removeStaticPeer(_ id: NodeID) throws(NodeServiceError) {
+        let driver = try running()
+        let isTrusted = driver.core.isTrusted(id)
+        driver.handle(.removePeer(id))
+        if isTrusted { driver.handle(.trust(id, true)) }
+    }
+
     /// Grants or revokes trust. A trusted node may connect even if all slots are occupied.
     ///
     /// - Throws: `notRunning`.
