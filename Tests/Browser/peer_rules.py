@@ -53,8 +53,8 @@ CLIQUE_VOTES = [
 ]
 
 
-def verify(tab, name, headers, epoch=30000, trusted=None):
-    consensus = {"name": name, "period": 1, "epoch": epoch}
+def verify(tab, name, headers, epoch=30000, trusted=None, transitions=()):
+    consensus = {"name": name, "period": 1, "epoch": epoch, "transitions": list(transitions)}
     return tab.run(VERIFY, consensus=consensus, headers=[header.encoded for header in headers], hash=hex_hash(trusted or headers[0]))
 
 
@@ -117,6 +117,11 @@ def check_qbft(tab):
         assert reason in (result := verify(tab, "qbft", [genesis, header])), (reason, result)
     assert "conflicts with a final block" in verify(tab, "qbft", [genesis, first, qbft(genesis, "ABCD", "BCD")])
     assert "contract-based validator selection" in verify(tab, "qbft", [qbft(None, "")])
+
+    recovered = [genesis, first, qbft(first, "F", "F", "F")]
+    change = {"block": 2, "validators": addresses("F")}
+    assert verify(tab, "qbft", recovered, transitions=[change]) == [hex_hash(recovered[-1]), addresses("F")]
+    assert "too early" in verify(tab, "qbft", recovered, transitions=[change | {"blockperiodseconds": 2}])
 
     headers = [genesis, first]
     for proposer in "BC":

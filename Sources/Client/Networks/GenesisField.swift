@@ -72,6 +72,14 @@ struct GenesisField {
         } ?? []
     }
 
+    /// The elements of this array.
+    func elements() throws(GenesisFileError) -> [GenesisField] {
+        guard let elements = json?.elements else { throw invalid("a list") }
+        return elements.enumerated().map { index, element in
+            GenesisField(source: source, key: "\(key)[\(index)]", json: element, offset: element.offset)
+        }
+    }
+
     private func path(_ name: String) -> String { key.isEmpty ? name : key + "." + name }
 
     // MARK: Numbers

@@ -113,6 +113,7 @@ extension GenesisFile {
             ("policy", "0 or absent; Starling supports only round-robin proposer selection"),
             ("ceil2Nby3Block", "0 or absent; Starling always requires a quorum of two thirds of the validators"),
             ("testQBFTBlock", "0 or absent; Starling doesn't support migrating from another consensus"),
+            ("transitions", "absent; move it to config.transitions"),
             ("beneficiaryMode", "absent; Starling always pays fees to the block's proposer"),
         ] {
             let value = try section.member(name)

@@ -7,7 +7,7 @@ extension GenesisFile {
     private static let used: Set<String> = [
         "chainid", "constantinoplefixblock", "daoforksupport", "terminaltotaldifficulty", "depositcontractaddress",
         "withdrawalrequestcontractaddress", "consolidationrequestcontractaddress", "zerobasefee", "fixedbasefee",
-        "contractsizelimit", "ethash", "fixeddifficulty", "clique", "blobschedule",
+        "contractsizelimit", "ethash", "fixeddifficulty", "clique", "blobschedule", "transitions",
     ]
 
     /// Members that are no rules, or repeat what others say.
@@ -23,7 +23,6 @@ extension GenesisFile {
     private static let unsupported: [String: String] = [
         "eccurve": "secp256k1 or absent; Starling supports no other curve",
         "evmstacksize": "1024 or absent; Starling supports no other stack size",
-        "transitions": "absent or empty; Starling doesn't support configuration transitions",
         "futureeipstime": "absent; Starling doesn't support Besu's experimental EIPs",
         "experimentaleipstime": "absent; Starling doesn't support Besu's experimental EIPs",
         "enableubtatgenesis": "false or absent; Starling doesn't support the binary state trie",
@@ -64,11 +63,13 @@ extension GenesisFile {
 
     /// The objects that no property of `ChainConfig` stands for: the settings of a consensus, each under its name.
     static func sections(_ config: GenesisField) throws(GenesisFileError) -> [String: ConfigSection] {
-        var sections: [String: ConfigSection] = [:]
+        var sections = try GenesisTransitions.sections(in: config)
         for (name, section) in try config.members() where section.isObject {
             switch name.lowercased() {
             case "clique", "ethash", "fixeddifficulty", "blobschedule", "discovery", "checkpoint", "ethstats": break
-            case "transitions": sections[name] = try transitions(section, in: config)
+            case "transitions": break
+            case _ where ConsensusTransition(sectionName: name, settings: [:]) != nil:
+                throw section.invalid("an entry of config.transitions instead")
             default: sections[name] = try self.section(section)
             }
         }
@@ -86,19 +87,5 @@ extension GenesisFile {
             }
         }
         return settings
-    }
-
-    /// Besu's `transitions`: for each consensus the blocks at which its settings change. Those of the chain's own consensus are
-    /// kept, for it to refuse them; Clique never looks at them.
-    private static func transitions(
-        _ transitions: GenesisField, in config: GenesisField
-    ) throws(GenesisFileError) -> ConfigSection? {
-        var kept = ConfigSection()
-        for (name, changes) in try transitions.members() where changes.isPresent && !changes.isOff {
-            guard try config.member(name).isPresent else { continue }
-            if name.lowercased() == "clique" { throw changes.invalid(unsupported["transitions"] ?? "absent") }
-            kept.others[name] = changes.json?.value.settingText
-        }
-        return kept.others.isEmpty ? nil : kept
     }
 }

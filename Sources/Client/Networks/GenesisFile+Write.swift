@@ -71,9 +71,8 @@ extension GenesisFile {
             let empty = clique.createsEmptyBlocks ? "" : ", \"createemptyblocks\": false"
             fields.append("\"clique\": {\"period\": \(clique.period), \"epoch\": \(clique.epoch)\(empty)}")
         }
-        for (name, section) in config.sections.sorted(by: { $0.key < $1.key }) {
-            let values = section.numbers.mapValues { "\($0)" }.merging(section.others) { number, _ in number }
-            let members = values.sorted { $0.key < $1.key }.map { "\(quoted($0.key)): \($0.value)" }
+        for (name, section) in config.fileSections.sorted(by: { $0.key < $1.key }) {
+            let members = section.values.sorted { $0.key < $1.key }.map { "\(quoted($0.key)): \($0.value)" }
             fields.append("\(quoted(name)): {\(members.joined(separator: ", "))}")
         }
         if !config.blobSchedule.isEmpty { fields.append(json(config.blobSchedule)) }

@@ -25,7 +25,7 @@ struct WholeBlockRules {
     /// - Complexity: O(1) for almost all blocks: only those near the limit are encoded, and only ommers need ancestors.
     func check(_ block: Block, on parent: ChainHead, now: Instant) throws(ImportError.Reason) {
         // As in Besu, validators of a chain of their own may decide on larger ones.
-        if config.sections.isEmpty, config.isActive(.osaka, number: block.number, time: block.header.timestamp),
+        if config.initialSections.isEmpty, config.isActive(.osaka, number: block.number, time: block.header.timestamp),
             block.approximateBytes > Self.maxBytes, block.rlp.count > Self.maxBytes
         {
             throw .header(.brokenRule(.blockSize))

@@ -20,7 +20,7 @@ extension CliqueRules {
         proposals: [CliqueProposal] = [], now: Instant, random: inout NodeRandom
     ) throws(ConsensusError) -> CliquePlan? {
         let snapshot = try snapshot(at: head, chain: chain)
-        let (earliest, overflow) = head.timestamp.addingReportingOverflow(config.period)
+        let (earliest, overflow) = head.timestamp.addingReportingOverflow(minInterval(after: head))
         guard snapshot.maySign(signer), !overflow else { return nil }
         let number = head.number + 1
         let inTurn = snapshot.isInTurn(signer, number: number)
@@ -37,7 +37,7 @@ extension CliqueRules {
         draft.beneficiary = vote?.subject ?? Address()
         draft.nonce = vote?.authorizes == true ? CliqueHeader.nonceAuthorize : CliqueHeader.nonceDrop
         draft.extraData = CliqueHeader.extraData(vanity: vanity, signers: isCheckpoint ? snapshot.signers : [])
-        draft.allowsEmptyBlock = config.period > 0 && config.createsEmptyBlocks
+        draft.allowsEmptyBlock = minInterval(after: head) > 0 && config.createsEmptyBlocks
         return CliquePlan(draft: draft, when: when)
     }
 

@@ -16,8 +16,8 @@ extension CliqueRules {
     }
 
     /// - Parameter signer: if it isn't nil, and this address can't be a signer, the method throws before it recovers
-    ///   any signature. An address can be a signer if the stored snapshot lists it, or if there was a vote for it
-    ///   since.
+    ///   any signature. An address can be a signer if the stored snapshot lists it, or if there was a vote or a
+    ///   transition for it since.
     func snapshot(
         at head: ChainHead, for signer: Address?, chain: ChainStore
     ) throws(ConsensusError) -> CliqueSnapshot {
@@ -35,12 +35,16 @@ extension CliqueRules {
             base = try stored(header, hash, chain)
         }
         guard var snapshot = base else { throw .unknownAncestor(hash) }
-        if let signer, !snapshot.mayAdmit(signer), !later.contains(where: { $0.header.votes(for: signer) }) {
+        applyTransition(to: &snapshot)
+        if let signer, !snapshot.mayAdmit(signer), !isScheduled(signer, after: snapshot.number),
+            !later.contains(where: { $0.header.votes(for: signer) })
+        {
             throw .brokenRule(.unauthorizedSigner)
         }
         for (header, hash) in later.reversed() {
             let signer = try CliqueHeader.signer(of: header)
             try snapshot.apply(header, hash: hash, signer: signer, epoch: config.epoch)
+            applyTransition(to: &snapshot)
         }
         return snapshot
     }

@@ -33,7 +33,8 @@ extension CliqueRules {
     /// have other signers.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         guard (try? checkFields(header)) != nil, let signer = try? CliqueHeader.signer(of: header),
-            let snapshot = try? snapshot(at: head, chain: chain), snapshot.mayAdmit(signer)
+            let snapshot = try? snapshot(at: head, chain: chain),
+            snapshot.mayAdmit(signer) || isScheduled(signer, after: head.number)
         else { return nil }
         return signer
     }
@@ -68,7 +69,7 @@ extension CliqueRules {
 
     private func checkParent(_ header: Header, parent: ChainHead) throws(ConsensusError) {
         try HeaderRules.checkLink(header, parent: parent)
-        let (earliest, overflow) = parent.timestamp.addingReportingOverflow(config.period)
+        let (earliest, overflow) = parent.timestamp.addingReportingOverflow(minInterval(after: parent))
         guard !overflow, header.timestamp >= earliest else { throw .brokenRule(.timestamp) }
         try HeaderRules.checkGas(header, parent: parent.header, config: chainConfig)
     }

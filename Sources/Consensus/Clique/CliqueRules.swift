@@ -16,6 +16,8 @@ public struct CliqueRules: ConsensusRules {
     public let chainConfig: ChainConfig
     /// The Clique section of the config.
     public let config: CliqueConfig
+    /// By ascending block.
+    let transitions: [CliqueTransition]
 
     /// The maximum time by which a header's timestamp may be ahead of the clock. go-ethereum's Clique allows none.
     /// But signers send their blocks exactly at the timestamp, so a receiver whose clock is slightly slow would
@@ -39,6 +41,8 @@ public struct CliqueRules: ConsensusRules {
         else { return nil }
         self.chainConfig = chainConfig
         self.config = config
+        transitions = chainConfig.sections.compactMap { CliqueTransition(name: $0.key, section: $0.value) }
+            .sorted { $0.block < $1.block }
     }
 
     public func author(of header: Header) throws(ConsensusError) -> Address {

@@ -90,7 +90,7 @@ struct MessageCheck: Sendable {
             guard extra.round == round, extra.seals.isEmpty, let digest = header.bftDigest(round: round) else {
                 return .offence(.invalidBlock, by: author)
             }
-            try HeaderRules.checkTime(header, parent: parent, period: rules.config.period, now: now)
+            try HeaderRules.checkTime(header, parent: parent, period: rules.settings(after: parent).period, now: now)
             guard isJustified(proposal, by: author) else { return .offence(.noProof, by: author) }
             return .valid(.proposal(proposal, digest: digest), by: author)
         } catch {

@@ -1,5 +1,7 @@
+import Chain
 import ConsensusPort
 import KeyValue
+import Primitives
 import RLP
 import Storage
 
@@ -30,7 +32,15 @@ struct Opening: Sendable {
             do throws(StorageError) {
                 // A record that can't be read is as good as none.
                 let last = try records.get(VotingRecord.name).flatMap { try? VotingRecord(rlp: $0) }
-                if let last, last.height == height {
+                if var last, last.height == height {
+                    // A transition may have been added since. Nobody would accept a round change with a block that it makes
+                    // invalid, and no chain under the new rules has that block.
+                    if let header = last.lock?.block.header,
+                        header.bft?.validators != tally.validators
+                            || header.timestamp < head.timestamp + rules.settings(after: head).period
+                    {
+                        last.lock = nil
+                    }
                     result = .success(State(tally: tally, record: last, isResumed: true))
                 } else {
                     try records.put(VotingRecord.name, new.rlp)

@@ -22,7 +22,7 @@ extension QBFT {
             .counter(
                 "qbft_dropped_messages_total", "Messages dropped because a limit was reached.",
                 queue.droppedCount + bounds.refusedCount),
-        ]
+        ] + history.attendance.metrics(round: agreement?.round ?? 0)
     }
 
     public mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>) {
@@ -39,10 +39,13 @@ extension QBFT {
     public static let methods = [
         ConsensusMethod(
             "qbft_status",
-            "Returns the current height, each validator's round, and any protocol violations by validators."),
+            "Returns the current height, each validator's round, the counted votes, and any protocol violations by validators."
+        ),
         ConsensusMethod(
             "qbft_getValidatorsByBlockNumber", ["block?"], "Returns the validator set of a block."),
         ConsensusMethod("qbft_getValidatorsByBlockHash", ["hash"], "Returns the validator set of a block."),
+        ConsensusMethod(
+            "qbft_getSignerMetrics", ["from?", "to?"], "Returns the number of blocks that each validator has proposed."),
         ConsensusMethod("qbft_getPendingVotes", "Returns the validator changes that this node is voting for."),
         ConsensusMethod(
             "qbft_proposeValidatorVote", ["address", "add"],
@@ -67,9 +70,14 @@ extension QBFT {
     ) throws(ConsensusCallError) -> ConsensusValue? {
         switch call.method {
         case "qbft_status": return status
+        case "qbft_getSignerMetrics":
+            let metrics = try SignerMetrics(call, head: chain.head.number)
+            node.run("count proposals") { [store = chain.store] in
+                JobResult(content: .answered(call, metrics.answer(from: store)))
+            }
         case "qbft_getPendingVotes":
             return .object(proposals.map { ConsensusValue.Member($0.recipient.description, .bool($0.adds)) })
-        case "qbft_getRequestTimeoutSeconds": return .number(Double(rules.config.requestTimeout))
+        case "qbft_getRequestTimeoutSeconds": return .number(Double(settings.requestTimeout))
         case "qbft_proposeValidatorVote":
             let vote = BFTExtraData.Vote(recipient: try call.address(0), adds: try call.flag(1))
             if let why = FatalVote.reason(against: vote.recipient, adds: vote.adds, producers: tally.validators) {
@@ -80,6 +88,8 @@ extension QBFT {
         case "qbft_discardValidatorVote":
             commandReceived(.discard(try call.address(0)), &node)
             return .bool(true)
+        case "qbft_getValidatorsByBlockNumber" where call.arguments.first == .string("pending"):
+            answerWithNextValidators(call, &node)
         case "qbft_getValidatorsByBlockNumber":
             let number = try call.blockNumber(0, head: chain.head.number)
             answer(call, &node) { (chain) throws(StorageError) in try chain.header(number: number) }
@@ -89,6 +99,17 @@ extension QBFT {
         default: throw .failed("the method \(call.method) is unknown")
         }
         return nil
+    }
+
+    private func answerWithNextValidators(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+        node.run("read the validators") { [rules, head = chain.head, store = chain.store] in
+            do throws(ConsensusError) {
+                let validators = try rules.validators(after: head, chain: store).all
+                return JobResult(content: .answered(call, .success(.list(validators.map { .data($0) }))))
+            } catch {
+                return JobResult(content: .answered(call, .failure(.failed("\(error)"))))
+            }
+        }
     }
 
     /// Answers a call with the validators that a header lists.
@@ -120,11 +141,15 @@ extension QBFT {
                 "round": .quantity($0.round),
             ]
         }
+        let votes: [ConsensusValue] = tally.votes.map {
+            ["signer": .data($0.voter), "address": .data($0.subject), "authorize": .bool($0.adds)]
+        }
         return [
             "block": .quantity(chain.head.number + 1), "round": round.map { .quantity($0.round) } ?? .null,
             "proposer": round?.proposer.map { .data($0) } ?? .null,
             "quorum": .quantity(UInt64(round?.quorum ?? 0)), "validators": .list(validators),
-            "offences": .list(offences),
+            "absent": .list(history.attendance.absent(round: agreement?.round ?? 0).map { .data($0) }),
+            "offences": .list(offences), "votes": .list(votes),
         ]
     }
 }

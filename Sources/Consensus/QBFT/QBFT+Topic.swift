@@ -18,7 +18,7 @@ extension QBFT {
 
     /// The time in units of the request timeout, from 1 to 255.
     private func step(at time: Instant) -> UInt8 {
-        UInt8(truncatingIfNeeded: 1 + time.unixSeconds / rules.config.requestTimeout % 255)
+        UInt8(truncatingIfNeeded: 1 + time.unixSeconds / settings.requestTimeout % 255)
     }
 
     /// Whether a message may have this step now, with clocks that differ a little. Otherwise anybody could have the same message relayed

@@ -93,6 +93,9 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
 
     public var producer: Address? { key?.publicKey.address }
 
+    /// The settings of the next block.
+    var settings: QBFTConfig { rules.settings(after: chain.head) }
+
     public var manifestKey: PrivateKey? { key }
 
     public static func validate(genesis: Genesis) -> String? { QBFTConfig.obstacle(in: genesis.config) }
@@ -146,8 +149,12 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
             setTimer(.open, at: node.now + Self.retryDelay, &node)
         case .success(let state):
             tally = state.tally
+            let warning = history.attendance.begin(
+                after: chain.head, validators: tally.validators, own: producer, isResumed: state.isResumed,
+                unixTime: node.unixTime.unixSeconds)
+            if let warning { chain.reportFailure(warning) }
             journal.reset(to: state.record)
-            roundTimer = RoundTimer(rules.config)
+            roundTimer = RoundTimer(settings)
             agreement = HeightAgreement(
                 parent: opening.parent, validators: ValidatorSet(tally.validators), key: key,
                 spent: state.isResumed ? state.record.round : nil, lock: state.isResumed ? state.record.lock : nil)
@@ -164,7 +171,7 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
         let isVoting = agreement.proposer == producer && vote(at: agreement.height) != nil
         let period =
             chain.hasTransactions || isVoting
-            ? rules.config.period : max(rules.config.period, rules.config.emptyPeriod)
+            ? settings.period : max(settings.period, settings.emptyPeriod)
         let start = Instant(unixSeconds: agreement.parent.timestamp.addingReportingOverflow(period).partialValue)
         setTimer(.begin, at: max(node.now, node.now + (start - node.unixTime)), &node)
     }
@@ -231,6 +238,7 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
         var topicVerdict = TopicVerdict.ignore
         switch verdict {
         case .valid(let statement, let author):
+            history.attendance.heard(author)
             topicVerdict = queue.isRelayed(entry.message, step: entry.step) ? .ignore : .accept
             if queue.checked(entry, now: node.now) { passOn(entry, by: author, &node) }
             if entry.message.height == agreement?.height { agreement?.received(statement, by: author) }
@@ -312,7 +320,7 @@ extension QBFT {
 
     private mutating func build(_ node: inout CapabilityContext<Self>) {
         guard let agreement, let producer else { return }
-        let earliest = agreement.parent.timestamp + rules.config.period
+        let earliest = agreement.parent.timestamp + settings.period
         var draft = BlockDraft(
             parent: agreement.parent.hash, timestamp: max(earliest, node.unixTime.unixSeconds), author: producer,
             validators: agreement.validators.all)
@@ -325,19 +333,11 @@ extension QBFT {
         chain.build(draft)
     }
 
-    /// The vote for the next block: one of the proposals that have an effect and that the chain survives, by turns.
-    private func vote(at height: UInt64) -> BFTExtraData.Vote? {
-        let useful = proposals.filter {
-            tally.isUseful($0)
-                && FatalVote.reason(against: $0.recipient, adds: $0.adds, producers: tally.validators) == nil
-        }
-        guard !useful.isEmpty, rules.config.epoch == 0 || !height.isMultiple(of: rules.config.epoch) else { return nil }
-        return useful[Int(height % UInt64(useful.count))]
-    }
-
     public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
         switch response {
-        case .built(let built, let draft) where draft == self.draft: agreement?.built(built.block)
+        case .built(let built, let draft) where draft == self.draft:
+            history.attendance.built(built.block.hash)
+            agreement?.built(built.block)
         case .judged(let block, nil): agreement?.judged(block.hash, isValid: true)
         case .judged(let block, let error?):
             // If the error is this node's, the block may be valid.
@@ -383,7 +383,7 @@ extension QBFT {
     }
 
     private mutating func awaitAnswers(_ node: inout CapabilityContext<Self>) {
-        setTimer(.unanswered, at: node.now + .seconds(Int64(rules.config.requestTimeout)), &node)
+        setTimer(.unanswered, at: node.now + .seconds(Int64(settings.requestTimeout)), &node)
     }
 
     /// Says again what this validator has said. Whoever relays it may have been away, and without it nobody might ever go on.

@@ -27,11 +27,16 @@ public struct QBFTConfig: Hashable, Sendable {
     /// The settings of a chain; nil if it has another consensus, or rules that this implementation lacks (`obstacle`).
     init?(_ config: ChainConfig) {
         guard let section = config.section(Self.title), Self.obstacle(in: config) == nil else { return nil }
+        epoch = section["epochlength"] ?? section["epoch"] ?? epoch
+        guard readTimes(from: section) else { return nil }
+    }
+
+    /// Takes the periods and the timeout that a section has, and returns whether they are in range.
+    mutating func readTimes(from section: ConfigSection) -> Bool {
         period = section["blockperiodseconds"] ?? period
         emptyPeriod = section["xemptyblockperiodseconds"] ?? section["emptyblockperiodseconds"] ?? emptyPeriod
         requestTimeout = max(1, section["requesttimeoutseconds"] ?? requestTimeout)
-        epoch = section["epochlength"] ?? section["epoch"] ?? epoch
-        guard period > 0, period <= UInt64(UInt32.max), requestTimeout <= UInt64(UInt32.max) else { return nil }
+        return period > 0 && period <= UInt64(UInt32.max) && requestTimeout <= UInt64(UInt32.max)
     }
 
     /// Why a chain can't be followed although its config names QBFT; nil if it can.
@@ -48,6 +53,6 @@ public struct QBFTConfig: Hashable, Sendable {
             return "its block period isn't a whole number of seconds"
         }
         let transitions = config.section("transitions")?.others.first { $0.key.lowercased() == title }?.value
-        return transitions.map { $0 == "[]" } ?? true ? nil : "its settings change at some blocks (transitions)"
+        return transitions.map { $0 == "[]" } ?? true ? nil : "its transitions weren't parsed from a genesis file"
     }
 }

@@ -12,16 +12,23 @@ public import Storage
 public struct QBFTRules: ConsensusRules {
     /// The config of the chain.
     public let chainConfig: ChainConfig
-    /// Its section `qbft`.
+    /// Its section `qbft`: the settings before any transition.
     public let config: QBFTConfig
+    private let transitions: [QBFTTransition]
 
     /// The rules of a chain; nil if its genesis names another consensus, or needs what this one lacks.
     public init?(_ genesis: Genesis) {
         guard let config = QBFTConfig(genesis.config), let extra = genesis.header(stateRoot: .zero).bft,
-            !extra.validators.isEmpty
+            !extra.validators.isEmpty, let transitions = QBFTTransition.all(in: genesis.config, initial: config)
         else { return nil }
         self.config = config
+        self.transitions = transitions
         chainConfig = genesis.config
+    }
+
+    /// The settings of the block after `parent`.
+    func settings(after parent: ChainHead) -> QBFTConfig {
+        transitions.last { $0.block <= parent.number + 1 }?.config ?? config
     }
 
     public var period: UInt64? { config.period }
@@ -39,9 +46,11 @@ public struct QBFTRules: ConsensusRules {
     }
 
     /// The author, if more validators than may be faulty have sealed the block. The validators of another height are
-    /// rarely others.
+    /// rarely others, unless a transition has replaced them.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        guard let validators = try? validators(after: head, chain: chain), let extra = header.bft,
+        let replaced = transitions.last { $0.validators != nil && head.number < $0.block && $0.block <= header.number }
+        let scheduled = replaced?.validators.map(ValidatorSet.init)
+        guard let validators = scheduled ?? (try? validators(after: head, chain: chain)), let extra = header.bft,
             extra.seals.count <= 2 * validators.all.count,
             header.bftSealers.intersection(validators.all).count > validators.maxFaulty
         else { return nil }
@@ -59,7 +68,7 @@ public struct QBFTRules: ConsensusRules {
             validators.isQuorum(extra.seals.map { (try? $0.recover(digest))?.address })
         else { throw .brokenRule(.qbftSeals) }
         // Last, so that only sealed blocks are kept until their timestamp.
-        try HeaderRules.checkTime(header, parent: parent, period: config.period, now: now)
+        try HeaderRules.checkTime(header, parent: parent, period: settings(after: parent).period, now: now)
         tally.apply(extra.vote, by: header.beneficiary, number: header.number, epoch: config.epoch)
         var records = WriteBatch()
         if tally != ValidatorTally(validators: extra.validators) {
@@ -92,10 +101,14 @@ public struct QBFTRules: ConsensusRules {
         ValidatorSet(try tally(after: head, chain: chain).validators)
     }
 
-    /// The validators and votes after `head`.
+    /// The validators and votes after `head`. A transition replaces the validators and discards the votes, as in Besu. It is
+    /// applied here and not stored, because it may be added to the genesis file after `head` was imported.
     ///
     /// - Complexity: one read.
     func tally(after head: ChainHead, chain: ChainStore) throws(ConsensusError) -> ValidatorTally {
+        if let validators = transitions.first(where: { $0.block == head.number + 1 })?.validators {
+            return ValidatorTally(validators: validators)
+        }
         let bytes: [UInt8]?
         do throws(StorageError) { bytes = try chain.store.get(head.hash.bytes, in: .consensus) } catch {
             throw .storage(error)

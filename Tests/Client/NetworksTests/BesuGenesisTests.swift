@@ -117,10 +117,22 @@ struct BesuGenesisTests {
     @Test(arguments: [
         (#""ecCurve": "secp256r1""#, "config.ecCurve must be secp256k1 or absent"),
         (#""evmStackSize": 2048"#, "config.evmStackSize must be 1024 or absent"),
+        (#""transitions": [{"block": 3, "blockReward": 4}]"#, "config.transitions[0].blockReward must be absent"),
         (
-            #""transitions": [{"block": 3, "blockperiodseconds": 4}]"#,
-            "config.transitions must be absent or empty"
+            #""transitions": {"qbft": [{"block": 3, "epochlength": 4}]}"#,
+            "transitions.qbft[0].epochlength must be absent"
         ),
+        (#""transitions": [{"block": 3, "validatorselectionmode": "contract"}]"#, "validatorselectionmode must be"),
+        (#""transitions": [{"blockperiodseconds": 4}]"#, "config.transitions[0].block is missing"),
+        (#""transitions": [{"block": 3, "blockperiodseconds": 0}]"#, "at least 1"),
+        (#""transitions": [{"block": 3, "validators": []}]"#, "at least one address"),
+        (#""transitions": [{"block": 3, "validators": ["0x12"]}]"#, "validators[0] must be a string of 40"),
+        (
+            #""transitions": [{"block": 3, "blockperiodseconds": 2}, {"block": 3, "blockperiodseconds": 4}]"#,
+            "only once"
+        ),
+        (#""transitions": {"qbtf": [{"block": 3}]}"#, "config.transitions.qbtf must be absent"),
+        (#""transitions": {"qbft": {"block": 3}}"#, "config.transitions.qbft must be a list"),
         (#""isQuorum": true"#, "config.isQuorum must be false or absent; Starling doesn't support GoQuorum's"),
         (#""qip714Block": 0"#, "config.qip714Block must be absent"),
         (#""maxCodeSize": 64"#, "config.maxCodeSize must be"),
@@ -158,26 +170,33 @@ struct BesuGenesisTests {
         refuses(try BesuForm.londonAndPrague.text().replacing(/"blockperiodseconds": 5/, with: setting), words)
     }
 
-    @Test func transitionsOfCliqueAreRefused() throws {
+    @Test func transitionsOfClique() throws {
         let text = try BesuForm.quickstartClique.text()
         func with(_ transitions: String) -> String {
             text.replacing(/"zeroBaseFee": true/, with: "\"transitions\": \(transitions)")
         }
         refuses(
-            with(#"{"clique": [{"block": 3, "blockperiodseconds": 4}]}"#), "config.transitions.clique must be absent")
+            with(#"{"clique": [{"block": 3, "requesttimeoutseconds": 4}]}"#),
+            "clique[0].requesttimeoutseconds must be absent")
+        let config = try parse(with(#"{"clique": [{"block": 3, "blockperiodseconds": 4}]}"#)).genesis.config
+        #expect(config.sections == ["clique@3": ["blockperiodseconds": 4]] && config.initialSections.isEmpty)
         for harmless in ["{}", "[]", #"{"clique": []}"#, #"{"qbft": [{"block": 3, "blockperiodseconds": 4}]}"#] {
             #expect(try parse(with(harmless)).genesis.config.sections.isEmpty, "\(harmless)")
         }
     }
 
-    /// The consensus refuses them, so that the hash can be computed.
-    @Test func transitionsOfQBFTAreKept() throws {
-        let text = try BesuForm.londonAndPrague.text()
-        let json = text.replacing(
-            /"pragueTime": 0/, with: #""transitions": {"qbft": [{"block": 9, "blockperiodseconds": 2}]}"#)
+    @Test(arguments: [#"{"qbft": LIST}"#, "LIST"]) func transitionsOfQBFT(form: String) throws {
+        let validators = #"["\#(DevAccounts.address(0))"]"#
+        let list = """
+            [{"block": 20, "validators": \(validators), "validatorselectionmode": "blockheader"},
+             {"block": 9, "blockPeriodSeconds": 2}, {"block": "0x9", "xemptyblockperiodseconds": 60}]
+            """
+        let json = try BesuForm.londonAndPrague.text()
+            .replacing(/"pragueTime": 0/, with: #""transitions": "# + form.replacing("LIST", with: list))
         let genesis = try parse(json).genesis
-        #expect(
-            genesis.config.section("transitions")?.others["qbft"] == #"[{"block": 9, "blockperiodseconds": 2}]"#)
+        #expect(genesis.config.sections["qbft@9"] == ["blockperiodseconds": 2, "emptyblockperiodseconds": 60])
+        #expect(genesis.config.sections["qbft@20"] == ConfigSection(others: ["validators": validators]))
+        #expect([7, 8, 30].map { genesis.config.period(after: $0, initial: 5) } == [5, 2, 2])
         #expect(try parse(GenesisFile.json(genesis)).genesis == genesis)
     }
 

@@ -43,7 +43,7 @@ struct ConsensusChoice {
     private static func obstacle(_ network: NetworkDefinition, isSealing: Bool) -> String {
         let known = StarlingProgram.pluginNames
         // Besu's changes of settings are a section too.
-        let sections = network.genesis.config.sections.keys.filter { $0.lowercased() != "transitions" }.sorted()
+        let sections = network.genesis.config.fileSections.keys.filter { $0.lowercased() != "transitions" }.sorted()
         if let name = sections.first(where: { !known.contains($0) }) {
             return
                 "\(network.name) uses the consensus \(name), but this binary supports only "

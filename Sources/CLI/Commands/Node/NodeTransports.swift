@@ -51,7 +51,7 @@ struct NodeTransports {
     ) -> JSON {
         func number(_ value: UInt64) -> JSON { .number("\(value)") }
         let config: ChainConfig = eth.genesis.config
-        let consensus: JSON =
+        var consensus: JSON =
             if let qbft = (eth.consensus as? QBFT)?.rules.config {
                 ["name": "qbft", "period": number(qbft.period), "epoch": number(qbft.epoch)]
             } else if eth.consensus is Clique, let clique = config.clique {
@@ -59,6 +59,10 @@ struct NodeTransports {
             } else {
                 ["name": "other"]
             }
+        let transitions = config.transitions.compactMap { try? JSONReader.read(Array($0.json.utf8)) }
+        if !transitions.isEmpty, case .object(let members) = consensus {
+            consensus = .object(members + [JSON.Member("transitions", .array(transitions))])
+        }
         let webTransport: JSON? = quic.map {
             [
                 "port": number(UInt64($0.port)),

@@ -262,6 +262,8 @@ public struct ChainConfig: Hashable, Sendable {
         set { fields.clique = newValue }
     }
     /// The sections of the config that aren't named here, by name as written: the settings of other consensus.
+    ///
+    /// A transition of Clique or QBFT is a section too: `qbft@100` has the settings that change at block 100.
     public var sections: [String: ConfigSection] {
         get { fields.sections }
         set { fields.sections = newValue }

@@ -17,7 +17,8 @@ public struct Follow: ConsensusPlugin {
     /// if there is a key to make blocks with.
     public init?(genesis: Genesis, key: PrivateKey?) {
         let config = genesis.config
-        guard key == nil, config.sections.isEmpty, config.clique == nil || config.terminalTotalDifficulty != nil else {
+        guard key == nil, config.initialSections.isEmpty, config.clique == nil || config.terminalTotalDifficulty != nil
+        else {
             return nil
         }
         rules = FollowRules(genesis.config)

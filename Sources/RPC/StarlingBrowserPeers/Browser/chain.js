@@ -20,12 +20,14 @@ function isBetter(candidate, current) {
 export class HeaderChain {
   #engine;
   #period;
+  /** `{block, blockperiodseconds, validators}` by descending block. */
+  #transitions;
   /** `{header, state, weight}` by block hash. The weight is the total difficulty since the trusted block. */
   #entries = new Map();
   #best = null;
   #trustedNumber = 0;
 
-  constructor(suite, { name, period, epoch }) {
+  constructor(suite, { name, period, epoch, transitions = [] }) {
     const Engine = ENGINES.get(name);
     if (!Engine) throw new Error(`the browser peer verifies Clique and QBFT, but the chain's consensus is ${name}`);
     if (!Number.isSafeInteger(period) || period < 0 || !Number.isSafeInteger(epoch) || epoch < 0) {
@@ -33,6 +35,7 @@ export class HeaderChain {
     }
     this.#engine = new Engine(suite, epoch);
     this.#period = period;
+    this.#transitions = [...transitions].sort((a, b) => b.block - a.block);
   }
 
   /** The best verified header, or null before `trust`. */
@@ -70,7 +73,7 @@ export class HeaderChain {
   /** Starts the chain at a header, which must have the trusted hash. */
   trust(header, { hash, validators }) {
     if (header.hash !== hash) throw new InvalidHeaderError(header, `its hash is not the trusted hash ${hash}`);
-    this.#best = { header, state: this.#engine.trustedState(header, validators), weight: 0n };
+    this.#best = { header, state: this.#transitioned(header, this.#engine.trustedState(header, validators)), weight: 0n };
     this.#entries.set(hash, this.#best);
     this.#trustedNumber = header.number;
   }
@@ -81,14 +84,21 @@ export class HeaderChain {
     const parent = this.#entries.get(header.parentHash);
     if (!parent) return false;
     if (header.number !== parent.header.number + 1) throw new InvalidHeaderError(header, "its number doesn't follow its parent's");
-    if (header.timestamp < parent.header.timestamp + this.#period) throw new InvalidHeaderError(header, "its timestamp is too early");
+    const period = this.#transitions.find((entry) => entry.block <= header.number && entry.blockperiodseconds)?.blockperiodseconds ?? this.#period;
+    if (header.timestamp < parent.header.timestamp + period) throw new InvalidHeaderError(header, "its timestamp is too early");
     const { proposer, state } = this.#engine.verify(header, parent.state);
     if (this.#engine.isFinal && parent !== this.#best) throw new InvalidHeaderError(header, "it conflicts with a final block");
-    const entry = { header: { ...header, proposer }, state, weight: parent.weight + header.difficulty };
+    const entry = { header: { ...header, proposer }, state: this.#transitioned(header, state), weight: parent.weight + header.difficulty };
     if (isBetter(entry, this.#best)) this.#best = entry;
     this.#entries.set(header.hash, entry);
     this.#prune();
     return true;
+  }
+
+  /** Returns the state after a header, with the validators that a transition gives the next block. */
+  #transitioned(header, state) {
+    const validators = this.#transitions.find((entry) => entry.block === header.number + 1 && entry.validators)?.validators;
+    return validators ? { validators: validators.map((address) => address.toLowerCase()).sort(), votes: [], recents: [] } : state;
   }
 
   #prune() {

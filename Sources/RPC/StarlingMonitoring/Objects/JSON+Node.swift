@@ -56,7 +56,7 @@ extension JSON {
         }
         if config.zeroBaseFee { members.append("zeroBaseFee", .bool(true)) }
         if config.fixedBaseFee { members.append("fixedBaseFee", .bool(true)) }
-        for (name, section) in config.sections.sorted(by: { $0.key < $1.key }) {
+        for (name, section) in config.initialSections.sorted(by: { $0.key < $1.key }) {
             let numbers = section.numbers.sorted { $0.key < $1.key }
             members.append(name, .object(numbers.map { Member($0.key, number($0.value)) }))
         }

@@ -32,12 +32,13 @@ struct QBFTFixture {
 
     static func key(_ index: UInt8) throws -> PrivateKey { try PrivateKey([UInt8](repeating: index + 1, count: 32)) }
 
-    init(validators: Int, epoch: UInt64 = 30_000) throws {
+    init(validators: Int, epoch: UInt64 = 30_000, sections: [String: ConfigSection] = [:]) throws {
         keys = try (0..<validators).map { try Self.key(UInt8($0)) }
             .sorted { $0.publicKey.address < $1.publicKey.address }
         var genesis = Genesis.devnet(signers: [], timestamp: 1_000_000)
         QBFT.configure(&genesis, producers: keys.map(\.publicKey.address), period: 1)
         genesis.config.sections["qbft"]?.numbers["epochlength"] = epoch
+        genesis.config.sections.merge(sections) { $1 }
         genesis.setAlloc([])
         chain = ChainStore(MemoryStore())
         rules = try #require(QBFTRules(genesis))

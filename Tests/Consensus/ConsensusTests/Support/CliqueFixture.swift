@@ -24,7 +24,8 @@ struct CliqueFixture {
 
     init(
         signers: String, period: UInt64 = 1, epoch: UInt64 = 30_000, isLondon: Bool = false,
-        store: any KeyValueStore = MemoryStore(), proposals: [CliqueProposal] = []
+        store: any KeyValueStore = MemoryStore(), proposals: [CliqueProposal] = [],
+        sections: [String: ConfigSection] = [:]
     ) throws {
         var config = ChainConfig(chainID: 7)
         config.homesteadBlock = 0
@@ -40,6 +41,7 @@ struct CliqueFixture {
             config.londonBlock = 0
         }
         config.clique = CliqueConfig(period: period, epoch: epoch)
+        config.sections = sections
         var genesis = Genesis(
             config: config, gasLimit: 8_000_000, difficulty: 1,
             alloc: ["X", "Y", "Z"].map {
