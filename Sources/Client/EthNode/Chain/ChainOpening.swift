@@ -10,7 +10,7 @@ import Storage
 enum ChainOpening {
     /// The genesis and the head of the store's chain. Writes the genesis block into an empty store.
     ///
-    /// - Throws: also if the forks below the head differ from those that the chain was built with.
+    /// - Throws: also if the forks or settings below the head differ from those that the chain was built with.
     static func open(
         _ configuration: EthConfiguration, _ store: ChainStore
     ) throws(NodeError) -> (genesis: Header, head: ChainHead) {
@@ -22,17 +22,30 @@ enum ChainOpening {
                 "the chain in the datadir was stored without being executed; start with --sync snap, or use another --datadir"
             )
         }
-        let config = configuration.genesis.config
         let conflict: String?
         do throws(StorageError) {
-            let stored = try StoredForks(store.store)
-            conflict = stored?.conflict(with: config, head: head.header)
-            if conflict == nil, stored?.matches(config) != true { try StoredForks.write(config, to: store.store) }
+            conflict = try adoptRules(configuration, store, head: head)
         } catch {
             throw .storage("\(error)")
         }
         if let conflict { throw .genesis(conflict) }
         return (genesis, head)
+    }
+
+    /// Stores the forks and settings of the genesis, or returns an error message if they contradict the stored blocks.
+    private static func adoptRules(
+        _ configuration: EthConfiguration, _ store: ChainStore, head: ChainHead
+    ) throws(StorageError) -> String? {
+        let config = configuration.genesis.config
+        let forks = try StoredForks(store.store)
+        if let conflict = forks?.conflict(with: config, head: head.header) { return conflict }
+        let stored = try StoredSettings(store.store)
+        let settings = StoredSettings(config, rules: configuration.rules)
+        let check = SettingsCheck(store: store, head: head.number, rules: configuration.rules, settings: settings)
+        if let conflict = try check.conflict(with: stored) { return conflict }
+        if forks?.matches(config) != true { try StoredForks.write(config, to: store.store) }
+        if stored != settings { try settings.write(to: store.store) }
+        return nil
     }
 
     /// Whether the state is that of the head, or the next block is there to be executed. Without a state one must come from peers.
