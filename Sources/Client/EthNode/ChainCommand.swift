@@ -14,6 +14,8 @@ package indirect enum ChainCommand: Sendable {
     case development(DevelopmentCommand)
     /// Bodies and receipts were verified and stored by an import. Backfill finds them, indexes them and closes the gap.
     case historyStored
+    /// From now on, the pool holds only the transactions of these senders.
+    case allowSenders([Address])
 }
 
 /// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.
@@ -26,4 +28,6 @@ package enum ChainEvent: Sendable {
     case engine(any Sendable)
     /// A command was ignored, because neither the chain nor its engine accepts its type.
     case unknownCommand(type: String)
+    /// A transaction exceeded the time limit for building a block, and is left out of this node's blocks for a while.
+    case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
 }

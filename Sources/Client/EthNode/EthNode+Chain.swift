@@ -32,7 +32,7 @@ extension EthNode {
         // With a period, the clock shows how many blocks can be missing at most.
         let missing = progress.target - progress.current
         let age = node.unixTime.unixSeconds - min(head.timestamp, node.unixTime.unixSeconds)
-        let (least, overflow) = (node.rules.period ?? 0).multipliedReportingOverflow(by: missing / 2)
+        let (least, overflow) = (configuration.period(after: head) ?? 0).multipliedReportingOverflow(by: missing / 2)
         return overflow || age < least ? nil : progress
     }
 
@@ -46,6 +46,7 @@ extension EthNode {
         importer.stateRecovery = chain.state.recovery(configuration, node.store)
         var updater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)
         updater.transactions = transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool)
+        chain.slowTransactions.removePostponed(from: &updater.transactions, now: node.now)
         (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
         let job = ChainJob(
             updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
@@ -68,6 +69,7 @@ extension EthNode {
         guard let work = chain.finish() else { return }
         chain.activity.record(work, result, node)
         chain.badBlocks.record(work, result)
+        chain.slowTransactions.record(result.update, transactions.pool, &node)
         if let gaps = result.gaps { sync.gaps = gaps }
         let former = chain.head.number
         chain.tip.apply(result.update, invalidatesState: work.invalidatesState)

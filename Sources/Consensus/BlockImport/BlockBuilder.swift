@@ -68,6 +68,13 @@ public struct BlockBuilder: Sendable {
     public func build(
         on parent: ChainHead, transactions: [RecoveredTransaction], draft: BlockDraft
     ) throws(BuildError) -> BuiltBlock {
+        var budget = BuildBudget(executor, time: transactionTime)
+        return try build(on: parent, transactions: transactions, draft: draft, budget: &budget)
+    }
+
+    func build(
+        on parent: ChainHead, transactions: [RecoveredTransaction], draft: BlockDraft, budget: inout BuildBudget
+    ) throws(BuildError) -> BuiltBlock {
         guard draft.parent == parent.hash else { throw .otherParent }
         var header = try self.header(on: parent.header, draft)
         var state: WorldState
@@ -77,13 +84,13 @@ public struct BlockBuilder: Sendable {
             throw .execution(error)
         }
         let context = BlockContext(header, author: draft.author)
-        let executor = executor.forNewBlock(within: transactionTime)
+        let executor = budget.executor
         do throws(ExecutionError) {
             try executor.begin(on: &state, in: context, config: config)
         } catch {
             throw .execution(error)
         }
-        var content = try fill(transactions, by: executor, on: &state, in: context, draft)
+        var content = try fill(transactions, within: &budget, on: &state, in: context, draft)
         let withdrawals = header.withdrawalsRoot.map { _ in draft.withdrawals }
         guard draft.allowsEmptyBlock || !content.transactions.isEmpty else {
             throw content.skipped.hindrance.map(BuildError.execution) ?? .nothingToSeal
@@ -149,7 +156,7 @@ public struct BlockBuilder: Sendable {
     /// Executes the transactions that can be executed. A failed one doesn't change the state, so later ones of the
     /// same sender fail because of their nonces.
     private func fill(
-        _ candidates: [RecoveredTransaction], by executor: any BlockExecutor, on state: inout WorldState,
+        _ candidates: [RecoveredTransaction], within budget: inout BuildBudget, on state: inout WorldState,
         in context: BlockContext, _ draft: BlockDraft
     ) throws(BuildError) -> Content {
         var content = Content()
@@ -164,6 +171,7 @@ public struct BlockBuilder: Sendable {
             guard gasUsed <= context.gasLimit, context.gasLimit - gasUsed >= Self.minTransactionGas,
                 failures < Self.maxFailures, !isCancelled()
             else { break }
+            guard let executor = budget.executor(for: candidate) else { continue }
             do throws(ExecutionError) {
                 let receipt = try executor.apply(
                     candidate, on: &state, in: context, gasUsed: gasUsed, config: config)
@@ -181,6 +189,7 @@ public struct BlockBuilder: Sendable {
                 throw .execution(.storage(error))
             } catch {
                 if case .executorFailed = error { failures += 1 }
+                if error == .timedOut { budget.recordTimeout(of: candidate) }
                 content.skipped.append(SkippedTransaction(transaction: candidate.transaction, error: error))
             }
         }

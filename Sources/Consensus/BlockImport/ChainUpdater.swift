@@ -48,7 +48,7 @@ package struct ChainUpdater: Sendable {
         switch request {
         case .build(let draft):
             do throws(BuildError) {
-                let built: BuiltBlock = try build(draft)
+                let built: BuiltBlock = try build(draft, timedOut: &update.timedOut)
                 (update.response, update.execution) = (.built(built, draft), built.execution)
             } catch {
                 update.response = .notBuilt(error, draft)
@@ -96,12 +96,11 @@ package struct ChainUpdater: Sendable {
         return update
     }
 
-    private func build(_ draft: BlockDraft) throws(BuildError) -> BuiltBlock {
+    private func build(_ draft: BlockDraft, timedOut: inout RecoveredTransaction?) throws(BuildError) -> BuiltBlock {
         guard let executor = importer.executor else { throw .execution(.notExecuting) }
         var builder: BlockBuilder = BlockBuilder(
             chain: store, config: importer.config, executor: executor, chosenGasLimit: targetGasLimit)
         builder.takesBlobs = includesBlobs
-        builder.transactionTime = max(.seconds(1), .seconds(Int64(clamping: importer.rules.period ?? 0)) / 2)
         let parent: ChainHead?
         do throws(StorageError) {
             parent = draft.parent == tip.head.hash ? tip.head : try store.head(draft.parent)
@@ -109,7 +108,10 @@ package struct ChainUpdater: Sendable {
             throw .execution(.storage(error))
         }
         guard let parent else { throw .unknownParent }
-        return try builder.build(on: parent, transactions: transactions, draft: draft)
+        let period = importer.config.period(after: parent.number, initial: importer.rules.period) ?? 0
+        var budget = BuildBudget(executor, time: max(.seconds(1), .seconds(Int64(clamping: period)) / 2))
+        defer { timedOut = budget.timedOut }
+        return try builder.build(on: parent, transactions: transactions, draft: draft, budget: &budget)
     }
 }
 
@@ -118,6 +120,8 @@ package struct ChainUpdate: Sendable {
     package var outcome: ImportOutcome = ImportOutcome()
     /// The response, if the operation was a request of the consensus engine.
     package fileprivate(set) var response: ChainResponse?
+    /// The transaction that was abandoned because it exceeded the time limit for building a block.
+    package fileprivate(set) var timedOut: RecoveredTransaction?
     /// The result of executing a block that was built or judged.
     @Indirect fileprivate(set) var execution: BlockExecution?
     /// The checkpoints after the operation; nil if they can't have changed, or couldn't be read.

@@ -10,14 +10,17 @@ public struct EVMExecutor: ContractExecutor {
     package var acceptsContracts = false
     /// Polled during system calls. A simulation needs it, because its client can replace the code of the system contracts.
     package var isSystemCallCancelled: (@Sendable () -> Bool)?
-    /// Whether the time for the block that is being made is over. The transaction that runs then goes on to its end, which its gas brings soon.
+    /// Whether the time for the block that is being made is over. No transaction starts after that.
     private var isLate: (@Sendable () -> Bool)?
+    /// The time after which a transaction of a new block is abandoned, if its gas doesn't bound it (`mayRunLong`).
+    private var transactionTimeout: Duration?
 
     public init() {}
 
     public func forNewBlock(within time: Duration) -> any BlockExecutor {
         var executor = self
         executor.isLate = timer?(time)
+        executor.transactionTimeout = time
         return executor
     }
 
@@ -26,7 +29,13 @@ public struct EVMExecutor: ContractExecutor {
         gasUsed: UInt64, config: ChainConfig
     ) throws(ExecutionError) -> Receipt {
         if let isLate, isLate() { throw .refused("the time limit for building the block has passed") }
-        return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: Options())
+        var options = Options()
+        if let transactionTimeout, transaction.mayRunLong { options.isOver = timer?(transactionTimeout) }
+        do throws(ExecutionError) {
+            return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: options)
+        } catch {
+            throw error == .cancelled || error == .uninterruptible ? .timedOut : error
+        }
     }
 
     /// As the other `apply`, for blocks that aren't part of the chain.

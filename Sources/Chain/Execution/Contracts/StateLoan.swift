@@ -32,9 +32,8 @@ final class StateLoan: StateSource {
     private func reason(of interruption: Interruption) -> ExecutionError {
         switch interruption {
         case .stateUnavailable: failure ?? .executorFailed("the state can't be read")
-        case .cancelled: .executorFailed("the execution was cancelled")
-        case .uninterruptible:
-            .refused("MODEXP operands too long: one byte of the exponent may cost at most 100 million gas in a call")
+        case .cancelled: .cancelled
+        case .uninterruptible: .uninterruptible
         }
     }
 

@@ -11,6 +11,8 @@ import Storage
 package struct StatePrefetch: Sendable {
     /// With fewer transactions and withdrawals there is little to overlap.
     private static let minItems: Int = 4
+    /// The number of cancellation polls after which a speculative run is abandoned: about 10 million gas.
+    private static let maxPolls: Int = 100
 
     private let reader: StateReader
     /// Nil for other executors, which may have side effects.
@@ -45,7 +47,16 @@ package struct StatePrefetch: Sendable {
         sender.nonce = recovered.transaction.nonce
         sender.balance = sender.balance.adding(UInt256(UInt64.max) << 64) ?? sender.balance
         try state.setAccount(sender, at: recovered.sender)
-        _ = try? executor?.apply(recovered, on: &state, in: context, gasUsed: 0, config: config)
+        var options = EVMExecutor.Options()
+        if recovered.mayRunLong {
+            // A transaction that is quick in its block may loop for ever on the parent's state.
+            var polls = 0
+            options.isOver = {
+                polls += 1
+                return polls > Self.maxPolls
+            }
+        }
+        _ = try? executor?.apply(recovered, on: &state, in: context, gasUsed: 0, config: config, options: options)
         for address in state.changedAccounts.keys where address != context.author {
             try read(address, slots: state.changedSlots[address].map { Array($0.keys) } ?? [])
         }

@@ -54,6 +54,7 @@ struct ChainQueue: Sendable {
     private var lastAdvancedState = false
     var activity = ChainActivity()
     var badBlocks = BadBlocks()
+    var slowTransactions = SlowTransactions()
     /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?

@@ -72,6 +72,25 @@ struct PrefetchTests {
         #expect(!cold.contains(.slots) && cold.count { $0 == .trieNodes } <= 3, "\(cold.map(\.name))")
     }
 
+    @Test func aTransactionThatLoopsOnlyOnTheParentsStateIsAbandoned() throws {
+        // While slot 0 is zero, it reads one new slot for every 1,600 gas.
+        var contract = GenesisAccount(balance: .zero)
+        contract.code = [0x5b, 0x5a, 0x54, 0x50, 0x60, 0, 0x54, 0x15, 0x60, 0, 0x57]
+        contract.storage[UInt256(1).bigEndian] = UInt256(1).bigEndian
+        var genesis = try CliqueFixture(signers: "A").genesis
+        genesis.setAlloc([GenesisAllocation(address: CliqueFixture.address("Q"), account: contract)])
+        let store = Store()
+        let head = try GenesisState.commit(genesis, into: ChainStore(store))
+        let call = LegacyTransaction(nonce: 0, gasPrice: 1, gasLimit: 61_000_000, to: CliqueFixture.address("Q"))
+            .signed(by: CliqueFixture.key("X"), chainID: 7)
+        let state = WorldState(try #require(try StateReader(after: head.hash, in: store)))
+        let context = BlockContext(number: 1, timestamp: 1, gasLimit: 1 << 50, baseFee: nil, author: .zero)
+        _ = StatePrefetch(state, EVMExecutor(), context, genesis.config)
+            .start(SenderRecovery([call] + (1...3).map(Self.call), at: .istanbul), [], in: store)
+        let reads = store.reads.withLock { $0.warm.count }
+        #expect((1_000..<10_000).contains(reads))
+    }
+
     private static func call(nonce: UInt64) -> Transaction {
         LegacyTransaction(
             nonce: nonce, gasPrice: 1, gasLimit: 60_000, to: CliqueFixture.address("Q"), value: UInt256(nonce * 7)

@@ -1,0 +1,32 @@
+import Chain
+import Consensus
+import Execution
+import Gossip
+import Primitives
+import SansIO
+
+/// The pooled transactions that exceeded the time limit for building a block, and when to try them again.
+///
+/// They are postponed rather than dropped: peers would send them again, and a stalled machine can make any transaction time out.
+struct SlowTransactions: Sendable {
+    private static let firstDelay: Duration = .seconds(60)
+    private static let maxDelay: Duration = .seconds(86_400)
+
+    private var entries: [Hash32: (delay: Duration, until: Instant)] = [:]
+
+    /// Postpones the transaction that has timed out, if any, four times as long as before. The pool's size bounds the entries.
+    mutating func record(_ update: ChainUpdate, _ pool: TransactionPool, _ node: inout ChainContext) {
+        guard let slow = update.timedOut else { return }
+        entries = entries.filter { pool[$0.key] != nil }
+        let hash = slow.transaction.hash
+        let delay = entries[hash].map { min($0.delay * 4, Self.maxDelay) } ?? Self.firstDelay
+        entries[hash] = (delay, node.now + delay)
+        node.emit(.transactionTimedOut(hash, sender: slow.sender, retryAfter: delay))
+    }
+
+    /// Filters the candidates for a block. An import that is given fewer pooled transactions only recovers their senders again.
+    func removePostponed(from candidates: inout [RecoveredTransaction], now: Instant) {
+        guard !entries.isEmpty else { return }
+        candidates.removeAll { candidate in entries[candidate.transaction.hash].map { now < $0.until } ?? false }
+    }
+}
