@@ -3,6 +3,7 @@ import Chain
 import EthCrypto
 import Foundation
 import Networks
+import NodeRPC
 import Primitives
 import Testing
 
@@ -30,18 +31,21 @@ extension ClusterControlTests {
         try await cluster.until(living: [0, 1]) { $0.allSatisfy { $0.peers == 1 } }
         let (rpc, new) = (try cluster.nodes[0].rpc, DevAccounts.address(1).checksummed)
         let listed = try Self.starling("validators", "--rpc", rpc).lines
-        #expect(listed.count == 3 && listed.first == "1 validator (\(consensus))", "\(listed)")
+        #expect(listed.count == 4 && listed.first == "1 validator (\(consensus))", "\(listed)")
 
         let pending = try Self.starling("validators", "remove", new, "--rpc", rpc).lines
         #expect(pending.last == "  remove  \(new)  not a validator")
         let discarded = try Self.starling("validators", "discard", new, "--rpc", rpc, "--json").lines
         #expect(discarded.last?.hasSuffix(#""pendingVotes":{}}"#) == true, "\(discarded)")
 
-        try #require(try Self.starling("validators", "add", new, "--rpc", rpc).status == 0)
+        let added = try Self.starling("validators", "add", new, "--rpc", rpc)
+        try #require(added.status == 0)
+        #expect(added.lines.first?.contains("the quorum is 2 of 2 validators, and 1 of them") == true, "\(added.lines)")
         func logs() -> [String] {
             (1...2).map { (try? String(contentsOfFile: "\(cluster.folder.path)/node\($0).log", encoding: .utf8)) ?? "" }
         }
         try await cluster.until(living: [0, 1]) { _ in logs().allSatisfy { $0.contains("added \(new); 2 validators") } }
+        #expect(try Self.starling("validators", "--rpc", rpc).lines.contains("  \(new)"))
         #expect(logs().contains { $0.contains("connected (inbound)") })
         #expect(await cluster.end() == nil)
     }
@@ -65,5 +69,28 @@ struct ValidatorsCommandTests {
     func aMistypedAddressIsRefused(address: String) {
         #expect(throws: (any Error).self) { try ValidatorsCommand.Add.parse([address]) }
         #expect(throws: Never.self) { try ValidatorsCommand.Add.parse(["0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"]) }
+    }
+
+    @Test func aVoteThatEndangersTheQuorumHasAWarning() {
+        func mayHalt(_ changes: [Int: Bool], of count: Int, running: Int, isClique: Bool = false) -> Bool? {
+            let all = (0..<9).map { DevAccounts.address($0) }
+            return VoteRisk(
+                changes: Dictionary(uniqueKeysWithValues: changes.map { (all[$0.key], $0.value) }),
+                validators: Set(all.prefix(count)), active: Set(all.prefix(running)), isClique: isClique)?.mayHalt
+        }
+        #expect(mayHalt([8: true], of: 4, running: 3) == true && mayHalt([8: true], of: 4, running: 4) == false)
+        #expect(mayHalt([8: true], of: 7, running: 7) == nil && mayHalt([0: true], of: 4, running: 3) == nil)
+        #expect(mayHalt([0: false], of: 3, running: 2) == true && mayHalt([2: false], of: 3, running: 2) == nil)
+        #expect(mayHalt([3: false, 8: true], of: 4, running: 3) == true, "the addition may pass first")
+        #expect(mayHalt([8: true], of: 4, running: 4, isClique: true) == nil)
+        #expect(mayHalt([8: true], of: 3, running: 2, isClique: true) == true)
+    }
+
+    @Test func theTallyIsListed() {
+        let subject = DevAccounts.address(5)
+        let text = ValidatorsCommand.text(
+            "qbft", validators: (0..<4).map { .string("\(DevAccounts.address($0))") }, next: 8,
+            tallies: [.init(address: subject, adds: true, voters: [DevAccounts.address(0)])], votes: [:])
+        #expect(text.contains("block is 8.\nVotes in the chain\n  add     \(subject.checksummed)  1 of 3 needed votes"))
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import EthCrypto
+import Files
 import NodeRPC
 import Primitives
 
@@ -12,13 +13,16 @@ struct ValidatorsCommand: AsyncParsableCommand {
             A validator is added or removed once more than half of the current validators have voted for it, so run the same \
             command against each of their nodes. Each node casts its vote in the blocks that it proposes.
 
+            A vote that endangers the quorum prints a warning. If it could halt the chain and the command runs in a terminal, \
+            it asks for confirmation, unless --json is given.
+
             Voting needs the namespace of the consensus in the node's --http.api, for example --http.api eth,net,admin,qbft.
             """,
         subcommands: [List.self, Add.self, Remove.self, Discard.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "List the validators, and the pending votes of this node.")
+            abstract: "List the validators of the next block, the vote tally, and this node's pending votes.")
 
         @OptionGroup var target: RPCTarget
 
@@ -69,29 +73,71 @@ struct ValidatorsCommand: AsyncParsableCommand {
 
         /// Sets the node's vote, or discards it if `adds` is nil. Then prints the validators and pending votes.
         func submit(adds: Bool?) async throws {
-            let api: VotingAPI = try await VotingAPI.detect(at: target).api
+            let (api, validators) = try await VotingAPI.detect(at: target)
+            if let adds { try await warn(adds: adds, api, Set(validators.compactMap(VotingAPI.address))) }
             _ = try await target.withClient {
                 try await $0.call(adds == nil ? api.discard : api.propose, ["\(address)"], flag: adds)
             }
             try await ValidatorsCommand.show(at: target)
+        }
+
+        /// Warns if the vote endangers the quorum, and throws if the user then declines it.
+        private func warn(adds: Bool, _ api: VotingAPI, _ validators: Set<Address>) async throws {
+            var changes: [Address: Bool] = [:]
+            if case .object(let members) = try await target.call(api.pendingVotes).json {
+                for member in members {
+                    if let address = Address(hex: member.name) { changes[address] = member.value == .bool(true) }
+                }
+            }
+            changes[address] = adds
+            let active = try await target.withClient { await api.recentProposers($0, validatorCount: validators.count) }
+            let risk = VoteRisk(
+                changes: changes, validators: validators, active: active ?? validators, isClique: api.isClique)
+            guard let risk else { return }
+            let output = OutputDescriptor.standardError
+            output.writeLine("warning: \(risk.text)")
+            guard risk.mayHalt, !target.json, output.isScreen else { return }
+            output.writeLine("Cast the vote? [y/N]")
+            guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+                throw CleanExit.failure("starling: the vote was not cast")
+            }
         }
     }
 
     private static func show(at target: RPCTarget) async throws {
         let (api, validators): (VotingAPI, [JSON]) = try await VotingAPI.detect(at: target)
         let votes: JSON = try await target.call(api.pendingVotes).json
-        guard target.json else { return print(text(api.consensus, validators: validators, votes: votes)) }
+        let (head, tallies) = try await target.withClient { (await api.head($0), await api.tallies($0)) }
+        let next = head.map { $0 &+ 1 }
+        guard target.json else {
+            return print(text(api.consensus, validators: validators, next: next, tallies: tallies, votes: votes))
+        }
+        let tally: [JSON] = tallies.map { tally in
+            [
+                "address": .string("\(tally.address)"), "add": .bool(tally.adds),
+                "voters": .array(tally.voters.map { .string("\($0)") }),
+            ]
+        }
         let result: JSON = [
-            "consensus": .string(api.consensus), "validators": .array(validators), "pendingVotes": votes,
+            "consensus": .string(api.consensus), "validators": .array(validators),
+            "block": next.map { .number("\($0)") } ?? .null, "tally": .array(tally), "pendingVotes": votes,
         ]
         printJSON(String(decoding: result.encoded, as: UTF8.self))
     }
 
-    /// Formats the validators, and the votes: an object that maps addresses to true (add) or false (remove).
-    static func text(_ consensus: String, validators: [JSON], votes: JSON) -> String {
+    /// Formats the validators, the tally, and the votes: an object that maps addresses to true (add) or false (remove).
+    static func text(_ consensus: String, validators: [JSON], next: UInt64?, tallies: [VotingAPI.Tally], votes: JSON)
+        -> String
+    {
         let addresses: [Address] = validators.compactMap { $0.string.flatMap { Address(hex: $0) } }
         var lines: [String] = ["\(addresses.count) \(addresses.count == 1 ? "validator" : "validators") (\(consensus))"]
         lines += addresses.map { "  \($0.checksummed)" }
+        if let next { lines.append("The next block is \(next).") }
+        if !tallies.isEmpty { lines.append("Votes in the chain") }
+        for tally in tallies {
+            let count = "  \(tally.voters.count) of \(addresses.count / 2 + 1) needed votes"
+            lines.append("  " + (tally.adds ? "add" : "remove").padding(to: 8) + tally.address.checksummed + count)
+        }
         guard case .object(let members) = votes, !members.isEmpty else {
             return (lines + ["This node has no pending votes."]).joined(separator: "\n")
         }

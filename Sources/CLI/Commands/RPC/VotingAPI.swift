@@ -11,6 +11,8 @@ struct VotingAPI {
     let propose: String
     let discard: String
 
+    var isClique: Bool { consensus == "clique" }
+
     /// IBFT 2 is for Besu nodes; Starling doesn't run that consensus itself.
     private static let all: [VotingAPI] = [
         VotingAPI(
@@ -26,12 +28,15 @@ struct VotingAPI {
             discard: "\(namespace)_discardValidatorVote")
     }
 
-    /// Returns the API that a node serves, and the validators of its latest block.
+    /// Returns the API that a node serves, and the validators of its next block.
     static func detect(at target: RPCTarget) async throws -> (api: VotingAPI, validators: [JSON]) {
         try await target.withClient { client in
             for api in all {
                 do {
-                    return (api, try await client.call(api.validators, ["latest"]).json.array ?? [])
+                    let latest = try await client.call(api.validators, ["latest"]).json.array ?? []
+                    // Clique lists the signers after a block; the others list those that sealed it.
+                    let next = api.isClique ? nil : try? await client.call(api.validators, ["pending"]).json.array
+                    return (api, next ?? latest)
                 } catch let error as RPCClient.Failure where isMissingMethod(error) {
                     continue
                 }
