@@ -68,6 +68,7 @@ struct MessageCodingTests {
         let (list, pairs) = (try MessageCoding.encode([Double.nan]), try MessageCoding.encode([[Double.nan, 1]]))
         #expect(throws: MessageError.self) { try MessageCoding.decode(Set<Double>.self, from: list) }
         #expect(throws: MessageError.self) { try MessageCoding.decode([Double: Double].self, from: pairs) }
+        #expect(throws: MessageError.self) { try MessageCoding.decode(Set<[Double]>.self, from: pairs) }
     }
 
     @Test func depthAndCountAreLimited() throws {

@@ -1,48 +1,66 @@
 import RLP
 
-// The standard library's types that RLP has no encoding for, or whose `Codable` form depends on hash order.
-
+/// A type that the encoder writes itself, instead of calling `encode(to:)`.
 protocol BuiltInEncodable {
-    func encoded() throws -> [UInt8]
+    func encoded(by encoder: ValueEncoder) throws -> ValueNode
 }
 
+/// A type that the decoders read themselves, instead of calling `init(from:)`.
 protocol BuiltInDecodable {
     static func decoded(from decoder: ValueDecoder) throws -> Self
+    static func decoded(from decoder: PositionalDecoder) throws -> Self
+}
+
+extension Bool: BuiltInEncodable, BuiltInDecodable {
+    func encoded(by encoder: ValueEncoder) -> ValueNode { ValueNode(.bool, bytes: rlp[...]) }
+
+    static func decoded(from decoder: PositionalDecoder) throws -> Bool { try decoder.read(Bool.self) }
+
+    static func decoded(from decoder: ValueDecoder) throws -> Bool {
+        guard decoder.kind == .bool else { throw decoder.mismatch(self) }
+        return try decoder.read(Bool.self)
+    }
 }
 
 extension String: BuiltInEncodable, BuiltInDecodable {
-    func encoded() -> [UInt8] { Array(utf8).rlp }
+    init(wireText bytes: ArraySlice<UInt8>) throws(RLPError) {
+        guard let text = String(validating: bytes, as: UTF8.self) else { throw .invalidValue }
+        self = text
+    }
+
+    func encoded(by encoder: ValueEncoder) -> ValueNode { ValueNode(.text, bytes: Array(utf8)[...]) }
+
+    static func decoded(from decoder: PositionalDecoder) throws -> String {
+        try String(wireText: decoder.readBytes())
+    }
 
     static func decoded(from decoder: ValueDecoder) throws -> String {
-        guard let text = String(validating: try decoder.read([UInt8].self), as: UTF8.self) else {
-            throw RLPError.invalidValue
-        }
-        return text
+        guard decoder.kind == .text else { throw decoder.mismatch(self) }
+        return try decoder.validated { try String(wireText: decoder.leaf()) }
     }
 }
 
 extension BuiltInEncodable where Self: FixedWidthInteger {
-    func encoded() -> [UInt8] {
-        let bits: UInt128 = UInt128(truncatingIfNeeded: self)
-        var writer: RLPWriter = RLPWriter()
+    func encoded(by encoder: ValueEncoder) -> ValueNode {
+        let bits = UInt128(truncatingIfNeeded: self)
+        var writer = RLPWriter()
         writer.write(!Self.isSigned ? bits : self < 0 ? ~(bits << 1) : bits << 1)
-        return writer.bytes
+        return ValueNode(Self.isSigned ? .signed : .unsigned, bytes: writer.bytes[...])
     }
 }
 
 extension BuiltInDecodable where Self: FixedWidthInteger {
-    static func decoded(from decoder: ValueDecoder) throws -> Self {
-        let bits: UInt128 = try decoder.read(WideInteger.self).value
-        let magnitude: Self? = Self(exactly: isSigned ? bits >> 1 : bits)
-        guard let magnitude else { throw RLPError.integerOverflow }
-        return isSigned && bits & 1 == 1 ? ~magnitude : magnitude
+    static func decoded(from decoder: PositionalDecoder) throws -> Self {
+        let integer = try decoder.read(WideInteger.self)
+        guard let value = isSigned ? Self(exactly: integer.signed) : Self(exactly: integer.unsigned) else {
+            throw RLPError.integerOverflow
+        }
+        return value
     }
-}
 
-private struct WideInteger: RLPDecodable {
-    let value: UInt128
-
-    init(from reader: inout RLPReader) throws(RLPError) { value = try reader.read(UInt128.self) }
+    static func decoded(from decoder: ValueDecoder) throws -> Self {
+        try decoder.number(isSigned ? .signed : .unsigned) { Self(exactly: $0) }
+    }
 }
 
 extension Int: BuiltInEncodable, BuiltInDecodable {}
@@ -52,75 +70,68 @@ extension Int32: BuiltInEncodable, BuiltInDecodable {}
 extension Int64: BuiltInEncodable, BuiltInDecodable {}
 extension Int128: BuiltInEncodable, BuiltInDecodable {}
 extension UInt: BuiltInEncodable, BuiltInDecodable {}
+extension UInt8: BuiltInEncodable, BuiltInDecodable {}
+extension UInt16: BuiltInEncodable, BuiltInDecodable {}
+extension UInt32: BuiltInEncodable, BuiltInDecodable {}
+extension UInt64: BuiltInEncodable, BuiltInDecodable {}
 extension UInt128: BuiltInEncodable, BuiltInDecodable {}
 
 extension Double: BuiltInEncodable, BuiltInDecodable {
-    func encoded() -> [UInt8] { bitPattern.rlp }
-    static func decoded(from decoder: ValueDecoder) throws -> Double { Self(bitPattern: try decoder.read(UInt64.self)) }
+    func encoded(by encoder: ValueEncoder) -> ValueNode { ValueNode(.double, bytes: bitPattern.rlp[...]) }
+
+    static func decoded(from decoder: PositionalDecoder) throws -> Double {
+        Self(bitPattern: try decoder.read(UInt64.self)).counted(in: &decoder.session.nanCount)
+    }
+
+    static func decoded(from decoder: ValueDecoder) throws -> Double { try decoder.number(.double) { $0 } }
 }
 
 extension Float: BuiltInEncodable, BuiltInDecodable {
-    func encoded() -> [UInt8] { bitPattern.rlp }
-    static func decoded(from decoder: ValueDecoder) throws -> Float { Self(bitPattern: try decoder.read(UInt32.self)) }
-}
+    func encoded(by encoder: ValueEncoder) -> ValueNode { ValueNode(.float, bytes: bitPattern.rlp[...]) }
 
-extension Optional: BuiltInEncodable where Wrapped: Encodable {
-    func encoded() throws -> [UInt8] { ValueEncoder.list(try map { [try ValueEncoder.encode($0)] } ?? []) }
-}
-
-extension Optional: BuiltInDecodable where Wrapped: Decodable {
-    static func decoded(from decoder: ValueDecoder) throws -> Wrapped? {
-        let elements: ValueDecoder.Elements = try decoder.elements()
-        guard !elements.isAtEnd else { return .none }
-        let value: Wrapped = try elements.decode(Wrapped.self)
-        guard elements.isAtEnd else { throw RLPError.trailingBytes }
-        return .some(value)
-    }
-}
-
-extension Array: BuiltInDecodable where Element: Decodable {
-    /// Unlike the array's own RLP decoding, this counts each element against `MessageCoding.maxValues`.
-    static func decoded(from decoder: ValueDecoder) throws -> [Element] {
-        if Element.self == UInt8.self, let bytes = try decoder.read([UInt8].self) as? [Element] { return bytes }
-        return try Array(from: decoder as any Decoder)
-    }
-}
-
-extension Set: BuiltInDecodable where Element: Decodable {
-    static func decoded(from decoder: ValueDecoder) throws -> Set<Element> {
-        Set(try decoder.decode([Element].self).map(checkedKey))
-    }
-}
-
-extension Set: BuiltInEncodable where Element: Encodable {
-    func encoded() throws -> [UInt8] { sortedList(try map { try ValueEncoder.encode($0) }) }
-}
-
-extension Dictionary: BuiltInEncodable where Key: Encodable, Value: Encodable {
-    func encoded() throws -> [UInt8] {
-        sortedList(try map { ValueEncoder.list([try ValueEncoder.encode($0.key), try ValueEncoder.encode($0.value)]) })
-    }
-}
-
-extension Dictionary: BuiltInDecodable where Key: Decodable, Value: Decodable {
-    private struct Pair: Decodable {
-        let key: Key
-        let value: Value
+    static func decoded(from decoder: PositionalDecoder) throws -> Float {
+        Self(bitPattern: try decoder.read(UInt32.self)).counted(in: &decoder.session.nanCount)
     }
 
-    static func decoded(from decoder: ValueDecoder) throws -> [Key: Value] {
-        try Dictionary(decoder.decode([Pair].self).map { (try checkedKey($0.key), $0.value) }) { _, _ in
-            throw RLPError.invalidValue
+    static func decoded(from decoder: ValueDecoder) throws -> Float {
+        if decoder.kind == .float {
+            return Self(bitPattern: try decoder.read(UInt32.self)).counted(in: &decoder.session.nanCount)
         }
+        return try decoder.number(.float) { $0.isNaN ? Float.nan : Float(exactly: $0) }
     }
 }
 
-/// Refuses keys that contain NaN. They share a hash but are never equal, so inserting many takes quadratic time.
-private func checkedKey<Key: Hashable>(_ key: Key) throws -> Key {
-    guard key == key else { throw RLPError.invalidValue }
-    return key
+extension FloatingPoint {
+    fileprivate func counted(in nanCount: inout Int) -> Self {
+        if isNaN { nanCount += 1 }
+        return self
+    }
 }
 
-private func sortedList(_ items: [[UInt8]]) -> [UInt8] {
-    ValueEncoder.list(items.sorted { $0.lexicographicallyPrecedes($1) })
+private struct WideInteger: RLPDecodable {
+    let unsigned: UInt128
+
+    /// The number whose zigzag form this is.
+    var signed: Int128 { Int128(truncatingIfNeeded: unsigned & 1 == 1 ? ~(unsigned >> 1) : unsigned >> 1) }
+
+    init(from reader: inout RLPReader) throws(RLPError) { unsigned = try reader.read(UInt128.self) }
+}
+
+extension ValueDecoder {
+    /// Reads a number of any kind that the type represents exactly.
+    fileprivate func number<T: Numeric>(_ ownKind: ValueNode.Kind, exactly: (Double) -> T?) throws -> T {
+        let value: T?
+        switch kind {
+        case .unsigned: value = T(exactly: try read(WideInteger.self).unsigned)
+        case .signed: value = T(exactly: try read(WideInteger.self).signed)
+        case .float: value = exactly(Double(Float(bitPattern: try read(UInt32.self))))
+        case .double: value = exactly(Double(bitPattern: try read(UInt64.self)))
+        case .bool, .text, .bytes, .data, .opaque, .record, .list, .optional, .omissible, .map, .pairs:
+            throw mismatch(T.self)
+        }
+        guard let value else { throw DecodingError.dataCorrupted(context("the number doesn't fit in \(T.self)")) }
+        if value != value { session.nanCount += 1 }
+        if kind != ownKind { try convert(to: T.self) }
+        return value
+    }
 }

@@ -1,156 +1,132 @@
 import RLP
 
-/// The `Decoder` behind `MessageCoding`. Each instance reads one RLP item.
-struct ValueDecoder: Decoder, SingleValueDecodingContainer {
-    /// Counts the values of one message. A one-byte item can decode to a large struct, so bytes alone don't bound memory.
-    final class Budget {
-        var values: Int = MessageCoding.maxValues
+/// The `Decoder` for values with a shape. It finds properties by key and checks types, as a JSON decoder does.
+final class ValueDecoder: Decoder {
+    /// The state that the decoders of one message share.
+    final class Session {
+        static let stepsPerValue: Int = 8
+        static let bytesPerStep: Int = 32
+
+        /// Whether a value may be read as a related kind, such as an integer as a `Double`.
+        let allowsConversion: Bool
+        var hasConverted: Bool = false
+        var hasOverwrittenKey: Bool = false
+        /// The number of NaNs that have been read.
+        var nanCount: Int = 0
+        /// An exceeded limit. It fails the message even if `init(from:)` catches the error.
+        var failure: CodingFailure?
+        /// Limits the values in items that are decoded by position.
+        let positional: PositionalDecoder.Session = .init()
+        /// Bounds the work of a recursive type that tries alternatives, which can be exponential in the depth.
+        private var steps: Int
+
+        init(byteCount: Int, allowsConversion: Bool = true) {
+            self.allowsConversion = allowsConversion
+            steps = min(65_536 + 256 * byteCount, Self.stepsPerValue * MessageCoding.maxValues + byteCount)
+        }
+
+        func charge(_ count: Int) {
+            steps -= count
+            if steps < 0 { failure = .tooMuchWork }
+        }
     }
 
-    var codingPath: [any CodingKey] { [] }
+    let node: ValueNode
+    let session: Session
+    private let parent: ValueDecoder?
+    private let key: (any CodingKey)?
+    private let depth: Int
+
     var userInfo: [CodingUserInfoKey: Any] { [:] }
 
-    private let item: RLPReader
-    private let depth: Int
-    private let budget: Budget
-
-    /// Takes the next item of `reader`.
-    private init(_ reader: inout RLPReader, depth: Int, budget: Budget) throws(RLPError) {
-        guard depth < MessageCoding.maxDepth else { throw .tooDeep }
-        guard budget.values > 0 else { throw .tooMany(limit: MessageCoding.maxValues) }
-        budget.values -= 1
-        (item, self.depth, self.budget) = (RLPReader(try reader.readRaw()), depth, budget)
+    var codingPath: [any CodingKey] {
+        session.charge(depth / 8)
+        return sequence(first: self) { $0.parent }.compactMap { $0.key }.reversed()
     }
 
-    static func decode<T: Decodable>(from reader: inout RLPReader, depth: Int, budget: Budget) throws -> T {
-        let decoder: ValueDecoder = try ValueDecoder(&reader, depth: depth, budget: budget)
-        if let type = T.self as? any BuiltInDecodable.Type, let value = try type.decoded(from: decoder) as? T {
+    private init(_ node: ValueNode, key: (any CodingKey)?, parent: ValueDecoder?, session: Session) {
+        self.node = node
+        self.key = key
+        self.parent = parent
+        self.session = session
+        depth = parent.map { $0.depth + 1 } ?? 0
+    }
+
+    static func decode<T: Decodable>(_ type: T.Type, from root: ValueNode, session: Session) throws -> T {
+        let result = Result { try ValueDecoder(root, key: nil, parent: nil, session: session).value(type) }
+        if let failure = session.failure { throw failure }
+        if let failure = session.positional.failure { throw failure }
+        return try result.get()
+    }
+
+    /// Returns the decoder of a value inside this one.
+    func child(_ node: ValueNode, key: (any CodingKey)? = nil) throws -> ValueDecoder {
+        session.charge(1)
+        if depth >= MessageCoding.maxRecursion { session.failure = .tooDeep }
+        if let failure = session.failure { throw failure }
+        return ValueDecoder(node, key: key, parent: self, session: session)
+    }
+
+    /// Decodes this decoder's node.
+    func value<T: Decodable>(_ type: T.Type) throws -> T {
+        if let type = type as? any BuiltInDecodable.Type, let value = try type.decoded(from: self) as? T {
             return value
         }
-        if let type = T.self as? any RLPDecodable.Type, let value = try decoder.read(type) as? T { return value }
-        return try T(from: decoder)
+        if kind == .opaque, type is any RLPDecodable.Type || type is any RLPEncodable.Type {
+            let item = Array(leaf())
+            return try validated { try PositionalDecoder.decode(type, from: item, session: session.positional) }
+        }
+        if let data = FoundationData.matching(type) {
+            if kind != .data { try convert(to: type) }
+            return try FoundationData.make(data, from: kind == .data ? Array(leaf()) : value([UInt8].self))
+        }
+        return try T(from: self)
     }
 
-    /// Reads the item with the type's own RLP decoding.
-    func read<T: RLPDecodable>(_ type: T.Type) throws(RLPError) -> T {
-        var reader: RLPReader = item
-        return try T(from: &reader)
+    /// The kind of the value inside any optionals.
+    var kind: ValueNode.Kind { node.unwrapped.kind }
+
+    /// Returns the bytes of the value inside any optionals.
+    func leaf() -> ArraySlice<UInt8> {
+        let bytes = node.unwrapped.bytes
+        session.charge(bytes.count / Session.bytesPerStep)
+        return bytes
     }
 
-    /// Opens the item as a list.
-    func elements() throws(RLPError) -> Elements {
-        var reader: RLPReader = item
-        return Elements(try reader.readList(), depth: depth + 1, budget: budget)
+    /// Reads the RLP item of a leaf.
+    func read<T: RLPDecodable>(_ type: T.Type) throws -> T { try validated { try T(rlp: leaf()) } }
+
+    /// Records that the value is read as another kind, or throws if the session doesn't allow that.
+    func convert(to type: Any.Type) throws {
+        guard session.allowsConversion else { throw mismatch(type) }
+        session.hasConverted = true
     }
+
+    /// Reports any error as a `DecodingError`, which is what an `init(from:)` catches.
+    func validated<T>(_ body: () throws -> T) throws -> T {
+        do { return try body() } catch { throw DecodingError.dataCorrupted(context("\(error)")) }
+    }
+
+    func mismatch(_ type: Any.Type) -> DecodingError {
+        node.isNil
+            ? .valueNotFound(type, context("the value is nil"))
+            : .typeMismatch(type, context("the value has another type"))
+    }
+
+    func context(_ text: String) -> DecodingError.Context { .init(codingPath: codingPath, debugDescription: text) }
 
     func container<Key>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-        KeyedDecodingContainer(Properties(elements: try elements()))
+        KeyedDecodingContainer(try Properties<Key>(self))
     }
 
-    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { try elements() }
+    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { try Elements(self) }
 
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
-
-    func decodeNil() -> Bool { item.remaining == [0xc0] }
-
-    func decode<T: Decodable>(_ type: T.Type) throws -> T {
-        var reader: RLPReader = item
-        return try Self.decode(from: &reader, depth: depth + 1, budget: budget)
-    }
-
-    /// A cursor over the items of a list.
-    final class Elements: UnkeyedDecodingContainer {
-        fileprivate var list: RLPReader
-        private let depth: Int
-        private let budget: Budget
-
-        let codingPath: [any CodingKey] = []
-        let count: Int? = nil
-        private(set) var currentIndex: Int = 0
-        var isAtEnd: Bool { list.isAtEnd }
-
-        fileprivate init(_ list: RLPReader, depth: Int, budget: Budget) {
-            (self.list, self.depth, self.budget) = (list, depth, budget)
-        }
-
-        func decodeNil() throws -> Bool {
-            guard list.remaining.first == 0xc0 else { return false }
-            _ = try superDecoder()
-            return true
-        }
-
-        func decode<T: Decodable>(_ type: T.Type) throws -> T {
-            currentIndex += 1
-            return try ValueDecoder.decode(from: &list, depth: depth, budget: budget)
-        }
-
-        func superDecoder() throws -> any Decoder {
-            currentIndex += 1
-            return try ValueDecoder(&list, depth: depth, budget: budget)
-        }
-
-        func nestedContainer<Nested>(keyedBy type: Nested.Type) throws -> KeyedDecodingContainer<Nested> {
-            try superDecoder().container(keyedBy: type)
-        }
-
-        func nestedUnkeyedContainer() throws -> any UnkeyedDecodingContainer { try superDecoder().unkeyedContainer() }
-    }
-
-    /// Reads properties by position. A nested container, as enums use, is preceded by its key.
-    fileprivate struct Properties<Key: CodingKey>: KeyedDecodingContainerProtocol {
-        let elements: Elements
-        var codingPath: [any CodingKey] { [] }
-
-        /// The key of the next nested container, by which an enum finds its case.
-        var allKeys: [Key] {
-            var list: RLPReader = elements.list
-            guard let name = try? list.readBytes() else { return [] }
-            return Key(stringValue: String(decoding: name, as: UTF8.self)).map { [$0] } ?? []
-        }
-
-        func contains(_ key: Key) -> Bool { !elements.isAtEnd }
-        func decodeNil(forKey key: Key) throws -> Bool { try elements.decodeNil() }
-        func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T { try elements.decode(type) }
-        func superDecoder() throws -> any Decoder { try elements.superDecoder() }
-
-        func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? { try optional() }
-
-        /// A missing property is nil, because the sender may have an earlier version of the type.
-        func optional<T: Decodable>() throws -> T? { elements.isAtEnd ? nil : try elements.decode(T?.self) }
-
-        func superDecoder(forKey key: Key) throws -> any Decoder {
-            guard try elements.decode(String.self) == key.stringValue else { throw RLPError.invalidValue }
-            return try elements.superDecoder()
-        }
-
-        func nestedContainer<Nested>(keyedBy type: Nested.Type, forKey key: Key) throws -> KeyedDecodingContainer<
-            Nested
-        > {
-            try superDecoder(forKey: key).container(keyedBy: type)
-        }
-
-        func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
-            try superDecoder(forKey: key).unkeyedContainer()
-        }
-    }
 }
 
-// The standard library's defaults for these overloads expect the value without its list.
-extension ValueDecoder.Properties {
-    func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? { try optional() }
-    func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? { try optional() }
-    func decodeIfPresent(_ type: Double.Type, forKey key: Key) throws -> Double? { try optional() }
-    func decodeIfPresent(_ type: Float.Type, forKey key: Key) throws -> Float? { try optional() }
-    func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? { try optional() }
-    func decodeIfPresent(_ type: Int8.Type, forKey key: Key) throws -> Int8? { try optional() }
-    func decodeIfPresent(_ type: Int16.Type, forKey key: Key) throws -> Int16? { try optional() }
-    func decodeIfPresent(_ type: Int32.Type, forKey key: Key) throws -> Int32? { try optional() }
-    func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? { try optional() }
-    func decodeIfPresent(_ type: Int128.Type, forKey key: Key) throws -> Int128? { try optional() }
-    func decodeIfPresent(_ type: UInt.Type, forKey key: Key) throws -> UInt? { try optional() }
-    func decodeIfPresent(_ type: UInt8.Type, forKey key: Key) throws -> UInt8? { try optional() }
-    func decodeIfPresent(_ type: UInt16.Type, forKey key: Key) throws -> UInt16? { try optional() }
-    func decodeIfPresent(_ type: UInt32.Type, forKey key: Key) throws -> UInt32? { try optional() }
-    func decodeIfPresent(_ type: UInt64.Type, forKey key: Key) throws -> UInt64? { try optional() }
-    func decodeIfPresent(_ type: UInt128.Type, forKey key: Key) throws -> UInt128? { try optional() }
+extension ValueDecoder: SingleValueDecodingContainer {
+    func decodeNil() -> Bool { node.isNil }
+    func decode<T: Decodable>(_ type: T.Type) throws -> T { try child(node).value(type) }
+    func decode(_ type: Int128.Type) throws -> Int128 { try child(node).value(type) }
+    func decode(_ type: UInt128.Type) throws -> UInt128 { try child(node).value(type) }
 }
