@@ -334,6 +334,9 @@ static const uint8_t scenario_overdraft_flood_json5[] = {
 static const uint8_t scenario_partition_json5[] = {
 #embed "../../../Testnet/scenarios/partition.json5"
 };
+static const uint8_t scenario_piece_attacks_json5[] = {
+#embed "../../../Testnet/scenarios/piece-attacks.json5"
+};
 static const uint8_t scenario_pool_squatter_json5[] = {
 #embed "../../../Testnet/scenarios/pool-squatter.json5"
 };
@@ -476,6 +479,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/scenarios/lossy.json5", scenario_lossy_json5),
     FILE_AT("Testnet/scenarios/overdraft-flood.json5", scenario_overdraft_flood_json5),
     FILE_AT("Testnet/scenarios/partition.json5", scenario_partition_json5),
+    FILE_AT("Testnet/scenarios/piece-attacks.json5", scenario_piece_attacks_json5),
     FILE_AT("Testnet/scenarios/pool-squatter.json5", scenario_pool_squatter_json5),
     FILE_AT("Testnet/scenarios/replacement-flood.json5", scenario_replacement_flood_json5),
     FILE_AT("Testnet/scenarios/score-gaming.json5", scenario_score_gaming_json5),

@@ -3,8 +3,9 @@ import EthCrypto
 import Primitives
 import SansIO
 import Storage
+import Topics
 
-/// Produces false transactions, headers and hashes for dishonest nodes.
+/// Produces false transactions, headers, manifests and hashes for dishonest nodes.
 struct Forgery {
     private var random: NodeRandom
     /// Correctly signed, by a key that owns nothing. Created when needed, and reused.
@@ -62,9 +63,27 @@ struct Forgery {
         return header
     }
 
+    /// Two complete transfers of a random payload with the same subject, signed by a key that is no publisher: one on
+    /// the same channel, and one on another chain's.
+    mutating func transfers(imitating manifest: PieceManifest) -> [PiecesMessage] {
+        let payload = random.bytes(manifest.layout.payloadBytes)
+        let channels = [manifest.channel, PieceChannel(genesis: hash())]
+        let imitations = channels.compactMap {
+            PieceManifest(payload: payload, on: $0, subject: manifest.subject, timestamp: manifest.timestamp, key: key)
+        }
+        return imitations.flatMap { [PiecesMessage.manifest($0)] + $0.pieces(of: payload) }
+    }
+
     mutating func hash() -> Hash32 {
         let bytes = random.bytes(Hash32.byteCount)
         return Hash32(filledBy: { $0.copyBytes(from: bytes) })
+    }
+}
+
+extension PieceManifest {
+    /// The Piece messages for a payload of the manifest's size, as its publisher would send them.
+    func pieces(of payload: [UInt8]) -> [PiecesMessage] {
+        (0..<layout.count).map { .piece(id, index: $0, hops: 0, payload[layout.range(of: $0)]) }
     }
 }
 

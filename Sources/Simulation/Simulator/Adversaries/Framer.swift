@@ -5,6 +5,7 @@ import EthWire
 import Gossip
 public import Primitives
 public import SansIO
+import Topics
 
 /// Makes honest nodes look guilty to each other.
 ///
@@ -13,7 +14,8 @@ public import SansIO
 /// believes it might request indices from honest nodes that their forms don't have. When asked for the missing
 /// transactions, it sends no response, an empty one, or other transactions. Meanwhile a second, true form of the same
 /// block with half of the transactions prefilled crosses the pending responses. It also announces honest transactions
-/// with false sizes and types, and swaps the responses to requests.
+/// with false sizes and types, and swaps the responses to requests. Ahead of each manifest it sends its own for the same
+/// block, with matching pieces, which a peer must neither accept nor forward.
 ///
 /// It tells each lie to few peers at a time, and so keeps most of its sessions for the next one.
 public struct Framer: Behaviour {
@@ -123,6 +125,9 @@ public struct Framer: Behaviour {
     // MARK: Outgoing messages
 
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+        if case .manifest(let manifest)? = outgoing.pieces {
+            return forgery.transfers(imitating: manifest).map { outgoing.replaced(by: $0) } + [outgoing.message]
+        }
         switch (outgoing.ethID, outgoing.blocksID) {
         case (_, .blockTransactions): return []
         case (_, .compactBlock):

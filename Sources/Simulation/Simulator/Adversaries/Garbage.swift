@@ -1,14 +1,28 @@
-import DevP2P
+public import DevP2P
 import NodeCore
 public import Primitives
 public import SansIO
+import Topics
 
-/// Sends messages of random bytes under every id, and occasionally bytes that are no valid frame.
+/// Sends messages of random bytes under every id, and occasionally bytes that are no valid frame. It follows each
+/// manifest with well-formed messages whose indices, bitmaps and lengths don't fit the transfer.
 public struct Garbage: Behaviour {
     /// It sends every second.
     public var period: Duration? { .seconds(1) }
 
     public init() {}
+
+    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+        guard case .manifest(let manifest)? = outgoing.pieces else { return [outgoing.message] }
+        let all = PieceSet(first: PieceSet.capacity)
+        // The empty piece comes last, because it ends the session.
+        let nonsense: [PiecesMessage] = [
+            .have(manifest.id, all), .want(manifest.id, all), .piece(.zero, index: 0, hops: 0, [0]),
+            .piece(manifest.id, index: PieceSet.capacity - 1, hops: .max, [0]),
+            .piece(manifest.id, index: 0, hops: 0, []),
+        ]
+        return [outgoing.message] + nonsense.map { outgoing.replaced(by: $0) }
+    }
 
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom

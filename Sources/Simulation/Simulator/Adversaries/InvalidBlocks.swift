@@ -3,8 +3,10 @@ import EthNode
 import Primitives
 public import SansIO
 import Storage
+import Topics
 
-/// Relays several copies of each block, each with another state root, so that the seal doesn't match.
+/// Relays several copies of each block, each with another state root, so that the seal doesn't match. It follows
+/// each manifest with forged pieces, before the true ones can arrive.
 public struct InvalidBlocks: Behaviour {
     /// The number of false blocks for each true one.
     private let copies: Int
@@ -17,6 +19,11 @@ public struct InvalidBlocks: Behaviour {
 
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         let message = outgoing.message
+        if let pieces = outgoing.pieces {
+            guard case .manifest(let manifest) = pieces else { return outgoing.isContent ? [] : [message] }
+            let forged = manifest.pieces(of: random.bytes(manifest.layout.payloadBytes))
+            return [message] + forged.map { outgoing.replaced(by: $0) }
+        }
         let root = node.chain.status.head.stateRoot.bytes
         guard let rlp = message.rlp, rlp.count > 400, let at = Self.place(of: root, in: rlp) else { return [message] }
         return (0..<copies).map { _ in

@@ -5,10 +5,11 @@ import EthWire
 import Gossip
 public import Primitives
 public import SansIO
+import Topics
 
 /// Sends blocks again that are already in everybody's chain, with true headers and false bodies: as NewBlock, as
 /// compact blocks, and in responses. A node that takes the known header as proof would relay the false body, and its
-/// neighbours would blame it.
+/// neighbours would blame it. With each manifest, it replays earlier ones.
 public struct KnownReplay: Behaviour {
     /// It sends every 250 ms.
     public var period: Duration? { .milliseconds(250) }
@@ -16,7 +17,10 @@ public struct KnownReplay: Behaviour {
     /// How far below the head the blocks are.
     private static let depth: UInt64 = 30
     private static let victims = 3
+    private static let maxManifests: Int = 16
 
+    /// The first manifests that it relayed, which expire in time, and the latest ones.
+    private var manifests: [PieceManifest] = []
     private var forgery: Forgery
     private var random: NodeRandom
 
@@ -45,6 +49,11 @@ public struct KnownReplay: Behaviour {
     }
 
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+        if case .manifest(let manifest)? = outgoing.pieces {
+            if !manifests.contains(manifest) { manifests.append(manifest) }
+            if manifests.count > Self.maxManifests { manifests.remove(at: Self.maxManifests / 2) }
+            return [outgoing.message] + manifests.map { outgoing.replaced(by: PiecesMessage.manifest($0)) }
+        }
         guard case .blocks(let id, let list)? = outgoing.blocks, let blocks = try? list.decoded() else {
             return [outgoing.message]
         }

@@ -64,6 +64,12 @@ public struct OutgoingMessage: Sendable {
         return try? TopicsMessage(id: message.id, payload: rlp[...])
     }
 
+    /// The decoded message, if it is one of `st.piece/1`; else nil.
+    var pieces: PiecesMessage? {
+        guard capability == PiecesCapability.name, let rlp = message.rlp else { return nil }
+        return try? PiecesMessage(id: message.id, payload: rlp[...])
+    }
+
     /// Another message of `eth` to send instead.
     public func replaced(by eth: EthMessage) -> OutboundMessage {
         OutboundMessage(eth, version: capability.version, capability: message.capability)
