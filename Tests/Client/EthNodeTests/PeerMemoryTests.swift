@@ -82,6 +82,24 @@ struct PeerMemoryTests {
         #expect(store.count(.peers) == 1)
     }
 
+    @Test("changes during a write that is running at the end are written after it")
+    func stopDuringAWrite() throws {
+        let store = MemoryStore()
+        var core = try offended(on: store).nodes[0]
+        let older = core.archive.write([PeerRecord(key: [1], value: [1])], now: start)
+        let running = try #require(older)
+        core.run(running, for: .archive(ticket: running.ticket))
+        core.handle(.stop, now: start)
+        for _ in 0..<2 {
+            for case .run(let id, let job) in core.takeEffects() {
+                job.work()
+                core.handle(.jobCompleted(id), now: start)
+            }
+        }
+        #expect(store.count(.peers) == 1 && store.get([1], in: .peers) == nil)
+        #expect(core.archive.nextWrite == nil)
+    }
+
     @Test("a damaged record is left out with a line, and gone after the next write")
     func damage() throws {
         let store = MemoryStore()

@@ -4,6 +4,7 @@ import NodeRecord
 import PeerBook
 package import Primitives
 import SansIO
+import Topics
 
 // Peer persistence across restarts, and the message filter for ignored peers.
 extension NodeCore {
@@ -19,20 +20,25 @@ extension NodeCore {
 
     /// Writes the records of peers that have changed since the last write.
     mutating func savePeers(isLast: Bool = false) {
-        let records = peers.collectRecords(now: now)
+        let records = archive.lastRecords.take() ?? peers.collectRecords(now: now)
+        if isLast, archive.isWriting { archive.lastRecords = records }
         if let job = archive.write(records, now: now) { run(job, for: .archive(ticket: job.ticket)) }
         if isLast { archive.close() }
     }
 
     mutating func peersSaved(_ ticket: UInt64) {
-        guard let error = archive.writeCompleted(ticket) else { return }
-        append(.notice(.storageFailed("the peer database can't be written: \(error)")))
+        if let error = archive.writeCompleted(ticket) {
+            append(.notice(.storageFailed("the peer database can't be written: \(error)")))
+        }
+        if archive.lastRecords != nil { savePeers(isLast: true) }
     }
 
     /// Returns whether to handle a message. Only ignored peers are filtered. A dropped message isn't marked as seen, so
     /// it counts as new when another peer delivers it.
     mutating func admitMessage(_ message: UInt8, of index: Int, from id: ConnectionID) -> Bool {
-        guard let peer = connections.peerID(id), peers.isIgnored(peer, now: now) else { return true }
+        let isIgnored = connections.peerID(id).map { peers.isIgnored($0, now: now) } ?? false
+        if index == hosts.topics2.index { hosts.topics2.capability.setIgnored(isIgnored, id) }
+        guard isIgnored else { return true }
         let use = hosts[hosts.roster.owner(of: index)]?.use(of: message, at: index) ?? .other
         return connections[id]?.admitsWhileIgnored(use, now: time.now) ?? false
     }

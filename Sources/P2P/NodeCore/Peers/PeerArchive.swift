@@ -28,6 +28,8 @@ struct PeerArchive: Sendable {
     /// The running write. Its result is the error, if there was one.
     private var jobs = JobTable<StorageError?>()
     private(set) var nextWrite: Instant?
+    /// The records at shutdown, while they wait for a running write.
+    var lastRecords: [PeerRecord]?
 
     init(
         _ store: any KeyValueStore, interval: Duration = .seconds(5), maxInterval: Duration = .seconds(60),

@@ -50,14 +50,14 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
                         try channel.pipeline.syncOperations.addHandler(handler)
                     }
                 }
-                .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true)
+                .withBoundSocket(try PrivateSocket.bound(to: path))
             try await bound.map { channel in
-                // Only the node's own user may serve the capability.
-                chmod(path, 0o600)
                 self.driver = driver
                 self.channel = channel
-                driver.relayEvents(of: self.name) { [weak self] (event: RelayEvent<RawMessage>) in
+                driver.relays[self.name] = EventRelay { [weak self] (event: RelayEvent<RawMessage>) in
                     self?.attached?.relay(event)
+                } lagged: { [weak self] count in
+                    self?.attached?.relayLoss(of: count)
                 }
             }.get()
         } catch {

@@ -42,7 +42,8 @@ public actor NodeService {
 
     private enum State {
         case idle
-        case starting
+        /// The future succeeds when `start` returns or throws.
+        case starting(EventLoopFuture<Void>)
         case running(Running)
         case stopping(EventLoopFuture<Void>)
         case stopped
@@ -137,7 +138,9 @@ public actor NodeService {
     ///   belongs to another chain; `alreadyStarted`; `notRunning` if `stop` was called during startup.
     public func start() async throws(NodeServiceError) {
         guard case .idle = state else { throw .alreadyStarted }
-        state = .starting
+        let returned = home.makePromise(of: Void.self)
+        defer { returned.succeed() }
+        state = .starting(returned.futureResult)
         do throws(NodeServiceError) {
             let (listener, socket) = try await bind()
             var multicast: MulticastSocket?
@@ -145,7 +148,7 @@ public actor NodeService {
                 // `stop` may have been called in the meantime.
                 guard case .starting = state else { throw .notRunning }
                 let driver = try makeDriver(listener, udpPort: socket?.port)
-                try await openAttachments(driver)
+                try await attachments.open(on: driver)
                 transports = try await TransportSet.start(configuration, beside: listener, for: driver, acceptor)
                 multicast = try await configuration.bindMulticast(on: home)
                 guard case .starting = state else { throw .notRunning }
@@ -158,18 +161,11 @@ public actor NodeService {
                 throw error
             }
         } catch {
-            state = .stopped
+            state = .stopping(returned.futureResult)
             await closeAttachmentsAndStore()
+            state = .stopped
             feed.finish()
             throw error
-        }
-    }
-
-    private func openAttachments(_ driver: NodeDriver) async throws(NodeServiceError) {
-        do throws(BindError) {
-            for attachment in attachments { try await attachment.open(on: driver) }
-        } catch {
-            throw .bind(error)
         }
     }
 
@@ -192,7 +188,7 @@ public actor NodeService {
 
     private func makeDriver(_ listener: Listener, udpPort: UInt16?) throws(NodeServiceError) -> NodeDriver {
         let node = configuration.node(boundTo: listener, udpPort: udpPort)
-        let jobThreads = max(1, configuration.jobThreads) + node.maxServing
+        let jobThreads = min(max(1, configuration.jobThreads), 256) + node.maxServing
         let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
         let core: NodeCore
         do {
@@ -243,7 +239,11 @@ public actor NodeService {
     /// `NodeServiceConfiguration.stopTimeout`. Then closes the store. Later calls wait for the same shutdown.
     public func stop() async {
         switch state {
-        case .idle, .starting:
+        case .starting(let returned):
+            // `start` may still be opening attachments, so it is the one to close them.
+            state = .stopping(returned)
+            try? await returned.get()
+        case .idle:
             state = .stopped
             await closeAttachmentsAndStore()
             feed.finish()

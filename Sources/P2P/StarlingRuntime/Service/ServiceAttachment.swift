@@ -6,3 +6,14 @@ protocol ServiceAttachment: Sendable {
     /// Called after the node has stopped, even if it was never started.
     func close() async
 }
+
+extension [any ServiceAttachment] {
+    /// Opens the attachments in order, up to the first failure.
+    func open(on driver: NodeDriver) async throws(NodeServiceError) {
+        do throws(BindError) {
+            for attachment in self { try await attachment.open(on: driver) }
+        } catch {
+            throw .bind(error)
+        }
+    }
+}

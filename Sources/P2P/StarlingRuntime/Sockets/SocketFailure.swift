@@ -11,6 +11,7 @@ package enum SocketFailure {
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { describe($0.error) } ?? "no address found for '\(error.host)'"
         case let error as SocketAddressError.UnknownHost: "no address found for '\(error.host)'"
+        case is PrivateSocket.OccupiedPath: "a file that isn't a socket is there"
         case is ChannelError: "the connection was closed"
         default: "the socket failed"
         }

@@ -38,9 +38,8 @@ package struct SocketListener: Sendable {
                 .childChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture { try accept(channel, service, connections) }
                 }
-                .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
-            // Its methods are enabled without --http.api, so only the node's own user may call them.
-            chmod(path, 0o600)
+                // Its methods are enabled without --http.api, so only the node's own user may call them.
+                .withBoundSocket(PrivateSocket.bound(to: path)).get()
             return SocketListener(channel: channel, path: path)
         } catch {
             throw SocketPathError(description: "can't listen at \(path): \(SocketFailure.describe(error))")
