@@ -13,10 +13,10 @@ import Storage
 
 struct DatabaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "db", abstract: "Import, export, verify and prune the database of a stopped node.",
+        commandName: "db", abstract: "Back up, import, export, verify and prune a node's database.",
         subcommands: [
             Import.self, Export.self, ImportState.self, ExportState.self, Verify.self, Stats.self, Checkpoint.self,
-            Prune.self,
+            Prune.self, Backup.self, Restore.self,
         ])
 
     /// The chain in a node's folder.

@@ -1,0 +1,62 @@
+import Chain
+import Execution
+import Files
+import Foundation
+import KeyValue
+import RocksStore
+import Storage
+import Testing
+
+@testable import Commands
+
+@Suite("Backups")
+final class BackupTests {
+    private let root = FileManager.default.temporaryDirectory.path + "/starling-\(UUID())"
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    @Test func anImageIsConsistentWhileTheDatabaseIsWrittenAndCompacted() async throws {
+        let columns = [Column("flushed"), Column("logged")]
+        let store = try RocksStore.open(path: root + "/live", columns: columns)
+        defer { store.close() }
+        @Sendable func write(_ number: Int) throws {
+            var batch = WriteBatch()
+            for column in columns { batch.put(column, [0], Array("\(number)".utf8)) }
+            try store.write(batch, durable: false)
+            if number.isMultiple(of: 50) { try store.compact(columns[0]) }
+        }
+        func numbers(_ store: RocksStore) throws -> [Int] {
+            try columns.map { try store.get([0], in: $0).flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? -1 }
+        }
+        try write(0)
+        let writer = Task.detached {
+            for number in 1..<5_000 where !Task.isCancelled { try write(number) }
+        }
+        for index in 0..<10 {
+            let before = try numbers(store)[0]
+            let image = try DatabaseImage(of: root + "/live")
+            try store.compact(columns[0])
+            try Folder.make("\(root)/\(index)")
+            for part in image.parts { try part.copy(to: "\(root)/\(index)") }
+            let copied = try numbers(RocksStore.open(path: "\(root)/\(index)", columns: columns))
+            #expect(copied[0] == copied[1] && copied[0] >= before)
+        }
+        writer.cancel()
+        try await writer.value
+    }
+
+    @Test func aCopyReplacesNothingAndLeavesNothingWhenInterrupted() throws {
+        let store = try RocksStore.open(path: root + "/node/chain", columns: DatabaseCommand.Target.columns)
+        defer { store.close() }
+        try GenesisState.commit(.devnet(), into: ChainStore(store))
+        for name in ["nodekey", "transactions"] { try AtomicFile.write("old".utf8, to: "\(root)/node/\(name)") }
+        let copy = DataDirectoryCopy(source: root + "/node", target: root + "/copy")
+        #expect(throws: FileError.self) { try copy.run { _ in false } }
+        #expect(try FileManager.default.contentsOfDirectory(atPath: copy.target) == [])
+        try AtomicFile.write("new".utf8, to: copy.target + "/nodekey")
+        #expect(try copy.run() == 0)
+        #expect(
+            try ["/nodekey", "/transactions"].map { try InputFile.text(copy.target + $0, .key) } == ["new", "old"])
+        #expect(throws: SetupError.self) { try copy.run() }
+    }
+}
