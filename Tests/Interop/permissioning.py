@@ -4,15 +4,20 @@
     Tools/interop permissioning [--geth PATH] [--only PART,…]
 
 allowlist   a Besu permissions file is edited, damaged, and changed with perm methods; a listed go-ethereum syncs; the run replays
+operation   keystores of eth-account, a sender allowlist that is a mount point, and the backup of a running QBFT validator
 sentries    a crawler finds no validator of `cluster --topology sentries`, and they propose in turn after losing a sentry each
 """
 
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
 
-from geth import SIGNER, genesis
+import rlp
+from eth_account import Account
+
+from geth import RICH, SIGNER, genesis
 from nodes import Network, Node, wait_for
 from reach import start_geth
 from sites import FarNode, Site, run_parts
@@ -81,6 +86,59 @@ def allowlist(network: Network) -> None:
     network.ok("the recording replays")
 
 
+def keystores(network: Network) -> list[str]:
+    """Returns the options of a validator with an encrypted key."""
+    password, own = network.write("password", "pass word \r\n"), Path(network.folder, "own.json")
+    starling(network, "key", "encrypt", "--password", password, network.write("signer.key", SIGNER.key.hex()), str(own))
+    assert Account.decrypt(own.read_text(), "pass word ") == SIGNER.key and own.stat().st_mode & 0o777 == 0o600
+    foreign = network.write("foreign.json", json.dumps(Account.encrypt(SIGNER.key, "pass word ")))
+    assert SIGNER.address in starling(network, "key", "show", "--password", password, foreign)
+    network.ok("Starling and eth-account read each other's keystores")
+    return ["--nodiscover", "--miner.key", foreign, "--password", password]
+
+
+def operation(network: Network) -> None:
+    chain = genesis(1, SIGNER, chainId=4242, qbft={"blockperiodseconds": 1, "requesttimeoutseconds": 4})
+    del chain["config"]["clique"]
+    chain["mixHash"] = "0x" + b"ctical byzantine fault tolerance".hex()
+    chain["extraData"] = "0x" + rlp.encode([bytes(32), [bytes.fromhex(SIGNER.address[2:])], [], 0, []]).hex()
+    genesis_file, keys, host = network.write("genesis.json", chain), keystores(network), Site(network).host
+    file, mounted = network.write("permissions.toml", "nodes-allowlist=[]\naccounts-allowlist=[]\n"), network.write("mounted.toml", "")
+    node = FarNode("node", host)
+    container = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$1" "$2"; shift 2; exec "$@"', "sh", file, mounted]
+    options = ["--allowlist", mounted, "--accounts-allowlist", mounted, "--metrics", "--record", "run", "--record-keys"]
+    node.launch([*host.prefix, *container, network.starling, "node", "--genesis", genesis_file, "--datadir", node.folder, *keys, *options])
+    sender = RICH[0].address.lower()
+    signed = RICH[0].sign_transaction({"chainId": 4242, "nonce": 0, "gas": 21000, "gasPrice": 10**10, "to": SIGNER.address})
+    raw = signed.raw_transaction.to_0x_hex()
+    assert error_of(node, "eth_sendRawTransaction", raw) == "Sender account not authorized to send transactions"
+    assert node.call("perm_addAccountsToAllowlist", [sender]) == node.call("perm_addNodesToAllowlist", [node.enode]) == "Success"
+    assert node.call("perm_getAccountsAllowlist") == [sender] and sender in Path(file).read_text()
+    sent = node.call("eth_sendRawTransaction", raw)
+    wait_for(lambda: node.call("eth_getTransactionReceipt", sent) and node.height > 1, "the transaction is mined", 20)
+    Path(file).write_text("nodes-allowlist=[]\naccounts-allowlist=[]\n")
+    wait_for(lambda: node.call("perm_getAccountsAllowlist") == [], "the file is reloaded", 5)
+    network.ok("only listed senders are accepted, and the perm methods write to a mounted file")
+
+    alerts = (Path(__file__).parents[2] / "Testnet/monitoring/starling-alerts.yml").read_text()
+    named = set(re.findall(r"(?:qbft|starling_validator)_\w+", alerts)) - {"qbft_status"}
+    assert named and named <= set(node.get("/metrics").split())
+    assert [entry["address"] for entry in node.call("qbft_getSignerMetrics")] == [SIGNER.address.lower()]
+    network.ok("the metrics of the validator alerts exist")
+
+    backup, enode, height = f"{network.folder}/backup", node.enode, node.height
+    starling(network, "db", "backup", "--datadir", node.folder, backup)
+    node.stop()
+    assert "warning" not in node.text(), node.text()
+    starling(network, "replay", f"{node.folder}/run")
+    starling(network, "db", "verify", "--genesis", genesis_file, "--datadir", backup)
+    starling(network, "db", "restore", "--datadir", f"{network.folder}/restored", backup)
+    restored = host.node("restored", *keys)
+    assert restored.enode == enode and restored.call("eth_getTransactionReceipt", sent)
+    wait_for(lambda: restored.height > height + 2, "the restored validator produces blocks", 20)
+    network.ok("a validator resumes from a backup that was taken while it ran")
+
+
 def sentries(network: Network) -> None:
     manifest, folder = Path(network.folder, "cluster.json"), f"{network.folder}/cluster"
     command = ["cluster", "--topology", "sentries", "--consensus", "qbft", "--datadir", folder, "--json", str(manifest)]
@@ -111,6 +169,6 @@ def sentries(network: Network) -> None:
 
 if __name__ == "__main__":
     try:
-        run_parts("permissioning", __doc__, allowlist, sentries, uses_geth=True)
+        run_parts("permissioning", __doc__, allowlist, operation, sentries, uses_geth=True)
     except KeyboardInterrupt:
         sys.exit(130)

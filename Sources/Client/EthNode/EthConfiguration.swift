@@ -48,6 +48,8 @@ public struct EthConfiguration: HostConfiguration {
     package var chosenGasLimit: UInt64?
     /// The limits of the transaction pool.
     public var pool = PoolLimits()
+    /// The only senders whose transactions the pool admits, until `ChainCommand.allowSenders`; nil for all.
+    package var allowedSenders: Set<Address>?
     /// Whether local transactions are first sent to a single outbound peer, to hide their origin.
     package var hasPrivateTransactions = false
     /// Whether blocks built for the consensus engine may include blob transactions. Their blobs aren't stored, so this

@@ -1,6 +1,7 @@
 import Consensus
 import DevP2P
 import NodeCore
+import Primitives
 import Sync
 
 // Dispatches the commands of the application and the kernel.
@@ -9,6 +10,7 @@ extension EthNode {
         switch command {
         case .pieces(let event): if let block = pieces?.handle(event, pool: transactions.pool, &node) { receive(block) }
         case .socket: break
+        case .topic(let event): node.notifyConsensus(.topic(event), transactions.pool)
         case .application(let payload):
             if let command = ChainCommand(payload) {
                 handle(command)
@@ -30,6 +32,7 @@ extension EthNode {
             follow(hash, blocks)
             node.reply((), to: receiver)
         case .development(let command): handle(command)
+        case .allowSenders(let senders): transactions.allow(Set(senders), &node)
         case .historyStored:
             downloads.backfill.restart(now: node.now)
             recordsStored()

@@ -15,6 +15,7 @@ package struct InputKind: Hashable, Sendable {
     /// A private key, or the secret of the Engine API: 64 digits.
     package static let key = InputKind("the key file", maxBytes: 64 << 10)
     package static let secret = InputKind("the JWT secret file", maxBytes: 64 << 10)
+    package static let password = InputKind("the password file", maxBytes: 64 << 10)
     /// An invitation, a stake voucher or a revocation.
     package static let credential = InputKind("the credential file", maxBytes: 64 << 10)
     package static let allowlist = InputKind("the allowlist", maxBytes: 32 << 20)

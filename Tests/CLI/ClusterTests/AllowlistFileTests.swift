@@ -1,4 +1,6 @@
+import Chain
 import EthCrypto
+import Foundation
 import NodeRecord
 import Primitives
 import SansIO
@@ -24,11 +26,11 @@ struct AllowlistFileTests {
 
     @Test(arguments: files) func anEditKeepsTheFormatAndTheComments(text: String) throws {
         let all = try Self.urls.map { try EnodeURL($0) }
-        let file = try AllowlistFile(path: "list", text: text)
-        #expect(file.entries == Array(all[..<2]) && file.warnings == [])
+        let file = try AllowlistFile<EnodeURL>(path: "list", text: text)
+        #expect(file.entries == Array(all[..<2]) && file.warnings(enforced: []) == [])
         for entries in [Array(all[1...]), []] {
             let edited = file.text(with: entries)
-            #expect(try AllowlistFile(path: "list", text: edited).entries == entries)
+            #expect(try AllowlistFile<EnodeURL>(path: "list", text: edited).entries == entries)
             #expect(edited.first == text.first)
             for part in ["# end", "accounts-allowlist=[]", "nodes-whitelist"] {
                 #expect(edited.contains(part) == text.contains(part))
@@ -45,12 +47,38 @@ struct AllowlistFileTests {
         ("accounts-allowlist=[]", "list has no nodes-allowlist"), ("[1]", "list: the array must contain only strings"),
     ])
     func anErrorNamesItsLine(text: String, start: String) {
-        let error = #expect(throws: SetupError.self) { try AllowlistFile(path: "list", text: text) }
+        let error = #expect(throws: SetupError.self) { try AllowlistFile<EnodeURL>(path: "list", text: text) }
         #expect(error?.description.hasPrefix(start) == true, "\(error?.description ?? "")")
     }
 
     @Test func accountPermissionsAreReportedAsNotEnforced() throws {
-        let file = try AllowlistFile(path: "list", text: "nodes-allowlist=[]\naccounts-allowlist=[\"0x01\"]")
-        #expect(file.warnings == ["list:2: accounts-allowlist is not enforced; Starling uses only nodes-allowlist"])
+        let file = try AllowlistFile<EnodeURL>(path: "list", text: "nodes-allowlist=[]\naccounts-allowlist=[\"0x01\"]")
+        #expect(
+            file.warnings(enforced: []) == [
+                "list:2: accounts-allowlist is not enforced; pass the file to --accounts-allowlist too"
+            ])
+        #expect(file.warnings(enforced: Address.fileKeys) == [])
+    }
+
+    @Test func accountsShareBesusFileWithNodes() throws {
+        let account = DevAccounts.key(0).publicKey.address
+        let edited = try AllowlistFile<Address>(path: "list", text: Self.files[2]).text(with: [account])
+        #expect(try AllowlistFile<Address>(path: "list", text: edited).entries == [account])
+        #expect(try AllowlistFile<EnodeURL>(path: "list", text: edited).entries.count == 2)
+        let error = #expect(throws: SetupError.self) {
+            try AllowlistFile<Address>(path: "list", text: "\(account)\n0x01")
+        }
+        #expect(error?.description.hasPrefix("list:2: invalid address") == true)
+    }
+
+    /// No temporary file can be named after this one. Unlike a mount point, that needs no privileges.
+    @Test func aFileThatCannotBeReplacedIsOverwritten() throws {
+        let path = FileManager.default.temporaryDirectory.path + "/\(UUID())" + String(repeating: "a", count: 215)
+        try "old".write(toFile: path, atomically: false, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        for text in ["a longer text", "short"] {
+            try EditedFile.write(text, to: path, mode: 0o644)
+            #expect(try String(contentsOfFile: path, encoding: .utf8) == text)
+        }
     }
 }

@@ -67,7 +67,7 @@ struct FieldTests {
             .kernel(.reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9)))),
             .kernel(.reach(.notForwarded(.v4, "why"))),
             .kernel(.expect(key.nodeID, at: [place.ip])), .kernel(.seedDiscovery(key.nodeID)),
-            .kernel(.setRecordEntry("quic", rlp: [1])),
+            .kernel(.setRecordEntry("quic", rlp: [1])), .kernel(.findNode(key.nodeID)),
         ])
     }
 
@@ -122,6 +122,7 @@ struct FieldTests {
         try Self.check(
             [false, true].map { .chain(.submit(Submission(batch: pooled, isRestored: $0, ReplyTo { _ in }))) })
         try Self.check([.chain(.submit(Submission(pooled[0], ReplyTo { _ in }))), .chain(.historyStored)])
+        try Self.check([.chain(.allowSenders([.zero]))])
         let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
         let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
         let check = Submission.Check(candidate, head: hash, fork: .prague)

@@ -5,6 +5,7 @@ import EthNode
 import Execution
 import Foundation
 import Networks
+import NodeRecord
 import Primitives
 import StarlingAdmission
 
@@ -21,6 +22,13 @@ struct AdmissionFlags: ParsableArguments {
             "File with the enode URLs of the nodes to admit: one per line, a JSON array (permissioned-nodes.json), or "
             + "Besu's permissions_config.toml. It is reloaded when it changes.", completion: .file())
     var allowlist: String?
+
+    @Option(
+        "accounts-allowlist", value: "file",
+        help:
+            "File with the only accounts whose transactions this node accepts, relays and mines: one address per line, "
+            + "a JSON array, or Besu's permissions_config.toml. It is reloaded when it changes.", completion: .file())
+    var accountsAllowlist: String?
 
     @Option(
         "founders", value: "address,…",
@@ -79,14 +87,21 @@ struct AdmissionFlags: ParsableArguments {
         return items
     }
 
-    /// Reads the files that the options name. Returns nil if none of the options is set.
+    /// The keys of Besu's permissions file that the node enforces.
+    var allowlistKeys: [String] {
+        (allowlist == nil ? [] : EnodeURL.fileKeys) + (accountsAllowlist == nil ? [] : Address.fileKeys)
+    }
+
+    func accounts() throws -> AllowlistFile<Address>? { try accountsAllowlist.map { try AllowlistFile(path: $0) } }
+
+    /// Reads the files about peers that the options name. Returns nil if none of the options is set.
     func setup(for network: NetworkDefinition, key: PublicKey?) throws -> AdmissionSetup? {
         var rules: AdmissionRules = try rules()
-        let file: AllowlistFile? = try allowlist.map { try AllowlistFile(path: $0) }
+        let file = try allowlist.map { try AllowlistFile<EnodeURL>(path: $0) }
         rules.allowlist = file.map { Allowlist($0.entries) }
         guard rules != AdmissionRules() || credential != nil else { return nil }
         var options: AdmissionOptions = AdmissionOptions(policy: rules)
-        var warnings: [String] = file?.warnings ?? []
+        var warnings: [String] = file?.warnings(enforced: allowlistKeys) ?? []
         let needsCredential: Bool = founders != nil || stakePerSlot != nil
         if needsCredential || credential != nil { options.network = try GenesisState.block(of: network.genesis).hash }
         if stakePerSlot != nil { options.stakes = FinalBalances.read }
@@ -118,7 +133,7 @@ struct AdmissionFlags: ParsableArguments {
 struct AdmissionSetup {
     let options: AdmissionOptions
     let rules: AdmissionRules
-    let allowlist: AllowlistFile?
+    let allowlist: AllowlistFile<EnodeURL>?
     let warnings: [String]
 
     /// The line for the log at startup; nil for a node that only has a credential.

@@ -2,9 +2,10 @@ import Files
 import Foundation
 import NodeRPC
 import NodeRecord
+import Primitives
 
-/// The file of `--allowlist`: one enode URL per line, a JSON array of them, or Besu's permissions file (TOML).
-struct AllowlistFile: Sendable {
+/// The file of an allowlist: one entry per line, a JSON array of them, or Besu's permissions file (TOML).
+struct AllowlistFile<Entry: AllowlistEntry>: Sendable {
     private enum Format: Sendable {
         case lines, json
         /// With the name and line number of the list's key.
@@ -12,15 +13,14 @@ struct AllowlistFile: Sendable {
     }
 
     /// Far above any real network, and quick to reload.
-    static let maxEntries: Int = 100_000
-    /// Besu's key, and its former name.
-    private static let keys: [String] = ["nodes-allowlist", "nodes-whitelist"]
+    static var maxEntries: Int { 100_000 }
 
     let path: String
     let text: String
     private var format: Format = .lines
-    private(set) var entries: [EnodeURL] = []
-    private(set) var warnings: [String] = []
+    private(set) var entries: [Entry] = []
+    /// The other settings of a TOML file, except for empty lists.
+    private var others: [TOMLEntry] = []
 
     /// - Throws: an error that names the file, and the line if the content is invalid.
     init(path: String) throws { try self.init(path: path, text: InputFile.text(path, .allowlist)) }
@@ -30,23 +30,38 @@ struct AllowlistFile: Sendable {
         let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
         let contents: [String] = lines.map { $0.prefix { $0 != "#" }.trimmingCharacters(in: .whitespaces) }
         let first: String = contents.first { !$0.isEmpty } ?? ""
-        let urls: [String]
+        let items: [String]
         if first.hasPrefix("[") {
-            (format, urls) = (.json, try readJSON())
+            (format, items) = (.json, try readJSON())
         } else if first.prefix(while: { $0 != ":" }).contains("=") {
-            urls = try readTOML()
+            items = try readTOML()
         } else {
-            urls = contents.filter { !$0.isEmpty }
+            items = contents.filter { !$0.isEmpty }
         }
-        guard urls.count <= Self.maxEntries else {
-            throw SetupError("\(path) has \(urls.count) entries, and the limit is \(Self.maxEntries)")
+        guard items.count <= Self.maxEntries else {
+            throw SetupError("\(path) has \(items.count) entries, and the limit is \(Self.maxEntries)")
         }
-        for url in urls {
-            do { entries.append(try EnodeURL(url)) } catch {
-                let index: Int? = contents.firstIndex { $0 == url || $0.contains("\"\(url)\"") }
-                let line: String = (index ?? lines.firstIndex { $0.contains(url) }).map { ":\($0 + 1)" } ?? ""
-                throw SetupError("\(path)\(line): invalid enode URL: \(error)")
+        for item in items {
+            do { entries.append(try Entry.parseEntry(item)) } catch {
+                let index: Int? = contents.firstIndex { $0 == item || $0.contains("\"\(item)\"") }
+                let line: String = (index ?? lines.firstIndex { $0.contains(item) }).map { ":\($0 + 1)" } ?? ""
+                throw SetupError("\(path)\(line): \(error)")
             }
+        }
+    }
+
+    /// Returns a warning for each other setting in the file that has no effect.
+    ///
+    /// - Parameter enforced: the keys of the lists that the node enforces.
+    func warnings(enforced: [String]) -> [String] {
+        others.compactMap { other in
+            let key = other.key.joined(separator: ".")
+            guard !enforced.contains(key) else { return nil }
+            let option =
+                Address.fileKeys.contains(key)
+                ? Address.option : EnodeURL.fileKeys.contains(key) ? EnodeURL.option : nil
+            return "\(path):\(other.line): \(key) is not enforced"
+                + (option.map { "; pass the file to \($0) too" } ?? "")
         }
     }
 
@@ -55,9 +70,9 @@ struct AllowlistFile: Sendable {
         do { elements = try JSONReader.read(Array(text.utf8)).array ?? [] } catch {
             throw SetupError("\(path): invalid JSON: \(error)")
         }
-        let urls: [String] = elements.compactMap(\.string)
-        guard urls.count == elements.count else { throw SetupError("\(path): the array must contain only strings") }
-        return urls
+        let items: [String] = elements.compactMap(\.string)
+        guard items.count == elements.count else { throw SetupError("\(path): the array must contain only strings") }
+        return items
     }
 
     private mutating func readTOML() throws(SetupError) -> [String] {
@@ -65,24 +80,21 @@ struct AllowlistFile: Sendable {
         do { settings = try TOMLReader.read(Array(text.utf8)) } catch {
             throw SetupError("\(path):\(error.line): \(error.problem)")
         }
-        let nodes: TOMLEntry? = settings.first { $0.key.count == 1 && Self.keys.contains($0.key[0]) }
-        guard let nodes else { throw SetupError("\(path) has no \(Self.keys[0]) = [\"enode://…\"]") }
-        for other in settings where other != nodes && other.value != .list([]) {
-            let key: String = other.key.joined(separator: ".")
-            warnings.append("\(path):\(other.line): \(key) is not enforced; Starling uses only \(nodes.key[0])")
-        }
-        format = .toml(key: nodes.key[0], line: nodes.line)
-        let wrongType: SetupError = SetupError("\(path):\(nodes.line): \(nodes.key[0]) must be a list of strings")
-        guard case .list(let values) = nodes.value else { throw wrongType }
+        let list: TOMLEntry? = settings.first { $0.key.count == 1 && Entry.fileKeys.contains($0.key[0]) }
+        guard let list else { throw SetupError("\(path) has no \(Entry.fileKeys[0]) = [\"\(Entry.example)\"]") }
+        others = settings.filter { $0 != list && $0.value != .list([]) }
+        format = .toml(key: list.key[0], line: list.line)
+        let wrongType: SetupError = SetupError("\(path):\(list.line): \(list.key[0]) must be a list of strings")
+        guard case .list(let values) = list.value else { throw wrongType }
         return try values.map { value throws(SetupError) in
-            guard case .text(let url) = value else { throw wrongType }
-            return url
+            guard case .text(let item) = value else { throw wrongType }
+            return item
         }
     }
 
     /// Returns the file's text with other entries, in the same format. It keeps comments and other keys, except for
     /// comments inside a TOML list.
-    func text(with changed: [EnodeURL]) -> String {
+    func text(with changed: [Entry]) -> String {
         let list: String = "[" + changed.map { "\n  \"\($0)\"" }.joined(separator: ",") + "\n]"
         let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
         switch format {
@@ -92,9 +104,10 @@ struct AllowlistFile: Sendable {
             let before: String = lines.prefix(line - 1).map { $0 + "\n" }.joined()
             return before + "\(key) = " + list + Self.afterList(in: rest)
         case .lines:
-            let (old, new): (Set<EnodeURL>, Set<EnodeURL>) = (Set(entries), Set(changed))
+            let (old, new): (Set<Entry>, Set<Entry>) = (Set(entries), Set(changed))
             let kept: [Substring] = lines.dropLast(lines.last == "" ? 1 : 0).filter { line in
-                let entry: EnodeURL? = try? EnodeURL(line.prefix { $0 != "#" }.trimmingCharacters(in: .whitespaces))
+                let entry: Entry? = try? Entry.parseEntry(
+                    line.prefix { $0 != "#" }.trimmingCharacters(in: .whitespaces))
                 return entry.map(new.contains) ?? true
             }
             let result: [String] = kept.map(String.init) + changed.filter { !old.contains($0) }.map(\.description)

@@ -1,13 +1,9 @@
 import Files
 import Foundation
 import Logging
-import NodeNIO
-import NodeRecord
-import StarlingAdmission
-import StarlingRuntime
 
 /// Keeps a running node's allowlist in step with its file, which the operator or the `perm` methods may change.
-actor AllowlistWatch {
+actor AllowlistWatch<Entry: AllowlistEntry> {
     /// The attributes that change when a file is written or replaced.
     private struct Version: Equatable {
         let modified: Date?
@@ -25,19 +21,25 @@ actor AllowlistWatch {
         }
     }
 
-    private static let interval: Duration = .milliseconds(250)
+    private static var interval: Duration { .milliseconds(250) }
 
-    private var rules: AdmissionRules
-    private var file: AllowlistFile
-    private let service: NodeService
+    private var file: AllowlistFile<Entry>
+    private let enforcedKeys: [String]
     private let logger: Logger
+    private let enforce: @Sendable ([Entry]) async throws -> Void
 
-    init?(_ setup: AdmissionSetup?, of service: NodeService, logger: Logger) {
-        guard let setup, let file = setup.allowlist else { return nil }
-        (rules, self.file, self.service, self.logger) = (setup.rules, file, service, logger)
+    /// - Parameter enforce: passes a changed list to the node.
+    init(
+        _ file: AllowlistFile<Entry>, enforcedKeys: [String], logger: Logger,
+        enforce: @escaping @Sendable ([Entry]) async throws -> Void
+    ) {
+        self.file = file
+        self.enforcedKeys = enforcedKeys
+        self.logger = logger
+        self.enforce = enforce
     }
 
-    var entries: [EnodeURL] { file.entries }
+    var entries: [Entry] { file.entries }
 
     /// Reloads the file after each change, until the task is cancelled. It waits until the file has been unchanged for
     /// one interval, so that it doesn't read a partial write.
@@ -56,31 +58,35 @@ actor AllowlistWatch {
         }
     }
 
-    func reload() async throws { try await apply(try read()) }
+    func reload() async throws { try await apply(try EditedFile.exclusively { try read() }) }
 
     /// Changes the entries, in the file first. If the file is damaged or can't be written, nothing changes.
-    func edit(_ change: @Sendable ([EnodeURL]) throws -> [EnodeURL]) async throws {
-        let current: AllowlistFile = try read()
-        let changed: AllowlistFile = try AllowlistFile(
-            path: file.path, text: current.text(with: change(current.entries)))
-        try AtomicFile.write(changed.text.utf8, to: file.path, mode: UInt32(Version(of: file.path)?.mode ?? 0o644))
+    func edit(_ change: @Sendable ([Entry]) throws -> [Entry]) async throws {
+        let changed = try EditedFile.exclusively {
+            let current = try read()
+            let changed = try AllowlistFile<Entry>(path: file.path, text: current.text(with: change(current.entries)))
+            try EditedFile.write(changed.text, to: file.path, mode: UInt32(Version(of: file.path)?.mode ?? 0o644))
+            return changed
+        }
         try await apply(changed)
     }
 
-    private func read() throws -> AllowlistFile {
-        let current: AllowlistFile = try AllowlistFile(path: file.path)
+    private func read() throws -> AllowlistFile<Entry> {
+        let current = try AllowlistFile<Entry>(path: file.path)
         guard !current.text.isEmpty || file.text.isEmpty else {
             throw SetupError("\(file.path) is empty, perhaps truncated; to admit nobody, write [] or a comment")
         }
         return current
     }
 
-    private func apply(_ changed: AllowlistFile) async throws {
+    private func apply(_ changed: AllowlistFile<Entry>) async throws {
         guard changed.text != file.text else { return }
-        for warning in changed.warnings where !file.warnings.contains(warning) { logger.warning("\(warning)") }
+        let known = file.warnings(enforced: enforcedKeys)
+        for warning in changed.warnings(enforced: enforcedKeys) where !known.contains(warning) {
+            logger.warning("\(warning)")
+        }
         file = changed
-        rules.allowlist = Allowlist(changed.entries)
-        logger.info("reloaded the allowlist \(file.path): \(changed.entries.count) entries")
-        try await service.setAdmissionPolicy(rules)
+        logger.info("reloaded the allowlist \(file.path): \(changed.entries.count) \(Entry.noun) entries")
+        try await enforce(changed.entries)
     }
 }

@@ -12,11 +12,13 @@ struct SigningOptions: ParsableArguments {
     @Option(help: ArgumentHelp("File with the signer's private key.", valueName: "file"), completion: .file())
     var key: String
 
+    @OptionGroup(section: nil) var password: PasswordOption
+
     @Option(name: .shortAndLong, help: ArgumentHelp("File to create.", valueName: "file"), completion: .file())
     var output: String?
 
     var address: Address { get throws { try KeyName.address(subject, "<subject>") } }
-    var signer: PrivateKey { get throws { try KeyFile.read(key) } }
+    var signer: PrivateKey { get throws { try KeyFile.read(key, password: password.read()) } }
 
     func validate() throws { _ = try address }
 }

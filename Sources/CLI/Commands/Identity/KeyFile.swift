@@ -3,9 +3,28 @@ import Files
 import Foundation
 import Primitives
 
-/// A private key in a file: 64 hexadecimal digits, like go-ethereum's nodekey.
+/// A private key in a file: 64 hexadecimal digits, like go-ethereum's nodekey, or a `Keystore`.
 enum KeyFile {
-    static func read(_ path: String) throws -> PrivateKey {
+    /// Reads a key for a command without `--password`.
+    static func read(_ path: String) throws -> PrivateKey { try parse(text(of: path), from: "the key file \(path)") }
+
+    static func read(_ path: String, password: [UInt8]?) throws -> PrivateKey {
+        let text = try text(of: path)
+        return try decrypt(text, of: path, password: password) ?? parse(text, from: "the key file \(path)")
+    }
+
+    /// Returns nil if the text isn't a keystore.
+    private static func decrypt(_ text: String, of path: String, password: [UInt8]?) throws(SetupError) -> PrivateKey? {
+        guard text.bare.hasPrefix("{") else { return nil }
+        guard let password else {
+            throw SetupError("the key file \(path) is an encrypted keystore; add --password FILE")
+        }
+        do { return try Keystore.decrypt(Array(text.utf8), password: password) } catch {
+            throw SetupError("the keystore \(path) can't be decrypted: \(error)")
+        }
+    }
+
+    private static func text(of path: String) throws -> String {
         let text: String
         do throws(InputError) {
             text = try InputFile.text(path, .key)
@@ -13,7 +32,7 @@ enum KeyFile {
             guard error.isMissing else { throw error }
             throw SetupError("the key file \(path) doesn't exist; create it with 'starling key generate \(path)'")
         }
-        return try parse(text, from: "the key file \(path)")
+        return text
     }
 
     static func parse(_ text: String, from source: String) throws(SetupError) -> PrivateKey {
@@ -21,15 +40,20 @@ enum KeyFile {
             let isKeystore = text.bare.hasPrefix("{")
             throw SetupError(
                 "\(source) is not a private key, which has 64 hexadecimal digits"
-                    + (isKeystore ? "; it looks like an encrypted keystore file, which Starling can't read" : ""))
+                    + (isKeystore ? "; it looks like an encrypted keystore file, which this option doesn't accept" : "")
+            )
         }
         return key
     }
 
     /// Writes a file that only its owner can read, atomically. Fails if the file exists.
-    static func write(_ key: PrivateKey, to path: String) throws {
+    static func write(_ key: PrivateKey, to path: String, password: [UInt8]? = nil) throws {
+        guard password != [] else {
+            throw SetupError("the first line of the --password file is empty; write a password there")
+        }
+        let content = password.map { Keystore.encrypt(key, password: $0) } ?? Array(Hex.encode(key.bytes).utf8)
         do throws(FileError) {
-            try AtomicFile.write((Hex.encode(key.bytes) + "\n").utf8, to: path, mode: 0o600, replacing: false)
+            try AtomicFile.write(content + [0x0a], to: path, mode: 0o600, replacing: false)
         } catch {
             throw SetupError("\(error)")
         }
@@ -38,7 +62,7 @@ enum KeyFile {
     /// Reads the node's key from a file, and generates it if the file doesn't exist.
     ///
     /// - Parameter work: the minimum proof of work of a new node id, in bits.
-    static func readOrMake(_ path: String, work: Int = 0) throws -> PrivateKey {
+    static func readOrMake(_ path: String, work: Int = 0, password: [UInt8]? = nil) throws -> PrivateKey {
         let text: String
         do throws(InputError) {
             text = try InputFile.text(path, .key)
@@ -48,6 +72,7 @@ enum KeyFile {
             try write(key, to: path)
             return key
         }
+        if let key = try decrypt(text, of: path, password: password) { return key }
         do {
             return try parse(text, from: "the key file \(path)")
         } catch {

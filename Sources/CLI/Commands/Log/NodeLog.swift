@@ -22,6 +22,8 @@ import Sync
 struct NodeLog {
     private let format: LogFormat
     let output: LogOutput
+    /// Receives the lines instead of `output`, in a simulation.
+    var handler: (any LogHandler)?
 
     init(verbosity: Int, format: LogFormat, output: LogOutput = LogOutput(.standardError)) {
         (self.format, self.output) = (format, output)
@@ -32,7 +34,7 @@ struct NodeLog {
 
     /// Writes the lines of one part of the node.
     func logger(of part: LogPart) -> Logger {
-        Logger(label: "starling") { LineLog(label: $0, part: part, format: format, output: output) }
+        Logger(label: "starling") { handler ?? LineLog(label: $0, part: part, format: format, output: output) }
     }
 
     /// The methods by which the operator changes what is logged while the node runs.
@@ -71,6 +73,10 @@ struct NodeLog {
         if let head = node.chain?.status.head {
             logger.info("head \(head.number) \(head.hash)", metadata: LogSubject.block(head).metadata)
         }
+        let launch = setup.network.genesis.timestamp
+        if launch > node.unixTime.unixSeconds {
+            logger.info("the chain starts at its genesis timestamp, in \(launch - node.unixTime.unixSeconds) s")
+        }
         logger.info("\(node.enode)")
         logger.info("\(node.status.record)")
         if let producer = setup.chain.producer { logger.info("producing blocks as \(producer.checksummed)") }
@@ -92,6 +98,10 @@ struct NodeLog {
         }
         for note in setup.network.notes + setup.warnings { logger.warning("\(note)") }
         if let summary = setup.admission?.summary { logger.info("\(summary)") }
+        if let accounts = setup.accounts {
+            logger.info(
+                "accepting transactions only from accounts on the allowlist (\(accounts.entries.count) entries)")
+        }
         if let proxy = setup.node.proxy { logger.info("all dials go through the proxy at \(proxy)") }
         logger.info("JSON-RPC \(rpc ?? "off")")
         if let metrics { logger.info("metrics \(metrics)") }
@@ -130,6 +140,11 @@ struct NodeLog {
         case .localTransactions(let report): return logger(of: part).log(report)
         case .pluginFailed(let fault): line = .limited(.info, "consensus", "consensus: \(fault)")
         case .engine(let event): line = .limited(.info, "consensus", "consensus: \(event)")
+        case .transactionTimedOut(let hash, let sender, let delay):
+            line = .limited(
+                .warning, "transaction timed out",
+                "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
+            )
         case .unknownCommand(let type):
             line = .limited(
                 .error, "unknown command",
@@ -176,7 +191,8 @@ struct NodeLog {
             .limited(
                 .debug, "peers: \(decision.kind.words)", about: LogSubject(peer: decision.node), "peers: \(decision)")
         case .capability(let name, let payload):
-            event.ofReach.map(line(of:)) ?? .limited(.info, "\(name)", "\(name): \(payload)")
+            event.ofReach.map(line(of:))
+                ?? .limited(event.topicEvent?.kind == .refused ? .warning : .info, "\(name)", "\(name): \(payload)")
         case .sidecar(let name, let isAttached):
             .limited(.info, "\(name)", "\(name): \(isAttached ? "sidecar attached" : "sidecar detached")")
         case .peersForgotten(let text): .limited(.warning, "peer database failed", "\(text)")

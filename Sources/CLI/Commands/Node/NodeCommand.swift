@@ -196,9 +196,11 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.key", value: "file",
         help:
-            "File with the validator's private key. Implies --mine. Default: the node key, or the devnet's signer key.",
+            "File with the validator's private key or keystore. Implies --mine. Default: the node key, or the devnet's signer key.",
         completion: .file())
     var key: String?
+
+    @OptionGroup(section: nil) var password: PasswordOption
 
     @Option(
         "miner.gaslimit", value: "gas",

@@ -67,11 +67,12 @@ struct NodeRun {
         let transports: NodeTransports = NodeTransports(transports, setup, chain: ChainStore(store), logger: log.logger)
         configuration.transports = transports.all
         history?.addMetrics(to: &configuration)
+        if let key = setup.signer { configuration.addMetric(ofValidatorKey: key) }
         let service = NodeService(configuration: configuration, store: store)
         let events = service.events(buffering: 4096)
         let validators: Task<Void, Never> = watchValidators(of: service, store)
         defer { validators.cancel() }
-        let allowlist: AllowlistWatch? = AllowlistWatch(setup.admission, of: service, logger: log.logger)
+        let allowlists = Allowlists(setup, of: service, logger: log.logger)
         var reporting: Task<Void, Never>?
         do {
             let content: TorrentNode? = try await start(service)
@@ -80,7 +81,7 @@ struct NodeRun {
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
             // Last, because health checks and scripts take a response on this port to mean that the node is ready.
-            let server = try await startRPC(service, node, allowlist)
+            let server = try await startRPC(service, node, allowlists)
             log.started(
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
             transports.log(to: log.logger)
@@ -89,7 +90,7 @@ struct NodeRun {
             if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }
-            let tasks: [Task<Void, Never>?] = try await startWatches(service, node, allowlist)
+            let tasks: [Task<Void, Never>?] = try await startWatches(service, node, allowlists)
             defer { for task in tasks { task?.cancel() } }
             let sharing: Task<Void, Never>? = try content.flatMap {
                 try history?.start($0, beside: service, logger: log.logger)
@@ -120,13 +121,17 @@ struct NodeRun {
         for reservation in setup.reservations { try await service.register(reservation) }
         let content: TorrentNode? = try await registerTorrents(in: service)
         try await service.start()
+        // A recording has the allowlist as an input, not in its header.
+        if let accounts = setup.accounts {
+            try await service.send(ChainCommand.allowSenders(accounts.entries), to: EthNode.name)
+        }
         try await content?.waitUntilListening()
         return content
     }
 
     /// Starts the tasks that run until the node stops.
     private func startWatches(
-        _ service: NodeService, _ node: RunningNode, _ allowlist: AllowlistWatch?
+        _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists
     ) async throws -> [Task<Void, Never>?] {
         let stalls: Task<Void, Never> = Task { [log] in
             for await warning in StandstillWatch.warnings(of: service) { log.logger.warning("\(warning)") }
@@ -134,7 +139,7 @@ struct NodeRun {
         let clients: Task<Void, Never> = Task { [log] in
             await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
         }
-        return [stalls, clients, try await decide(service), allowlist.map { watch in Task { await watch.run() } }]
+        return [stalls, clients, try await decide(service), Task { await allowlists.run() }]
     }
 
     private func registerTorrents(in service: NodeService) async throws -> TorrentNode? {
@@ -218,7 +223,7 @@ struct NodeRun {
     }
 
     private func startRPC(
-        _ service: NodeService, _ node: RunningNode, _ allowlist: AllowlistWatch?
+        _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists
     ) async throws -> (server: RPCServer, url: String)? {
         guard http.isEnabled else { return nil }
         var options = RPCOptions()
@@ -232,7 +237,7 @@ struct NodeRun {
         let server = RPCServer(
             access: node, host: http.address, port: Int(http.port), options: options,
             methods: RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods
-                + AdmissionMethods(service: service, allowlist: allowlist).all,
+                + AdmissionMethods(service: service, allowlists: allowlists).all,
             logger: logger,
             onPause: { service.lackedDescriptors() },
             onFull: {

@@ -43,6 +43,10 @@ struct NodeSetup {
     let reservations: [SidecarReservation]
     /// Nil for a node that admits everyone and has no credential.
     let admission: AdmissionSetup?
+    /// The allowed senders; nil for a node that accepts everyone's transactions.
+    let accounts: AllowlistFile<Address>?
+    /// The keys of Besu's permissions file that the node enforces.
+    let allowlistKeys: [String]
 
     private static let openTorrentPortWarning: String =
         "the admission policy applies only to devp2p, so any host can download what this node shares over BitTorrent; "
@@ -59,8 +63,9 @@ struct NodeSetup {
         chainFolder = folder + "/chain"
         transactionFile = folder + "/transactions"
         let peers = command.peers
-        let key = try Self.key(peers, folder: folder)
-        signer = try Self.sealingKey(command, network, nodeKey: key)
+        let password = try command.sealing.password.read()
+        let key = try Self.key(peers, folder: folder, password: password)
+        signer = try Self.sealingKey(command, network, nodeKey: key, password: password)
         let choice = try ConsensusChoice(
             network, key: signer, executor: try command.executor(of: network),
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
@@ -86,6 +91,10 @@ struct NodeSetup {
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
         chain.chosenGasLimit = command.sealing.gasLimit
         chain.buildsWithBlobs = command.sealing.buildsWithBlobs
+        accounts = try command.admission.accounts()
+        allowlistKeys = command.admission.allowlistKeys
+        chain.allowedSenders = accounts.map { Set($0.entries) }
+        let fileWarnings = (admission?.warnings ?? []) + (accounts?.warnings(enforced: allowlistKeys) ?? [])
         self.chain = chain
         var configuration = NodeServiceConfiguration(node: node)
         try Self.setSockets(command, network, in: &configuration)
@@ -99,7 +108,7 @@ struct NodeSetup {
                 command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
                     ? Self.openTorrentPortWarning : nil,
             ]
-            .compactMap(\.self) + (admission?.warnings ?? [])
+            .compactMap(\.self) + fileWarnings
         reservations = try peers.capability.map(Self.reservation)
     }
 
@@ -207,10 +216,10 @@ struct NodeSetup {
         return verifier
     }
 
-    private static func key(_ options: PeerOptions, folder: String) throws -> PrivateKey {
+    private static func key(_ options: PeerOptions, folder: String, password: [UInt8]?) throws -> PrivateKey {
         if let text = options.nodekeyhex { return try KeyFile.parse(text, from: "--nodekeyhex") }
-        if let path = options.nodekey { return try KeyFile.read(path) }
-        return try KeyFile.readOrMake(folder + "/nodekey", work: options.minNodeIDWork)
+        if let path = options.nodekey { return try KeyFile.read(path, password: password) }
+        return try KeyFile.readOrMake(folder + "/nodekey", work: options.minNodeIDWork, password: password)
     }
 
     private static func reputationTable(_ path: String) throws -> ReputationTable {
@@ -228,9 +237,9 @@ struct NodeSetup {
     /// to connect to others: one of them seals already, and a second one would produce a competing block at each
     /// height.
     private static func sealingKey(
-        _ command: NodeCommand, _ network: NetworkDefinition, nodeKey: PrivateKey
+        _ command: NodeCommand, _ network: NetworkDefinition, nodeKey: PrivateKey, password: [UInt8]?
     ) throws -> PrivateKey? {
-        if let path = command.sealing.key { return try KeyFile.read(path) }
+        if let path = command.sealing.key { return try KeyFile.read(path, password: password) }
         let isFirst =
             command.peers.bootnodes == nil && command.peers.staticnodes == nil && !command.hearsay.isGiven
         if command.network.isDevnet, isFirst || command.sealing.mine { return DevAccounts.signerKey(0) }
@@ -304,9 +313,10 @@ extension NodeSetup {
     static func review(_ command: NodeCommand) throws {
         let (network, peers) = (try network(command.network), command.peers)
         var random = SystemRandomNumberGenerator()
+        let password = try command.sealing.password.read()
         let isKeyGiven = peers.nodekey != nil || peers.nodekeyhex != nil
-        let key = isKeyGiven ? try key(peers, folder: "") : PrivateKey.generate(using: &random)
-        if let path = command.sealing.key { _ = try KeyFile.read(path) }
+        let key = isKeyGiven ? try key(peers, folder: "", password: password) : PrivateKey.generate(using: &random)
+        if let path = command.sealing.key { _ = try KeyFile.read(path, password: password) }
         let choice = try ConsensusChoice(network, key: nil)
         _ = try command.engine.isWanted(try trust(command.following, choice, network))
         var configuration = NodeServiceConfiguration(
@@ -316,6 +326,7 @@ extension NodeSetup {
         try command.sentry.apply(to: &configuration)
         _ = try command.admission.setup(for: network, key: isKeyGiven ? key.publicKey : nil)
         if let path = peers.reputationTable { _ = try reputationTable(path) }
+        _ = try command.admission.accounts()
         _ = try peers.capability.map(reservation)
     }
 }

@@ -39,6 +39,8 @@ struct ReplayCommand: ParsableCommand {
             valueName: "file"), completion: .file())
     var signerKey: String?
 
+    @OptionGroup(section: nil) var password: PasswordOption
+
     @Flag(help: "Print each step with its effects.")
     var trace = false
 
@@ -95,7 +97,7 @@ struct ReplayCommand: ParsableCommand {
     ) throws -> PrivateKey {
         let whose = "the key of \(wanted.address.checksummed) (public key \(wanted.hex.prefix(16))…)"
         if let path {
-            let key = try KeyFile.read(path)
+            let key = try KeyFile.read(path, password: password.read())
             guard key.publicKey == wanted else {
                 throw SetupError("\(option) \(path) doesn't match the recorded key; pass \(whose)")
             }

@@ -22,7 +22,7 @@ enum GethFlags {
         "--history.chain": "--history",
         "--history.transactions": indexAdvice, "--txlookuplimit": indexAdvice, "--log.format": "--log-format",
         "--log.json": "--log-format json", "--discovery.v4": "--discovery", "--discovery.v5": "--discovery",
-        "--v5disc": "--discovery", "--discovery.dns": "--dns", "--unlock": "--miner.key", "--password": "--miner.key",
+        "--v5disc": "--discovery", "--discovery.dns": "--dns", "--unlock": "--miner.key",
         "--keystore": "--miner.key", "--miner.etherbase": "--miner.key", "--synctarget": "--checkpoint",
         "--cache.database": "--cache", "--cache.trie": "--cache", "--cache.gc": "--cache",
         "--cache.snapshot": "--cache",

@@ -53,6 +53,11 @@ extension Transactions {
     mutating func admit(_ result: AdmissionResult, _ node: inout ChainContext) {
         var ready: [Hash32] = []
         for (entry, verdict) in result.checked {
+            if let allowedSenders, let sender = verdict.sender, !allowedSenders.contains(sender) {
+                // Without its verdict, the transaction is neither parked nor fetched again.
+                reject(entry, .senderNotAllowed, &node)
+                continue
+            }
             do throws(PoolError) {
                 let added = try add(verdict, of: entry, now: node.now)
                 ready += added
@@ -163,6 +168,9 @@ extension Transactions {
         case .reorganization, .unchecked: break
         }
         if entry.origin.peer == nil, local.isActive(transaction.hash) {
+            // A parked transaction returns to the pool without a check of its sender.
+            let isAllowed = allowedSenders.map { (try? transaction.sender()).map($0.contains) ?? true } ?? true
+            let error = isAllowed ? error : .senderNotAllowed
             local.handleRejection(of: entry.transaction, error, verdict, sender: verdict?.sender ?? entry.sender)
         } else if error.isTemporary, local.parked[transaction.hash] == nil, case .candidate(let candidate)? = verdict {
             gossip.deferFetch(of: candidate, from: entry.origin.peer, now: node.now)

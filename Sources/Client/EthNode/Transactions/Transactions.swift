@@ -30,17 +30,20 @@ struct Transactions: Sendable {
     var confirmedHead: Hash32?
     /// A development chain's overrides for the next block.
     var chosenLimits = ChosenLimits()
+    /// The only senders whose transactions are admitted; nil for all.
+    private(set) var allowedSenders: Set<Address>?
     private(set) var isClosed = false
 
     init(_ configuration: EthConfiguration, head: ChainHead, localID: NodeID, random: NodeRandom, now: Instant) {
         pool = TransactionPool(
             head: configuration.poolHead(after: head, isConfirmed: false, unixTime: now.unixSeconds),
             limits: configuration.pool)
+        allowedSenders = configuration.allowedSenders
         var random = random
         let secret = configuration.hasPrivateTransactions ? random.fork() : nil
         gossip = TransactionGossip(localID: localID, random: random)
         gossip.takesBlobs = configuration.blobVerifier != nil && configuration.includesBlobs
-        gossip.follow(ChainPosition(head), period: configuration.rules.period, now: now)
+        gossip.follow(ChainPosition(head), period: configuration.period(after: head), now: now)
         if let secret { gossip.makePrivate(random: secret) }
     }
 
@@ -92,6 +95,15 @@ struct Transactions: Sendable {
 
     private func isCurrent(_ check: Submission.Check, _ node: ChainContext) -> Bool {
         check.head == node.head.hash && check.fork == pool.head.fork && hasAccounts(node)
+    }
+
+    /// Replaces the allowlist of senders, and drops the transactions of all others.
+    mutating func allow(_ senders: Set<Address>, _ node: inout ChainContext) {
+        allowedSenders = senders
+        local.dropSenders(notIn: senders, from: &pool)
+        // Transactions that were refused may be fetched again.
+        gossip.chainChanged(abandoning: [])
+        node.updateConsensusView(of: pool)
     }
 
     /// Removes all transactions.

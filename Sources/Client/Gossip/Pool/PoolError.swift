@@ -45,6 +45,10 @@ public enum PoolError: Error, Hashable, Sendable {
     /// This node's executor can't execute it, for instance because it has no EVM.
     case notExecutable(ExecutionError)
 
+    /// The sender isn't on this node's allowlist. The text is Besu's.
+    package static let senderNotAllowed: PoolError = .notExecutable(
+        .refused("Sender account not authorized to send transactions"))
+
     /// Whether no honest node would relay the transaction.
     public var isInvalid: Bool {
         switch self {
@@ -142,6 +146,7 @@ extension PoolError: CustomStringConvertible {
         case .invalid(let error): Self.text(error)
         case .notExecutable(.unsupportedType(.blob)):
             "transaction type not supported: blocks of this chain never include blob transactions"
+        case .notExecutable(.refused(let why)) where self == .senderNotAllowed: why
         case .notExecutable(let error): "\(error)"
         }
     }

@@ -1,6 +1,6 @@
 import Chain
 public import Primitives
-import SansIO
+package import SansIO
 
 /// The transactions that no block includes yet.
 ///
@@ -108,6 +108,13 @@ public struct TransactionPool: Sendable {
 
     /// The ready transaction with the lowest nonce of each sender, in no defined order.
     var firstReady: some Sequence<PoolEntry> { queues.values.lazy.compactMap(\.ready.first) }
+
+    /// The arrival of the oldest transaction that the next block could begin with; nil if there is none.
+    ///
+    /// - Complexity: O(senders)
+    package var includableSince: Instant? {
+        firstReady.filter { $0.transaction.effectiveTip(baseFee: head.baseFee) != nil }.map(\.added).min()
+    }
 
     /// Returns a transaction with the hash of its sender's previous one, if the pool has that.
     func entryWithPredecessor(_ hash: Hash32) -> (entry: PoolEntry, predecessor: Hash32?)? {

@@ -106,7 +106,13 @@ extension RunningNode: NodeAccess {
         // Before the client gets the hashes: from then on it relies on the transactions.
         await journal?.append(accepted, pooled: pooled)
         // The pool's texts are go-ethereum's.
-        return results.map { $0.mapError { .failed("\($0)") } }
+        return results.map { $0.mapError(Self.error) }
+    }
+
+    private static func error(_ error: SubmissionError) -> RPCError {
+        guard case .rejected(let cause) = error, cause == .senderNotAllowed else { return .failed("\(error)") }
+        // Besu's code.
+        return RPCError(code: -32007, message: "\(error)")
     }
 
     private func addToPool(
@@ -189,6 +195,6 @@ extension RunningNode: NodeAccess {
     }
 
     package func removePeer(_ id: NodeID) async throws(RPCError) {
-        do throws(NodeServiceError) { try await service.removePeer(id) } catch { throw .failed("\(error)") }
+        do throws(NodeServiceError) { try await service.removeStaticPeer(id) } catch { throw .failed("\(error)") }
     }
 }

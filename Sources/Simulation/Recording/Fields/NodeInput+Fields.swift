@@ -72,6 +72,8 @@ extension NodeInput {
         case 37: try .command(.sockets, fields.take(ContentCommand.self))
         case 38: try .command(fields.take(), ChainCommand.historyStored)
         case 39: try .kernel(.seedDiscovery(fields.take()))
+        case 40: try .kernel(.findNode(fields.take()))
+        case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
         default: throw MalformedField()
         }
     }
@@ -93,6 +95,7 @@ extension KernelCommand {
         case .admission(let command): out.byte(34).put(command)
         case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
         case .seedDiscovery(let id): out.byte(39).put(id)
+        case .findNode(let id): out.byte(40).put(id)
         case .socket(let input): out.byte(36).put(input)
         case .host(let name, let payload):
             // One branch for each kind of `RecordedHost`.
@@ -122,6 +125,7 @@ extension ChainCommand {
         case .request(let request, _): out.byte(14).put(name).byte(1).put(request)
         case .call(let call): out.byte(14).put(name).byte(2).put(call.method).put(call.arguments)
         case .follow(let hash, let blocks, _): out.byte(14).put(name).byte(3).put(hash).put(blocks)
+        case .allowSenders(let senders): out.byte(48).put(name).put(senders)
         case .historyStored: out.byte(38).put(name)
         case .development: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)
         }
