@@ -10,13 +10,15 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is down or unreachable"
       - alert: HeadOld
-        expr: time() - starling_head_timestamp_seconds > 300
+        expr: >
+          time() - starling_head_timestamp_seconds > 300
+          unless time() - starling_head_timestamp_seconds <= starling_head_max_age_seconds
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.node }} has had no new block for {{ $value | humanizeDuration }}"
-          description: "Its log says why the chain has stalled. If blocks are produced only on demand, remove this alert."
+          description: "Its log says why the chain has stalled."
       - alert: NodeBehind
         expr: starling_head_number < on (job) group_left () (max by (job) (starling_head_number) - 10)
         for: 5m
@@ -64,3 +66,51 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.node }} is using {{ $value | humanizePercentage }} of its file descriptors"
+      - alert: ValidatorAbsent
+        expr: qbft_absent_validators > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} reports absent validators: {{ $value }}; qbft_status lists them"
+      - alert: QuorumWithoutMargin
+        expr: qbft_quorum_margin <= 0 and qbft_validators > 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.node }} reports a quorum margin of {{ $value }}; the chain halts below 0"
+      - alert: BlocksOutOfTurn
+        expr: >
+          increase(starling_blocks_out_of_turn_total[15m]) / increase(starling_blocks_imported_total[15m]) > 0.1
+          unless qbft_absent_validators > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} reports {{ $value | humanizePercentage }} of blocks out of turn; a validator is absent or slow"
+      - alert: ValidatorKeyShared
+        expr: count_values by (job) ("fingerprint", starling_validator_key_fingerprint) > 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} nodes use the same validator key; compare their starling_validator_key_fingerprint"
+      - alert: ValidatorKeyUsedElsewhere
+        expr: increase(qbft_duplicate_key_blocks_total[15m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "another node proposes blocks with the validator key of {{ $labels.node }}"
+      - alert: ValidatorViolatesProtocol
+        expr: increase(qbft_offences_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} reports equivocation or another protocol violation; qbft_status names the validator"
+      - alert: CredentialExpiring
+        expr: starling_credential_expiry_timestamp_seconds - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "the credential of {{ $labels.node }} has expired or expires within 14 days"

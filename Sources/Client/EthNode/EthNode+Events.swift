@@ -1,4 +1,5 @@
 import Chain
+import Consensus
 import DevP2P
 import EthWire
 import Gossip
@@ -112,11 +113,13 @@ extension EthNode {
         intake.received(block, chain, &node)
     }
 
-    /// Compares the clock with the timestamp of a new block. If both clocks are right, the difference is the block's
-    /// propagation time.
+    /// Compares the clock with the timestamp of a new block.
     private mutating func reportClockDifference(of header: Header, from peer: Peer) {
         guard header.number > chain.head.number, header.number <= chain.head.number &+ 64 else { return }
-        node.emit(.clockDifference(peer.connection, Instant(unixSeconds: header.timestamp) - node.unixTime))
+        let isVotedOn = node.rules.isFinalAtOnce || chain.tip.finality.finalized != nil
+        let isPrompt = !isVotedOn && node.rules.isInTurn(header)
+        guard let difference = blockClock.sample(header, isPrompt: isPrompt, unixTime: node.unixTime) else { return }
+        node.emit(.clockDifference(peer.connection, difference))
     }
 
     private mutating func handle(_ event: SnapSessions.Event) {

@@ -26,6 +26,7 @@ public struct EthNode: CapabilityHosting {
 
     var chain: ChainQueue
     var intake = BlockIntake()
+    var blockClock = BlockClock()
     var relay: BlockRelay
     /// Nil if the consensus doesn't use `st.piece/1`.
     var pieces: PieceRelay?
@@ -71,7 +72,7 @@ public struct EthNode: CapabilityHosting {
         } catch {
             throw .storage("\(error)")
         }
-        relay = BlockRelay(head: head.number, period: configuration.rules.period, now: now)
+        relay = BlockRelay(head: head.number, period: configuration.period(after: head), now: now)
         pieces = PieceRelay(configuration, genesis: genesis.hash, head: head, store: store)
     }
 
@@ -85,6 +86,7 @@ public struct EthNode: CapabilityHosting {
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
+    public var namedMetrics: [NamedMetric] { node.hosts.all.flatMap(\.namedMetrics) }
 
     public var index: Int {
         get { node.hosts.roster.firstIndex }
@@ -104,6 +106,10 @@ public struct EthNode: CapabilityHosting {
     public func answersTalk(of protocolName: String) -> Bool { node.hosts.consensus.answersTalk(of: protocolName) }
 
     public mutating func sent(_ message: OutboundMessage) { node.sent(message) }
+
+    public mutating func topicEvent(_ event: TopicEvent, _ kernel: inout HostContext<any Sendable>) {
+        take(.command(.topic(event)), &kernel)
+    }
 
     public mutating func take(_ call: HostCall, _ kernel: inout HostContext<any Sendable>) {
         swap(&node.kernel, &kernel)

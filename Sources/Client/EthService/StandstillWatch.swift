@@ -1,11 +1,11 @@
 import Discovery
-import EthNode
-import NodeCore
+package import EthNode
+package import NodeCore
 public import NodeNIO
 import NodeRecord
 import Primitives
 public import SansIO
-import Storage
+package import Storage
 
 /// Periodically checks whether a node has stalled, and returns a warning for each cause, repeated every five minutes.
 public struct StandstillWatch: Sendable {
@@ -19,6 +19,9 @@ public struct StandstillWatch: Sendable {
 
     /// Creates a watch without earlier observations.
     public init() {}
+
+    /// Creates a watch for a simulated node, which has no service.
+    package init(store: ChainStore, configuration: EthConfiguration) { rules = (store, configuration) }
 
     /// The warnings of a running node, until it stops or the reading task is cancelled. The stream keeps the newest
     /// 64 warnings for a slow reader.
@@ -46,23 +49,22 @@ public struct StandstillWatch: Sendable {
     public mutating func look(at service: NodeService, now: Instant) async throws(NodeServiceError) -> [String] {
         let node = try await service.snapshot
         guard node.sockets.listening != nil else { throw .notRunning }
+        if rules == nil, node.chain != nil { rules = try await service.chain { ($0.chainStore, $0.configuration) } }
+        return warnings(node, service.configuration, now: now)
+    }
+
+    /// Returns the warnings that are due for a snapshot.
+    package mutating func warnings(
+        _ node: NodeSnapshot, _ configuration: NodeServiceConfiguration, now: Instant
+    ) -> [String] {
         guard let chain = node.chain else { return [] }
-        var facts = chain.stallFacts
-        facts.unixTime = node.unixTime.unixSeconds
-        facts.peerCount = node.status.peerCount
-        facts.givenNodes = max(service.configuration.givenNodes, node.staticCount)
-        facts.usesDNS = service.configuration.node.peerSources != PeerSourceOptions()
-        facts.obstacles = node.obstacles
-        facts.obstacleRemedy = facts.peerCount == 0 ? node.obstacleRemedy : nil
+        var facts = Standstill.Facts(node, chain, configuration.node)
         facts.localCauses = node.sockets.localCauses
-        facts.onlyDiscovery = service.configuration.onlyDiscovery
+        facts.onlyDiscovery = configuration.onlyDiscovery
         // Behind a proxy the address is hidden on purpose, and port mapping has warnings of its own.
-        let isUpToOperator = service.configuration.proxy == nil && service.configuration.portMapping == nil
-        facts.addresses.own = isUpToOperator ? node.contact.ip : nil
-        facts.addresses.others = node.knownAddresses
+        if configuration.proxy != nil || configuration.portMapping != nil { facts.addresses.own = nil }
         let head = chain.status.head
         if signers?.head != head.hash {
-            if rules == nil { rules = try await service.chain { ($0.chainStore, $0.configuration) } }
             signers = rules.flatMap { store, configuration in
                 Standstill.Signers(after: head, store, rules: configuration.rules, sealer: facts.sealer).map {
                     (head.hash, $0)
@@ -75,12 +77,6 @@ public struct StandstillWatch: Sendable {
 }
 
 extension NodeServiceConfiguration {
-    /// The number of configured bootnodes and static peers. Without discovery, bootnodes count only if there are no
-    /// static peers.
-    fileprivate var givenNodes: Int {
-        node.staticPeers.count + (node.discoveryEnabled || node.staticPeers.isEmpty ? node.bootnodes.count : 0)
-    }
-
     /// The discovery version, if only one is enabled.
     fileprivate var onlyDiscovery: String? {
         let versions = node.discoveryEnabled ? node.discovery.all : []

@@ -7,6 +7,7 @@ struct VotingHistory: Sendable {
     private(set) var offenceCount: UInt64 = 0
     /// The newest offences, the newest last.
     private(set) var offences: [ValidatorOffence] = []
+    var attendance = Attendance()
 
     mutating func entered(_ agreement: HeightAgreement) -> QBFTEvent {
         roundChanges += 1

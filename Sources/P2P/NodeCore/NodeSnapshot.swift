@@ -39,6 +39,9 @@ public struct NodeSnapshot: Sendable {
     /// The number of static nodes that have an address, including those added at run time.
     package var staticCount: Int = 0
 
+    /// When this node's invitation or stake voucher expires, in seconds of Unix time; nil if it has neither.
+    package var credentialExpiry: UInt64?
+
     private var parts: [ObjectIdentifier: any Sendable] = [:]
 
     /// Creates the snapshot of a node without peers.
@@ -60,6 +63,11 @@ public struct NodeSnapshot: Sendable {
         staticCount = core.peers.staticContacts.count
         reach = core.reach?.status
         refusals = core.hosts.gate?.capability.refusals.entries ?? []
+        switch core.configuration.admission?.credential {
+        case .invitation(let invitation): credentialExpiry = invitation.expiry
+        case .voucher(let voucher): credentialExpiry = voucher.expiry
+        case .custom, nil: break
+        }
         for host in core.hosts.registered {
             if let part = host.snapshotPart { add(part) }
         }

@@ -199,7 +199,7 @@ private let referenceHead: String = """
     | Parameter | Default |
     |---|---|
     | `min_peers` | 1, or 0 on a validator |
-    | `max_head_age` (seconds) | Ten block periods, and at least 60; unlimited if the block period is 0 |
+    | `max_head_age` (seconds) | Ten block periods, at least 60, plus any idle part of the empty-block period; unlimited for period 0 |
     | `max_stalled` | 0 |
 
     ## Limits

@@ -94,17 +94,21 @@ struct StandstillWatchTests {
     }
 
     /// The address counts as soon as a node outside is dialed, reached or not.
-    @Test func anAddressThatIsTooNarrow() async throws {
+    @Test(arguments: [false, true]) func anAddressThatIsTooNarrow(isHidden: Bool) async throws {
         let outside = NodeContact(
             publicKey: DevAccounts.nodeKey(1).publicKey, ip: IPAddress("192.0.2.1") ?? .loopback, udpPort: 0, tcpPort: 9
         )
-        let service = try TestNode.service(0) { $0.node.staticPeers = [.contact(outside)] }
+        let service = try TestNode.service(0) {
+            $0.node.discoveryEnabled = true
+            $0.node.staticPeers = [.contact(outside)]
+            if isHidden { $0.node.hide(behind: [.contact(outside)]) }
+        }
         let events = service.events()
         try await service.start()
         _ = try await events.first { if case .peerBook(.dialing(_, let endpoint, _)) = $0 { endpoint } else { nil } }
         var watch = StandstillWatch()
         let lines = try await said(&watch, service, [0])
-        #expect(lines.map(\.text).filter { $0.contains("--nat extip") }.count == 1)
+        #expect(lines.map(\.text).filter { $0.contains("--nat extip") }.count == (isHidden ? 0 : 1))
         await service.stop()
     }
 }

@@ -94,6 +94,7 @@ struct MonitoringTests {
                 .dialing(NodeMethodTests.other.nodeID, Endpoint(ip: .loopback, port: 1), .discovered), at: state.now)
             state.chain.phases = [SyncPhase(kind: .bodies, done: 1, total: 9, rate: 1)]
             state.chain.finalized = state.head
+            state.node.credentialExpiry = 1
         }
         node.clients.note("eth_chainId", from: .now, to: .now, isError: false)
         node.clients.noteForkchoice()
@@ -111,7 +112,8 @@ struct MonitoringTests {
         let text = try String(contentsOf: Self.root.appending(path: "Testnet/monitoring/\(file)"), encoding: .utf8)
         let named = Set(text.matches(of: /\b(?:starling|process)_\w+/).map { String($0.output) })
         #expect(named.count > 5)
-        var names: Set<String> = []
+        // The CLI adds this one. Tests/Interop/permissioning.py checks it, and those of QBFT.
+        var names: Set<String> = ["starling_validator_key_fingerprint"]
         for family in try await Self.families() { names.formUnion(family.samples.map { family.name + $0.suffix }) }
         #expect(named.subtracting(names).sorted() == [])
     }

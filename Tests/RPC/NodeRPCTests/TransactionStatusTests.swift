@@ -68,7 +68,7 @@ struct TransactionStatusTests {
         let node = try TestNode()
         func reasons(_ query: [(name: String, value: String)] = []) async throws -> [String] {
             let snapshot = try await node.snapshot()
-            var health = NodeHealth(snapshot, try #require(snapshot.chain), node.profile, now: Instant(nanoseconds: 0))
+            var health = HealthCheck(snapshot, try #require(snapshot.chain), now: Instant(nanoseconds: 0))
             try health.thresholds.apply([("min_peers", "0")] + query)
             return health.reasons
         }

@@ -1,6 +1,10 @@
 public import Consensus
+import Gossip
 import KeyValue
+package import NodeCore
+import NodeRecord
 public import Primitives
+import SansIO
 public import Storage
 import Sync
 
@@ -10,19 +14,61 @@ extension EthNode {
     ///
     /// - Parameter unixTime: the time of day in seconds.
     public func standstillFacts(unixTime: UInt64) -> Standstill.Facts {
-        var facts = Standstill.Facts()
-        facts.headNumber = chain.head.number
-        facts.headTimestamp = chain.head.timestamp
-        facts.unixTime = unixTime
-        facts.isSyncing = isSyncing
-        facts.unknownFork = node.unknownFork
-        facts.unknownBlock = downloads.headers.unknownBlock(now: node.now)
-        facts.period = node.rules.period
-        facts.sealer = configuration.consensus.producer
-        facts.storeFailure = node.store.store.failure
-        facts.stalledTransactions = TransactionActivity(transactions).stallWarning
-        facts.stalledSync = sync.plan.status.warning
-        return facts
+        Standstill.Facts(of: self, unixTime: unixTime)
+    }
+}
+
+extension Standstill.Facts {
+    fileprivate init(of host: EthNode, unixTime: UInt64) {
+        self.init()
+        headNumber = host.chain.head.number
+        headTimestamp = host.chain.head.timestamp
+        self.unixTime = unixTime
+        isSyncing = host.isSyncing
+        unknownFork = host.node.unknownFork
+        unknownBlock = host.downloads.headers.unknownBlock(now: host.node.now)
+        period = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: true)
+        let idle = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: false)
+        if idle != period {
+            emptyBlockPeriod = idle
+            transactionsSince = host.transactions.pool.includableSince.map {
+                host.node.wall.unixTime(at: $0).unixSeconds
+            }
+        }
+        sealer = host.configuration.consensus.producer
+        storeFailure = host.node.store.store.failure
+        stalledTransactions = TransactionActivity(host.transactions).stallWarning
+        stalledSync = host.sync.plan.status.warning
+    }
+
+    /// Collects the facts of a node, except for `signers`, `onlyDiscovery` and `localCauses`.
+    package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, _ configuration: NodeConfiguration) {
+        self = chain.stallFacts
+        unixTime = node.unixTime.unixSeconds
+        peerCount = node.status.peerCount
+        // Without discovery, bootnodes count only if there are no static peers.
+        let countsBootnodes = configuration.discoveryEnabled || configuration.staticPeers.isEmpty
+        let configured = configuration.staticPeers.count + (countsBootnodes ? configuration.bootnodes.count : 0)
+        givenNodes = max(configured, node.staticCount)
+        usesDNS = configuration.peerSources != PeerSourceOptions()
+        obstacles = node.obstacles
+        obstacleRemedy = peerCount == 0 ? node.obstacleRemedy : nil
+        // Only discovery announces the address. A node without it, such as a validator behind sentries, may be hidden on purpose.
+        addresses = (configuration.discoveryEnabled ? node.contact.ip : nil, node.knownAddresses)
+        credentialExpiry = node.credentialExpiry
+    }
+
+    /// Ten block periods, and at least a minute. Without a period, those of Ethereum's 12 s slots.
+    var toleratedDelay: Duration { .seconds(max(60, 10 * min(period ?? 12, 1 << 26))) }
+
+    /// The age above which the head is overdue; nil if no block is due. If the chain skips empty blocks, the delay counts from
+    /// the end of the empty-block period, or from the arrival of a transaction.
+    var maxHeadAge: Duration? {
+        guard period != 0 else { return nil }
+        guard let emptyBlockPeriod else { return toleratedDelay }
+        let untilTransaction = transactionsSince.map { $0 - min($0, headTimestamp) }
+        let idle = [emptyBlockPeriod == 0 ? nil : emptyBlockPeriod, untilTransaction].compactMap(\.self).min()
+        return idle.map { .seconds(min($0, 1 << 32)) + toleratedDelay }
     }
 }
 

@@ -31,6 +31,12 @@ public struct Standstill: Sendable {
         public var isSyncing = false
         /// The time between blocks in seconds; nil if the rules don't define it.
         public var period: UInt64?
+        /// The time between blocks in seconds while no transaction waits, or 0 for no limit; nil if it is `period`.
+        package var emptyBlockPeriod: UInt64?
+        /// With an `emptyBlockPeriod`, the Unix time since which a transaction has waited for a block; nil if none does.
+        package var transactionsSince: UInt64?
+        /// When this node's credential expires, in seconds of Unix time.
+        package var credentialExpiry: UInt64?
         /// The account with which this node produces blocks; nil if it produces none.
         public var sealer: Address?
         /// The signers after the head; nil if they aren't known.
@@ -74,7 +80,7 @@ public struct Standstill: Sendable {
 
     private enum Cause: CaseIterable {
         case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, unreachableAddress,
-            stalledTransactions, stalledSync
+            stalledTransactions, stalledSync, credentialExpiring, credentialExpired
     }
 
     private struct State {
@@ -86,6 +92,11 @@ public struct Standstill: Sendable {
     private static let repeatInterval = Duration.seconds(300)
     /// The maximum difference between a valid timestamp and the clock, in seconds.
     private static let futureSeconds: UInt64 = 15
+    private static let secondsPerDay: UInt64 = 86_400
+    /// How long before its expiry a credential causes warnings, in seconds.
+    private static let credentialNotice: UInt64 = 14 * secondsPerDay
+    /// The time in seconds by which a genesis block may be ahead of the clock, to schedule the launch of a network.
+    private static let maxLaunchDelay: UInt64 = 90 * secondsPerDay
 
     private var states: [Cause: State] = [:]
     private var head: (number: UInt64, timestamp: UInt64)?
@@ -99,6 +110,8 @@ public struct Standstill: Sendable {
             head = (facts.headNumber, facts.headTimestamp)
             headSince = now
         }
+        // No block is due before the head's timestamp.
+        if facts.headTimestamp > facts.unixTime { headSince = now }
         var warnings: [String] = []
         for cause in Cause.allCases {
             guard let text = text(of: cause, facts, now: now) else {
@@ -109,7 +122,7 @@ public struct Standstill: Sendable {
             let isDue = state.silentUntil.map { $0 <= now } ?? (now - state.since >= gracePeriod(for: cause))
             if isDue {
                 warnings.append(text)
-                state.silentUntil = now + Self.repeatInterval
+                state.silentUntil = now + (cause == .credentialExpiring ? .seconds(3_600) : Self.repeatInterval)
             }
             states[cause] = state
         }
@@ -122,7 +135,7 @@ public struct Standstill: Sendable {
         // The first peer may have it.
         case .unknownBlock: .seconds(30)
         case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .unreachableAddress, .stalledTransactions,
-            .stalledSync:
+            .stalledSync, .credentialExpiring, .credentialExpired:
             .zero
         }
     }
@@ -141,7 +154,17 @@ public struct Standstill: Sendable {
         case .stalledTransactions: facts.stalledTransactions
         // A missing peer has a more detailed warning of its own.
         case .stalledSync: facts.peerCount > 0 ? facts.stalledSync : nil
+        case .credentialExpiring: credential(facts, isExpired: false)
+        case .credentialExpired: credential(facts, isExpired: true)
         }
+    }
+
+    private func credential(_ facts: Facts, isExpired: Bool) -> String? {
+        guard let expiry = facts.credentialExpiry, (expiry <= facts.unixTime) == isExpired,
+            isExpired || expiry - facts.unixTime <= Self.credentialNotice
+        else { return nil }
+        return "this node's credential \(isExpired ? "expired" : "expires") on \(UnixDate(expiry)), and from then on "
+            + "peers that require one refuse this node: get a new one, and restart with it as --credential"
     }
 
     private func unknownFork(_ facts: Facts) -> String? {
@@ -189,14 +212,17 @@ public struct Standstill: Sendable {
     }
 
     private func noSigner(_ facts: Facts) -> String? {
-        guard let sealer = facts.sealer, let signers = facts.signers, !signers.includesSealer else { return nil }
+        guard let sealer = facts.sealer, let signers = facts.signers, !signers.includesSealer, !facts.isSyncing else {
+            return nil
+        }
         return
             "\(sealer.checksummed) is not one of the \(signers.count) validators of this chain, "
             + "so this node seals nothing: pass a validator's key with --miner.key, or remove --mine"
     }
 
     private func futureHead(_ facts: Facts) -> String? {
-        guard facts.headTimestamp > facts.unixTime, facts.headTimestamp - facts.unixTime > Self.futureSeconds else {
+        let tolerance = facts.headNumber == 0 ? Self.maxLaunchDelay : Self.futureSeconds
+        guard facts.headTimestamp > facts.unixTime, facts.headTimestamp - facts.unixTime > tolerance else {
             return nil
         }
         return
@@ -205,13 +231,14 @@ public struct Standstill: Sendable {
     }
 
     private func noBlocks(_ facts: Facts, now: Instant) -> String? {
-        guard let period = facts.period, period > 0, !facts.isSyncing, facts.storeFailure == nil,
+        guard facts.period != nil, let maxHeadAge = facts.maxHeadAge, !facts.isSyncing, facts.storeFailure == nil,
             let signers = facts.signers, let headSince,
             facts.headTimestamp <= facts.unixTime, facts.peerCount > 0 || facts.sealer != nil
         else { return nil }
-        let longest = max(60, Int64(clamping: period.multipliedReportingOverflow(by: 10).partialValue))
         let waited = now - headSince
-        guard waited >= .seconds(longest) else { return nil }
+        // The head may have been old when this node started.
+        let age = max(waited, .seconds(facts.unixTime - facts.headTimestamp))
+        guard waited >= facts.toleratedDelay, age >= maxHeadAge else { return nil }
         var seals = "no block has been produced yet"
         if facts.headNumber > 0 {
             seals = "waiting for a block from \(Self.list(signers.next, own: facts.sealer))"

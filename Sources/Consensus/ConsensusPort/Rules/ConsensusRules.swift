@@ -55,6 +55,12 @@ public protocol ConsensusRules: Sendable {
     /// node announces its head again, and when it warns the operator that the chain stands still.
     var period: UInt64? { get }
 
+    /// The time in seconds from `head` until the next block is due; `period` by default, and 0 if none is due. Implement it
+    /// if the period changes with the height, or if empty blocks are rarer. Health checks and stall warnings use it.
+    ///
+    /// - Complexity: must be O(1), because it runs on the node's home loop.
+    func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64?
+
     /// Whether the producer whose turn it was has made this valid block. If not, metrics count a missed slot. True by
     /// default.
     func isInTurn(_ header: Header) -> Bool
@@ -85,6 +91,7 @@ extension ConsensusRules {
 
     public var isFinalAtOnce: Bool { false }
     public var period: UInt64? { nil }
+    public func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64? { period }
     public func isInTurn(_ header: Header) -> Bool { true }
     public func producers(after head: ChainHead, chain: ChainStore) throws(ConsensusError) -> BlockProducers? { nil }
     public var forTrustedSource: any ConsensusRules { self }

@@ -35,7 +35,7 @@ package struct StatusPage: Sendable {
         (self.methods, self.servesMetrics, self.now) = (methods, servesMetrics, now)
     }
 
-    private var health: NodeHealth { NodeHealth(node, chain, profile, now: now) }
+    private var health: HealthCheck { HealthCheck(node, chain, now: now) }
 
     package var title: String {
         let count = node.status.peerCount

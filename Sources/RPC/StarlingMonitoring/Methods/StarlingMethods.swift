@@ -21,6 +21,7 @@ extension RPCMethod {
             "starling_status", [],
             "Returns a node summary: name, head, peer count, pool size, sync state and uptime in seconds. "
                 + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
+                + "`emptyBlockPeriod` is the longer block time of an idle chain, or null. "
                 + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
                 + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
                 + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
@@ -33,11 +34,15 @@ extension RPCMethod {
                 "totalDifficulty": .quantity(status.head.totalDifficulty),
                 "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
-                "sealing": .bool(profile.isSealing), "period": .optional(profile.period) { .quantity($0) },
+                "sealing": .bool(profile.isSealing),
+                "period": .optional(profile.config.period(after: status.head.number, initial: profile.period)) {
+                    .quantity($0)
+                },
+                "emptyBlockPeriod": .optional(chain.stallFacts.emptyBlockPeriod) { .quantity($0) },
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
                 "reach": .optional(node.reach) { .reach($0) },
-                "problems": .array(NodeHealth(node, chain, profile, now: context.now()).reasons.map { .string($0) }),
+                "problems": .array(HealthCheck(node, chain, now: context.now()).reasons.map { .string($0) }),
             ]
         },
         RPCMethod(

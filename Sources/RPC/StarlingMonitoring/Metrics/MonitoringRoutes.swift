@@ -55,8 +55,8 @@ package struct MonitoringRoutes: Sendable {
     /// 200 or 503, and the reasons.
     private func health(_ request: HTTPRequest) async -> HTTPResponse {
         guard let node = try? await node.snapshot(), let chain = node.chain else { return Self.notRunning }
-        var health = NodeHealth(node, chain, self.node.profile, now: now())
-        do throws(NodeHealth.InvalidQuery) {
+        var health = HealthCheck(node, chain, now: now())
+        do throws(HealthCheck.InvalidQuery) {
             try health.thresholds.apply(request.parameters)
         } catch {
             return HTTPResponse(.badRequest, text: error.text + "\n")

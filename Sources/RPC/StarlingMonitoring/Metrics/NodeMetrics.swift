@@ -48,6 +48,15 @@ struct NodeMetrics: Sendable {
         text.add(
             .gauge, "starling_head_timestamp_seconds", "Timestamp of the head block.",
             [.init(status.head.timestamp)])
+        text.add(
+            .gauge, "starling_head_max_age_seconds", "Age above which the head block counts as overdue.",
+            [.init(HealthCheck(node, chain, now: now).thresholds.maxHeadAge.inSeconds)])
+        if let expiry = node.credentialExpiry {
+            text.add(
+                .gauge, "starling_credential_expiry_timestamp_seconds",
+                "Expiry of this node's invitation or stake voucher.",
+                [.init(expiry)])
+        }
         if let finalized = chain.finalized {
             text.add(
                 .gauge, "starling_finalized_head_number", "Number of the latest finalized block.",

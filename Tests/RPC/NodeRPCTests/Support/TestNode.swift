@@ -97,11 +97,13 @@ final class TestNode: NodeAccess {
         let status = NodeStatus(peerCount: 0, startedAt: start, record: try Self.record())
         var node = NodeSnapshot(status, takenAt: start, unixTime: start)
         node.sockets.listening = Endpoint(ip: .unspecified, port: 30303)
+        var snapshot = ChainSnapshot(status: ChainStatus(head: head, pendingCount: 0, queuedCount: 0, sync: nil))
+        snapshot.stallFacts.period = genesis.config.clique?.period
+        snapshot.stallFacts.sealer = DevAccounts.signerKey(0).publicKey.address
         state = Mutex(
             State(
                 pool: TransactionPool(head: poolHead), now: start, head: head, node: node,
-                chain: ChainSnapshot(
-                    status: ChainStatus(head: head, pendingCount: 0, queuedCount: 0, sync: nil))))
+                chain: snapshot))
     }
 
     /// Seals a block of what is in the pool, and imports it.

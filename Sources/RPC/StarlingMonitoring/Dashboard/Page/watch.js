@@ -54,7 +54,9 @@ export class Watch {
     this.#pool = [...this.#pool.slice(-599), { time: now, pending, queued }];
     await this.#blocks.follow(height, status?.hash);
     this.state = {
-      height, final: quantity(found.final?.number), period: quantity(status?.period), peerCount: quantity(found.peerCount), pending, queued,
+      // A chain that skips empty blocks has no slots to miss.
+      period: status?.emptyBlockPeriod ? 0 : quantity(status?.period),
+      height, final: quantity(found.final?.number), peerCount: quantity(found.peerCount), pending, queued,
       sync: found.sync || null, status, peers, events: this.#events, forks: this.#forks, blocks: this.#blocks.list, pace: this.#blocks.pace,
       history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth, traffic: this.#rates(bandwidth, now),
     };

@@ -1,0 +1,40 @@
+import Chain
+import SansIO
+
+/// Derives samples of the difference between other nodes' clocks and this one from the timestamps of new blocks.
+///
+/// A block that arrives before its timestamp proves a difference. One that arrives late may instead have spent the time in
+/// voting rounds, in execution or on a slow link.
+struct BlockClock: Sendable {
+    private struct Arrival: Sendable {
+        let number: UInt64
+        let unixTime: Instant
+        let isHeavy: Bool
+    }
+
+    /// A delay that needs no explanation.
+    private static let usualDelay: Duration = .seconds(2)
+    /// The gas above which transfer and execution may take seconds.
+    private static let heavyGas: UInt64 = 1_000_000
+
+    private var newest: Arrival?
+    private var previous: Arrival?
+
+    /// Returns by how much the proposer's clock is ahead; nil if the block doesn't show that.
+    ///
+    /// - Parameter isPrompt: whether the consensus publishes this block at its timestamp.
+    mutating func sample(_ header: Header, isPrompt: Bool, unixTime: Instant) -> Duration? {
+        let isHeavy = header.gasUsed > Self.heavyGas
+        if newest?.number != header.number {
+            previous = newest
+            newest = Arrival(number: header.number, unixTime: unixTime, isHeavy: isHeavy)
+        }
+        let timestamp = Instant(unixSeconds: header.timestamp)
+        guard unixTime - timestamp > Self.usualDelay else { return timestamp - unixTime }
+        guard !isHeavy, previous?.isHeavy != true else { return nil }
+        if isPrompt { return timestamp - unixTime }
+        // However long the voting takes, a block is proposed after its parent was published.
+        guard let previous, previous.number &+ 1 == header.number else { return nil }
+        return min(.zero, timestamp - previous.unixTime)
+    }
+}

@@ -1,0 +1,65 @@
+import Chain
+import KeyValue
+package import NodeCore
+package import SansIO
+import Storage
+import Sync
+
+/// The rules of `GET /health`: whether a node has enough peers and a recent head, and its transactions get mined. They are
+/// a pure function of the node's snapshots.
+package struct HealthCheck: Sendable {
+    /// The limits of a healthy node.
+    package struct Thresholds: Sendable, Equatable {
+        package var minPeers: Int
+        package var maxHeadAge: Duration
+        /// The tolerated number of senders with a stalled local transaction.
+        package var maxStalled: Int = 0
+    }
+
+    /// The `maxHeadAge` of a chain that has blocks only on demand.
+    private static let unlimited: Duration = .seconds(1_000_000_000)
+
+    package var thresholds: Thresholds
+    package let node: NodeSnapshot
+    package let chain: ChainSnapshot
+    private let now: Instant
+
+    /// - Parameter now: the Unix time.
+    package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, now: Instant) {
+        // A node that produces blocks may be the only one.
+        thresholds = Thresholds(
+            minPeers: chain.stallFacts.sealer == nil ? 1 : 0, maxHeadAge: chain.stallFacts.maxHeadAge ?? Self.unlimited)
+        self.node = node
+        self.chain = chain
+        self.now = now
+    }
+
+    /// The time since the head's timestamp.
+    package var headAge: Duration { max(.zero, now - Instant(unixSeconds: chain.status.head.timestamp)) }
+
+    /// The problems, a sentence each; empty if the node is healthy.
+    package var reasons: [String] {
+        var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
+        let peerCount = node.status.peerCount
+        if peerCount < thresholds.minPeers {
+            reasons.append(
+                "\(peerCount) \(peerCount == 1 ? "peer" : "peers"), at least \(thresholds.minPeers) required")
+        }
+        // Peers may admit the node without its credential.
+        if peerCount == 0, let expiry = node.credentialExpiry, expiry <= now.unixSeconds {
+            reasons.append("this node's credential expired on \(UnixDate(expiry))")
+        }
+        if headAge > thresholds.maxHeadAge {
+            let seconds = thresholds.maxHeadAge.inSeconds
+            let limit = Int(exactly: seconds).map { "\($0)" } ?? "\(seconds)"
+            reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s allowed")
+        }
+        if chain.transactions.stalledLocals.count > thresholds.maxStalled, let warning = chain.transactions.stallWarning
+        {
+            reasons.append(warning)
+        }
+        // A node without old history serves its clients all the same.
+        if chain.sync.isHeadStalled, let warning = chain.sync.warning { reasons.append(warning) }
+        return reasons
+    }
+}

@@ -1,0 +1,49 @@
+import Chain
+import EthNode
+import NodeCore
+import Reach
+import SansIO
+import StarlingJSONRPC
+import Storage
+import Sync
+
+// The query and the response of `GET /health`.
+extension HealthCheck {
+    /// A query with an unknown parameter or value, and a sentence that says which.
+    struct InvalidQuery: Error {
+        let text: String
+    }
+
+    var json: JSON {
+        [
+            "healthy": .bool(reasons.isEmpty), "reasons": .array(reasons.map { .string($0) }),
+            "peers": .number("\(node.status.peerCount)"), "minPeers": .number("\(thresholds.minPeers)"),
+            "headNumber": .number("\(chain.status.head.number)"), "headAgeSeconds": .double(headAge.inSeconds),
+            "maxHeadAgeSeconds": .double(thresholds.maxHeadAge.inSeconds), "syncing": .bool(chain.status.sync != nil),
+            "stalledTransactions": .number("\(chain.transactions.stalledCount)"),
+            "reach": .optional(node.reach) { .reach($0) },
+        ]
+    }
+}
+
+extension HealthCheck.Thresholds {
+    /// Replaces the defaults with the parameters of a query: `min_peers` and `max_stalled`, numbers, and `max_head_age`, in seconds.
+    mutating func apply(_ parameters: [(name: String, value: String)]) throws(HealthCheck.InvalidQuery) {
+        for (name, value) in parameters {
+            switch name {
+            case "min_peers", "max_stalled":
+                guard let count = Int(value), count >= 0 else {
+                    throw HealthCheck.InvalidQuery(text: "\(name) must be a non-negative integer")
+                }
+                if name == "min_peers" { minPeers = count } else { maxStalled = count }
+            case "max_head_age":
+                guard let seconds = Double(value), (0...1e9).contains(seconds) else {
+                    throw HealthCheck.InvalidQuery(text: "max_head_age must be a number of seconds")
+                }
+                maxHeadAge = .nanoseconds(Int64(seconds * 1e9))
+            default:
+                throw HealthCheck.InvalidQuery(text: "the parameters are min_peers, max_head_age and max_stalled")
+            }
+        }
+    }
+}
