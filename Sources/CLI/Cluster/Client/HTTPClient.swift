@@ -30,9 +30,15 @@ final class HTTPClient: Sendable {
         guard url.scheme == "http" else {
             return try await Curl.post(body, to: url, headers: headers, timeout: timeout)
         }
+        return try await send(head(.POST, length: body.count, headers), body, timeout: timeout)
+    }
+
+    /// Returns the body of the response to a GET request, whatever its status is. Only for `http` URLs.
+    func get() async throws -> [UInt8] { try await send(head(.GET, length: 0, [:]), [], timeout: .seconds(5)) }
+
+    private func send(_ head: HTTPRequestHead, _ body: [UInt8], timeout: Duration) async throws -> [UInt8] {
         let deadline = NIODeadline.now() + TimeAmount(timeout)
         let channel = try await connection(timeout)
-        let head = head(length: body.count, headers)
         let response = channel.eventLoop.flatSubmit {
             do {
                 let exchange = try channel.pipeline.syncOperations.handler(type: HTTPExchange.self)
@@ -76,10 +82,10 @@ final class HTTPClient: Sendable {
         return try await bootstrap.connect(host: host, port: port).get()
     }
 
-    private func head(length: Int, _ headers: [String: String]) -> HTTPRequestHead {
+    private func head(_ method: HTTPMethod, length: Int, _ headers: [String: String]) -> HTTPRequestHead {
         let (host, path) = (url.host ?? "", url.path(percentEncoded: true))
         let target = (path.isEmpty ? "/" : path) + (url.query(percentEncoded: true).map { "?" + $0 } ?? "")
-        var head = HTTPRequestHead(version: .http1_1, method: .POST, uri: target)
+        var head = HTTPRequestHead(version: .http1_1, method: method, uri: target)
         head.headers = [
             "Host": (host.contains(":") ? "[\(host)]" : host) + (url.port.map { ":\($0)" } ?? ""),
             "Content-Type": "application/json", "Content-Length": "\(length)",

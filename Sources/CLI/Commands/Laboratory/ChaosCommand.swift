@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import Consensus
+import Faults
 import Foundation
 import SansIO
 import Scenarios
@@ -20,7 +21,27 @@ struct ChaosCommand: AsyncParsableCommand {
 
             A failing playbook is rerun with fewer and fewer faults. The smallest one that fails the same check is \
             written to chaos-SEED.json5, for 'simulate' and 'cluster run'. The exit code is then 1.
+
+            With --profile configurations, each seed combines the features of a private network instead: sentries, \
+            admission, pruning, slow links, large blocks, validator votes and more. The run also checks newcomers, \
+            /health and the log, reports the pairs of features covered, and minimizes the features of a failure.
             """)
+
+    enum Profile: String, CaseIterable, ExpressibleByArgument {
+        case faults, configurations
+    }
+
+    @Option(help: ArgumentHelp("What the seeds vary.", valueName: "name"))
+    var profile: Profile = .faults
+
+    @Option(
+        help: ArgumentHelp(
+            "With --profile configurations: comma-separated features to use instead of random ones, such as qbft,sentries,votes.",
+            valueName: "name,…"))
+    var features: String?
+
+    @Flag(help: "With --profile configurations: print the logs of the simulated nodes.")
+    var logs: Bool = false
 
     @Option(help: ArgumentHelp("Seeds, such as 7 or 1..200.", valueName: "from..to"))
     var seeds = "1..20"
@@ -48,14 +69,14 @@ struct ChaosCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of playbooks that run in parallel. Default: one per core, or four per core with --processes.",
+            "Number of playbooks that run in parallel. Default: one per core, or with --processes four per core (profile faults) or one per two cores.",
             valueName: "count"))
     var jobs: Int?
 
-    @Flag(inversion: .prefixedNo, help: "Minimize a failing playbook by removing the faults that it doesn't need.")
+    @Flag(inversion: .prefixedNo, help: "Minimize a failure by removing the faults or features that it doesn't need.")
     var shrink = true
 
-    @Flag(help: "Print the playbook of the first seed, and run nothing.")
+    @Flag(help: "Print the playbook of the first seed, or the features of each seed, and run nothing.")
     var show = false
 
     private var range: ClosedRange<UInt64>? { UInt64(seeds).map { $0...$0 } ?? SimulateCommand.range(seeds) }
@@ -71,6 +92,30 @@ struct ChaosCommand: AsyncParsableCommand {
         guard (4...200).contains(nodes ?? 4) else { throw ValidationError("--nodes must be 4 to 200") }
         guard (1...64).contains(jobs ?? 1) else { throw ValidationError("--jobs must be 1 to 64") }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
+        try validateProfile()
+    }
+
+    private func validateProfile() throws {
+        guard profile == .configurations else {
+            guard features == nil, !logs else {
+                throw ValidationError("--features and --logs need --profile configurations")
+            }
+            return
+        }
+        guard consensus == nil, consensusProgram == nil, nodes == nil, seconds == ChaosPlaybook.minSeconds else {
+            throw ValidationError(
+                "--consensus, --consensus-program, --nodes and --for don't apply to --profile configurations; use --features"
+            )
+        }
+        guard !logs || !processes else {
+            throw ValidationError("--logs is for the simulator; processes write log files")
+        }
+        do throws(Misstatement) { _ = try combination(1) } catch { throw ValidationError("--features: \(error)") }
+    }
+
+    private func combination(_ seed: UInt64) throws(Misstatement) -> Combination {
+        guard let features else { return Combination(seed: seed, onProcesses: processes) }
+        return try Combination(seed: seed, features: features, onProcesses: processes)
     }
 
     private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
@@ -90,6 +135,12 @@ struct ChaosCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard let range else { return }
+        // `validate` has checked the features.
+        let combinations = range.lazy.compactMap { try? combination($0) }
+        if show, profile == .configurations {
+            for one in combinations { print("seed \(one.seed): \(one)") }
+            return
+        }
         guard !show else { return print(playbook(range.lowerBound).text, terminator: "") }
         for name in consensusNames { try external.check(name, inVirtualTime: !processes) }
         var cluster: ClusterOptions? = processes ? try ClusterCommand.parse([]).clusterOptions() : nil
@@ -101,8 +152,12 @@ struct ChaosCommand: AsyncParsableCommand {
             }
         }
         DebugBuild.warnAboutSpeed()
-        let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
         let cores = ProcessInfo.processInfo.activeProcessorCount
+        if profile == .configurations {
+            let campaign = CombinationCampaign(executable: cluster?.executable, shrinks: shrink, printsLogs: logs)
+            throw await campaign.run(combinations, jobs: logs ? 1 : jobs ?? (processes ? max(1, cores / 2) : cores))
+        }
+        let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
         throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1))
     }
 }

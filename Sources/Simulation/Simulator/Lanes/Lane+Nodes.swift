@@ -115,12 +115,14 @@ extension Lane {
     /// Runs a job inline, and returns its virtual duration.
     private func run(_ job: Job, of node: SimulatedNode) -> Duration {
         let recoveries = shared.recoveries
+        let computedBefore = node.computeTime?() ?? .zero
         Simulation.jobTime.withValue(now, operation: job.work)
+        let computed = (node.computeTime?() ?? .zero) - computedBefore
         if node.disk?.halt != nil { enqueue(.halted, node) }
-        guard simulation.network.model.isMeasured else { return simulation.network.model.jobDuration }
+        guard simulation.network.model.isMeasured else { return simulation.network.model.jobDuration + computed }
         var work = node.disk?.takeWork() ?? JobWork()
         work.recoveries = shared.recoveries - recoveries
-        return work.duration
+        return work.duration + computed
     }
 
     /// The latency of a DNS lookup.

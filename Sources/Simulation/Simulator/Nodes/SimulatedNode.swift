@@ -39,6 +39,8 @@ public final class SimulatedNode {
     package private(set) var messageCount: UInt64 = 0
     /// The number of transactions in these messages, duplicates included.
     package private(set) var transactionCount: UInt64 = 0
+    /// Returns the total virtual time of modelled computation. A job takes as much longer as this grows while it runs.
+    package var computeTime: (() -> Duration)?
     /// The store, if it can fail.
     let disk: SimulatedDisk?
     /// Which of its capabilities are versions of `eth`.

@@ -1,0 +1,68 @@
+/// A setting, load or fault that a `Combination` can have. The raw values are the names that users write.
+package enum ChaosFeature: String, CaseIterable, Sendable {
+    case clique, qbft
+    case sentries, star
+    case allowlist, invitations
+    case validatorKeys = "validator-keys"
+    case snapSync = "snap-sync"
+    case pruning, newcomers
+    case uploadLimit = "upload-limit"
+    case slowLinks = "slow-links"
+    case quic
+    case largeBlocks = "large-blocks"
+    case slowExecution = "slow-execution"
+    case emptyBlockPeriod = "empty-block-period"
+    case freeGas = "free-gas"
+    case votes
+    case crashes, partitions
+    case peerReset = "peer-reset"
+    case endlessTransaction = "endless-transaction"
+
+    private static let exclusiveGroups: [[ChaosFeature]] = [
+        [.clique, .qbft], [.sentries, .star], [.allowlist, .invitations],
+    ]
+
+    /// The features that an environment supports. The simulator has no QUIC, and can't interrupt a job.
+    package static func available(onProcesses: Bool) -> [ChaosFeature] {
+        allCases.filter { onProcesses || $0 != .quic && $0 != .endlessTransaction }
+    }
+
+    /// Returns why no network can have exactly these features, apart from a missing consensus; nil if one can.
+    static func conflict(in features: Set<ChaosFeature>) -> String? {
+        if let group = exclusiveGroups.first(where: features.isSuperset) {
+            return group.map(\.rawValue).joined(separator: " and ") + " are mutually exclusive"
+        }
+        for feature in allCases where features.contains(feature) {
+            if let needed = feature.prerequisite, !features.contains(needed) {
+                return "\(feature.rawValue) needs \(needed.rawValue)"
+            }
+        }
+        return nil
+    }
+
+    var prerequisite: ChaosFeature? {
+        switch self {
+        case .pruning: .snapSync
+        case .emptyBlockPeriod: .qbft
+        case .endlessTransaction: .freeGas
+        default: nil
+        }
+    }
+
+    /// The chance that a seed draws it. Faults are rarer, so that many runs have none, and so are the expensive features.
+    var probability: Double {
+        switch self {
+        case .crashes, .partitions, .peerReset, .endlessTransaction, .pruning: 0.12
+        case .largeBlocks: 0.25
+        default: 0.35
+        }
+    }
+}
+
+extension Set<ChaosFeature> {
+    /// Returns the set with further features and their prerequisites; nil if they conflict.
+    func adding(_ features: [ChaosFeature]) -> Set<ChaosFeature>? {
+        let all = union(features).union(features.compactMap(\.prerequisite))
+        return ChaosFeature.conflict(in: all) == nil ? all : nil
+    }
+}

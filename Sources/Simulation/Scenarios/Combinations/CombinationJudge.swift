@@ -1,0 +1,204 @@
+import DevP2P
+import Faults
+import Primitives
+
+/// Checks the invariants of a `Combination`. It derives what to expect from the configuration and the faults, not from the
+/// connections that the nodes happen to have.
+struct CombinationJudge {
+    typealias Invariant = CombinationViolation.Invariant
+    typealias Reading = CombinationSample.Reading
+
+    /// What the run has done to the network so far.
+    struct Circumstances {
+        /// The number of nodes that have been started.
+        var started: Int = 0
+        var disruptions: [Disruption] = []
+        var hadFault: Bool = false
+        var hasVoted: Bool = false
+        var hasBacklog: Bool = false
+        /// The number of transactions that each sender has submitted.
+        var submitted: [UInt64] = []
+
+        var running: [Int] { (0..<started).filter { !disruptions.fault(of: $0).life.isDown } }
+    }
+
+    private enum Timer: Hashable {
+        case chain, vote
+        case sender(Int), silent(Int), behind(Int), syncing(Int), stalled(Int), working(Int)
+    }
+
+    /// The seconds without progress that are tolerated: one minute to reconnect, and one for QBFT's longest round.
+    static let patience: Int = 120
+    /// The seconds for a transaction or a newcomer. It exceeds `patience`, so that a halt is reported as one.
+    private static let longPatience: Int = 180
+    private static let maxVoteBlocks: Int = 60
+    /// The seconds in which `/health` must notice a stall (its own limit is 60), and a recovery.
+    private static let alarmSeconds: Int = 80
+    private static let recoverySeconds: Int = 30
+
+    private let network: CombinationNetwork
+    private var evidence: [Invariant: String] = [:]
+    private var timers: [Timer: (value: UInt64, since: Int)] = [:]
+    private var now: Int = 0
+    private var finalHashes: [UInt64: Hash32] = [:]
+    private var backlogRounds: [UInt64: UInt64] = [:]
+    /// The state of the chain when the newcomers started.
+    private var syncTarget: Reading?
+    private(set) var synced: Set<Int> = []
+    /// The nodes that are connected to a quorum of validators by any path.
+    private(set) var connected: [Int] = []
+    private(set) var haveVotesPassed: Bool = false
+
+    init(_ network: CombinationNetwork) { self.network = network }
+
+    /// The first violation of each invariant.
+    var violations: [CombinationViolation] {
+        Invariant.allCases.compactMap { invariant in evidence[invariant].map { CombinationViolation(invariant, $0) } }
+    }
+
+    mutating func fail(_ invariant: Invariant, _ text: String) {
+        if evidence[invariant] == nil { evidence[invariant] = "at \(now) s, \(text)" }
+    }
+
+    mutating func observe(_ sample: CombinationSample, _ state: Circumstances, at second: Int) {
+        now = second
+        for text in sample.failures { fail(.completion, text) }
+        for (node, text) in sample.warnings { checkWarning(text, of: node, state) }
+        connected = quorumComponent(sample, state)
+        let best = sample.best(of: connected)
+        let stalled = checkChain(best, state)
+        checkVotes(best, state)
+        checkRounds(sample, state)
+        if state.started > network.newcomers.lowerBound { checkNewcomers(sample, best) }
+        let running = state.running
+        for node in 0..<state.started {
+            let reading = sample.readings[node]
+            if age(.silent(node), while: reading == nil && running.contains(node)) > Self.patience {
+                fail(.completion, "\(Roster.name(node)) doesn't respond")
+            }
+            let isMember = connected.contains(node) && (node <= network.gateway || synced.contains(node))
+            let lag = Int(best?.height ?? 0) - Int(reading?.height ?? 0)
+            if age(.behind(node), of: reading?.height, while: isMember && lag > 0) > Self.patience {
+                fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
+            }
+            checkHealth(of: node, reading, isWorking: isMember && lag <= 2 && stalled < Self.recoverySeconds / 2)
+            guard let reading, network.has(.qbft),
+                let other = finalHashes.updateValue(reading.hash, forKey: reading.height)
+            else { continue }
+            if other != reading.hash {
+                fail(.agreement, "\(Roster.name(node)) has a different block \(reading.height)")
+            }
+        }
+    }
+
+    /// Returns for how long a condition has held while a value stayed the same: in seconds, or on another clock.
+    private mutating func age(_ timer: Timer, of value: UInt64? = 0, while condition: Bool, clock: Int? = nil) -> Int {
+        let time = clock ?? now
+        guard condition, let value else {
+            timers[timer] = nil
+            return 0
+        }
+        if let running = timers[timer], running.value == value { return time - running.since }
+        timers[timer] = (value, time)
+        return 0
+    }
+
+    private func quorumComponent(_ sample: CombinationSample, _ state: Circumstances) -> [Int] {
+        var rest = state.running
+        // A node that is behind may have an outdated validator set.
+        guard let validators = sample.best(of: rest)?.validators else { return [] }
+        while let first = rest.first {
+            let component = network.component(of: first, among: rest, state.disruptions)
+            let present = component.compactMap(network.validatorAddress).count(where: validators.contains)
+            if present >= network.quorum(of: validators.count) { return component }
+            rest.removeAll(where: component.contains)
+        }
+        return []
+    }
+
+    /// Returns the number of seconds for which a block has been due.
+    private mutating func checkChain(_ best: Reading?, _ state: Circumstances) -> Int {
+        let hasUsers = connected.contains(network.gateway)
+        let isDue = !network.has(.emptyBlockPeriod) || hasUsers && best?.hasMined(state.submitted) == false
+        let stalled = age(.chain, of: best?.height, while: isDue)
+        if stalled > Self.patience {
+            let names = Roster(nodes: network.nodes.count, signers: 0).text(Set(connected))
+            fail(
+                .progress,
+                "no block has followed block \(best?.height ?? 0) for \(stalled) s, although \(names) can reach each other"
+            )
+        }
+        for (sender, count) in state.submitted.enumerated() {
+            let nonce = best?.nonces.dropFirst(sender).first
+            if age(.sender(sender), of: nonce, while: hasUsers && nonce != count) > Self.longPatience {
+                fail(.inclusion, "only \(nonce ?? 0) of the \(count) transactions of sender \(sender) are mined")
+            }
+        }
+        return stalled
+    }
+
+    private mutating func checkVotes(_ best: Reading?, _ state: Circumstances) {
+        let open = network.ballots.count { best?.validators.contains($0.subject) != $0.adds }
+        haveVotesPassed = open == 0
+        let isCast = state.hasVoted && best != nil && CombinationNetwork.voters.allSatisfy(connected.contains)
+        if age(.vote, while: isCast && open > 0, clock: Int(best?.height ?? 0)) > Self.maxVoteBlocks {
+            fail(.votes, "\(open) of \(network.ballots.count) changes haven't passed in \(Self.maxVoteBlocks) blocks")
+        }
+    }
+
+    /// Once the backlog is mined, one of its blocks or a tenth of them may have needed a round change.
+    private mutating func checkRounds(_ sample: CombinationSample, _ state: Circumstances) {
+        guard !state.hadFault else { return }
+        guard !state.hasBacklog else {
+            for reading in (0..<state.started).compactMap({ sample.readings[$0] }) {
+                backlogRounds[reading.height] = reading.round
+            }
+            return
+        }
+        let late = backlogRounds.values.count { $0 > 0 }
+        if late > max(1, backlogRounds.count / 10) {
+            fail(.rounds, "\(late) of \(backlogRounds.count) blocks needed a round change")
+        }
+    }
+
+    private mutating func checkNewcomers(_ sample: CombinationSample, _ best: Reading?) {
+        if syncTarget == nil, best?.nonces.isEmpty == false { syncTarget = best }
+        guard let target = syncTarget else { return }
+        for node in network.newcomers where !synced.contains(node) {
+            let reading = sample.readings[node]
+            if let reading, reading.height >= target.height, reading.hasMined(target.nonces) {
+                synced.insert(node)
+            } else if age(.syncing(node), while: connected.contains(node)) > Self.longPatience {
+                fail(
+                    .newcomers,
+                    "\(Roster.name(node)) is at block \(reading?.height ?? 0), without the state of block \(target.height)"
+                )
+            }
+        }
+    }
+
+    private mutating func checkHealth(of node: Int, _ reading: Reading?, isWorking: Bool) {
+        // With an empty-block period, only a node with a transaction knows that a block is due.
+        let expectsBlock = !network.has(.emptyBlockPeriod) || reading?.hasPendingTransactions == true
+        let stalled = age(.stalled(node), of: reading?.height, while: expectsBlock)
+        let working = age(.working(node), while: isWorking && reading != nil && stalled < Self.recoverySeconds)
+        if let problem = reading?.healthProblems.first {
+            if working > Self.recoverySeconds { fail(.falseAlarm, "\(Roster.name(node)) reports: \(problem)") }
+        } else if stalled > Self.alarmSeconds {
+            fail(.missedAlarm, "\(Roster.name(node)) is healthy after \(stalled) s without a block")
+        }
+    }
+
+    private mutating func checkWarning(_ text: String, of node: Int, _ state: Circumstances) {
+        let line = "\(Roster.name(node)) logs: \(text)"
+        if text.hasPrefix("peer "), Offence.allCases.contains(where: { text.contains(": \($0.words)") }) {
+            return fail(.penalties, line)
+        }
+        // In a key rotation, this is true of the new key before the vote, and of the old key after it.
+        let isRotated =
+            network.has(.votes)
+            && (node == CombinationNetwork.candidate || node == CombinationNetwork.retiree && state.hasVoted)
+        if isRotated, text.contains("so this node seals nothing") { return }
+        if !state.hadFault { fail(.warnings, line) }
+    }
+}

@@ -1,0 +1,173 @@
+package import Chain
+package import Faults
+package import Primitives
+
+/// The operator and the users of a `CombinationNetwork`, as a sans-IO state machine. A driver calls `step` about once a second,
+/// and performs the actions in the simulator or on processes.
+///
+/// Each phase ends when its goal is reached, so a run that passes is short.
+package struct CombinationRun {
+    package enum Action: Sendable {
+        case start(node: Int)
+        /// Replaces the active faults.
+        case disrupt([Disruption])
+        /// Submits a transaction to the gateway.
+        case submit(Transaction, mayBeRefused: Bool)
+        case vote(node: Int, subject: Address, adds: Bool)
+        /// `admin_addPeer` or `admin_removePeer`.
+        case setPeer(node: Int, peer: Int, adds: Bool)
+    }
+
+    private enum Phase {
+        /// Until all nodes have the first blocks.
+        case startup
+        /// The backlog, the votes and the faults.
+        case load
+        /// Until the newcomers have synced.
+        case joining
+        /// No transactions, so that an empty-block period takes effect.
+        case idle
+        /// Until all nodes have had the same head, with a last transaction.
+        case convergence
+        case finished
+    }
+
+    private static let maxSeconds: Int = 1_800
+    /// The interval between transfers, unless each block needs one.
+    private static let transferSeconds: Int = 4
+    /// Longer than the minute after which nodes suspect a stall.
+    private static let idleSeconds: Int = 80
+    /// The height at which every node has pruned some blocks.
+    private static let prunedHeight: UInt64 = CombinationNetwork.history + 40
+
+    private let network: CombinationNetwork
+    private var load: CombinationLoad
+    private var judge: CombinationJudge
+    private var state: CombinationJudge.Circumstances = .init()
+    private var phase: Phase = .startup
+    private var phaseStart: Int = 0
+    private var nextTransfer: Int = 0
+    private var stages: [FaultStage]
+    /// The second and the height at which the current stage ends.
+    private var stageEnd: (second: Int, height: UInt64) = (0, 0)
+    private var backlogNonces: [UInt64] = []
+    /// The number of heavy blocks that are still to follow the backlog.
+    private var heavyBlocksLeft: Int
+    /// The height at which the latest part of the backlog was found to be mined.
+    private var backlogMinedAt: UInt64?
+    /// The voters that have voted since their last start. Votes don't survive a restart.
+    private var voted: Set<Int> = []
+    private var holders: [Hash32: Set<Int>] = [:]
+    private var actions: [Action] = []
+
+    package init(_ network: CombinationNetwork, onProcesses: Bool) {
+        self.network = network
+        load = CombinationLoad(network, onProcesses: onProcesses)
+        judge = CombinationJudge(network)
+        heavyBlocksLeft = network.has(.slowExecution) ? 4 : 0
+        stages = FaultStage.stages(of: network, load)
+    }
+
+    package var violations: [CombinationViolation] { judge.violations }
+    package var isOver: Bool { phase == .finished || violations.contains(where: \.invariant.isFatal) }
+
+    package mutating func step(_ sample: CombinationSample, at now: Int) -> [Action] {
+        actions = []
+        state.submitted = load.nonces
+        judge.observe(sample, state, at: now)
+        if now > Self.maxSeconds { judge.fail(.completion, "the \(phase) phase hasn't ended") }
+        if let next = advance(sample, at: now) {
+            phase = next
+            phaseStart = now
+        }
+        if [.startup, .load, .joining].contains(phase), now >= nextTransfer, sample.readings[network.gateway] != nil {
+            submit([load.transfer()])
+            nextTransfer = now + (network.has(.emptyBlockPeriod) ? network.period : Self.transferSeconds)
+        }
+        return actions
+    }
+
+    /// Returns the next phase if the current one has ended.
+    private mutating func advance(_ sample: CombinationSample, at now: Int) -> Phase? {
+        let readings = (0...network.gateway).map { sample.readings[$0] }
+        let heights = readings.map { $0?.height ?? 0 }
+        let lowest = heights.min() ?? 0
+        let highest = heights.max() ?? 0
+        switch phase {
+        case .startup:
+            start(upTo: network.gateway + 1)
+            guard lowest >= 5 else { return nil }
+            submit(load.backlog())
+            backlogNonces = load.nonces
+            state.hasBacklog = true
+            return .load
+        case .load:
+            vote(sample)
+            if readings.allSatisfy({ $0?.hasMined(backlogNonces) == true }) { continueBacklog(at: highest) }
+            guard advanceFaults(height: highest, at: now), !state.hasBacklog, judge.haveVotesPassed,
+                highest - lowest <= 2,
+                !network.has(.pruning) || lowest >= Self.prunedHeight
+            else { return nil }
+            start(upTo: network.nodes.count)
+            return .joining
+        case .joining: return judge.synced.count == network.newcomers.count ? .idle : nil
+        case .idle:
+            // Every run lasts long enough for the nodes' periodic checks to warn.
+            guard now - (network.has(.emptyBlockPeriod) ? phaseStart : 0) >= Self.idleSeconds else { return nil }
+            submit([load.transfer()])
+            return .convergence
+        case .convergence:
+            for (node, reading) in sample.readings where reading.hasMined(load.nonces) {
+                // A proposer can be one block ahead of the others in every sample.
+                for case let hash? in [reading.hash, reading.parentHash] { holders[hash, default: []].insert(node) }
+            }
+            if now - phaseStart > 2 * CombinationJudge.patience {
+                judge.fail(.agreement, "the nodes have no common head")
+            }
+            return holders.values.contains { $0.count == network.nodes.count } ? .finished : nil
+        case .finished: return nil
+        }
+    }
+
+    private mutating func start(upTo count: Int) {
+        actions += (state.started..<count).map { .start(node: $0) }
+        state.started = count
+    }
+
+    private mutating func submit(_ transactions: [Transaction]) {
+        actions += transactions.map { .submit($0, mayBeRefused: false) }
+    }
+
+    /// Alternates light and heavy blocks. A light block is proposed while other nodes are still executing its parent.
+    private mutating func continueBacklog(at height: UInt64) {
+        guard let minedAt = backlogMinedAt else { return backlogMinedAt = height }
+        guard height > minedAt else { return }
+        guard heavyBlocksLeft > 0 else { return state.hasBacklog = false }
+        heavyBlocksLeft -= 1
+        submit(load.computation(count: 3))
+        backlogNonces = load.nonces
+        backlogMinedAt = nil
+    }
+
+    private mutating func vote(_ sample: CombinationSample) {
+        voted.formIntersection(state.running)
+        for node in CombinationNetwork.voters where sample.readings[node] != nil && voted.insert(node).inserted {
+            actions += network.ballots.map { .vote(node: node, subject: $0.subject, adds: $0.adds) }
+        }
+        state.hasVoted = true
+    }
+
+    /// Begins the next stage if the current one has ended. Returns whether all have ended.
+    private mutating func advanceFaults(height: UInt64, at now: Int) -> Bool {
+        guard now >= stageEnd.second, height >= stageEnd.height || !judge.connected.contains(network.gateway) else {
+            return false
+        }
+        guard !stages.isEmpty else { return true }
+        let stage = stages.removeFirst()
+        stageEnd = (now + stage.seconds, stage.awaitsBlocks ? height + 3 : 0)
+        for case .disrupt(let disruptions) in stage.actions { state.disruptions = disruptions }
+        state.hadFault = state.hadFault || !stage.actions.isEmpty
+        actions += stage.actions
+        return false
+    }
+}

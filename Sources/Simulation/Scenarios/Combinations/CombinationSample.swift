@@ -1,0 +1,40 @@
+package import Primitives
+
+/// The state of a `CombinationNetwork` at one moment, as its operator sees it.
+package struct CombinationSample: Sendable {
+    package struct Reading: Sendable {
+        package var height: UInt64
+        package var hash: Hash32
+        package var parentHash: Hash32?
+        /// The QBFT round that decided the head.
+        package var round: UInt64 = 0
+        /// The validators of the next block; empty if the node doesn't know them.
+        package var validators: [Address] = []
+        /// The nonces of `CombinationLoad.senders`; empty while the node has no state.
+        package var nonces: [UInt64] = []
+        package var hasPendingTransactions: Bool = false
+        /// The reasons that `/health` gives; empty if it reports a healthy node.
+        package var healthProblems: [String] = []
+
+        package init(height: UInt64, hash: Hash32) {
+            self.height = height
+            self.hash = hash
+        }
+
+        func hasMined(_ wanted: [UInt64]) -> Bool { nonces.elementsEqual(wanted, by: >=) }
+    }
+
+    /// The nodes that respond.
+    package var readings: [Int: Reading] = [:]
+    /// The warnings and errors that nodes have logged since the last sample.
+    package var warnings: [(node: Int, text: String)] = []
+    /// Unexpected exits and refused calls.
+    package var failures: [String] = []
+
+    package init() {}
+
+    /// Returns the reading of the node with the highest head, among those that know the validators.
+    func best(of nodes: [Int]) -> Reading? {
+        nodes.compactMap { readings[$0] }.filter { !$0.validators.isEmpty }.max { $0.height < $1.height }
+    }
+}
