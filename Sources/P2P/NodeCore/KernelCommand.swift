@@ -12,6 +12,8 @@ package enum KernelCommand: Sendable {
     case expect(NodeID, at: [IPAddress])
     /// Lets discovery start from a static peer, as from a bootnode.
     case seedDiscovery(NodeID)
+    /// Starts a discovery lookup of a node, whose results appear in `NodeCore.knownContacts(of:)`.
+    case findNode(NodeID)
     /// Sets an entry of the node record. An empty value removes the entry.
     case setRecordEntry(String, rlp: [UInt8])
     /// A node without `NodeConfiguration.admission` ignores these.

@@ -1,12 +1,17 @@
 import DevP2P
 import Discovery
-import NodeRecord
+package import NodeRecord
 import PeerBook
-import Primitives
+package import Primitives
 import Reach
 import SansIO
 
 extension NodeCore {
+    /// The addresses at which a node may accept connections. They may be outdated or false.
+    package func knownContacts(of id: NodeID) -> [NodeContact] {
+        (discovery.knownContacts(of: id) + [peers.contact(of: id)].compactMap(\.self)).filter { $0.tcpPort != 0 }
+    }
+
     mutating func handleDatagram(_ bytes: [UInt8], from: Endpoint) {
         guard configuration.discoveryEnabled, hosts.allows(from.ip) else { return }
         discovery.receive(bytes[...], from: from, now: now)

@@ -8,10 +8,15 @@ import SansIO
 struct Lookups: Sendable {
     static let maxSeeds = 256
     static let maxSilent = 16
+    /// The maximum number of silent entry points that are pinged at a time.
+    static let maxEntryPings: Int = 3
     /// How long a node that doesn't answer is remembered.
     static let silentLifetime = Duration.seconds(24 * 3600)
 
     var schedule: LookupSchedule
+    var searches: NodeSearches = .init()
+    /// The node that the running lookups search for; nil if they are scheduled ones.
+    private(set) var searchedID: NodeID?
     /// Whether the first lookup has ended. Before that, no node is added to the table because it contacted us, so that
     /// an attacker who waits for our restart can't fill the table first.
     private(set) var isInitialised = false
@@ -46,6 +51,19 @@ struct Lookups: Sendable {
         return liveCount < LookupSchedule.sparseCount && !hasNone ? schedule.entry : nil
     }
 
+    /// While few nodes are live, returns some of the entry points and of the former nodes that don't answer.
+    ///
+    /// When a network has fallen apart, the nodes of each part soon know only each other, and their lookups end among them.
+    /// Afterwards nothing but these leads to the other part. A node of a large network knows enough others, so it doesn't
+    /// burden its bootnodes.
+    mutating func takeEntryPointsToPing(_ table: KademliaTable, now: Instant, random: inout NodeRandom) -> [NodeContact]
+    {
+        guard let due = entryDeadline(liveCount: table.liveCount), due <= now else { return [] }
+        schedule.entryPointsPinged(now: now, random: &random)
+        let silent = waysOut.filter { table[$0.id]?.isLive != true }
+        return Array(silent.shuffled(using: &random).prefix(Self.maxEntryPings))
+    }
+
     /// Reports that a node has stopped answering. Of too many, random ones are kept, so that nobody can displace the others by
     /// nodes that come and go.
     mutating func lost(_ contact: NodeContact, now: Instant, random: inout NodeRandom) {
@@ -65,7 +83,10 @@ struct Lookups: Sendable {
     }
 
     /// The time at which the next lookup begins; `distantFuture` during one.
-    var deadline: Instant { current.isEmpty ? schedule.next : .distantFuture }
+    var deadline: Instant {
+        guard current.isEmpty else { return .distantFuture }
+        return searches.queue.isEmpty ? schedule.next : Instant(nanoseconds: .min)
+    }
 
     /// Adds contacts to start from, of which the latest 256 are kept.
     mutating func seed(_ contacts: [NodeContact], localID: NodeID) {
@@ -83,7 +104,7 @@ struct Lookups: Sendable {
 
     /// Begins lookups of the node id of `target`. discv4 sends the key itself, discv5 distances.
     mutating func begin(_ target: PublicKey, by versions: DiscoveryVersions, from table: KademliaTable) {
-        let id = target.nodeID
+        let id = searchedID ?? target.nodeID
         current = versions.all.map { version in
             let start = table.closest(to: id, count: Lookup.resultCount, by: version)
             return Running(
@@ -91,11 +112,18 @@ struct Lookups: Sendable {
         }
     }
 
+    /// Begins the lookups of the next node in `searches`.
+    mutating func beginSearch(by versions: DiscoveryVersions, from table: KademliaTable, random: inout NodeRandom) {
+        guard let id = searches.popFirst(), let key = NodeSearches.key(near: id, random: &random) else { return }
+        searchedID = id
+        begin(key, by: versions, from: table)
+    }
+
     /// The next query of a lookup: the node to send it to, the target and the version; nil if none is to be sent now.
-    mutating func nextQuery() -> (contact: NodeContact, target: PublicKey, version: DiscoveryVersion)? {
+    mutating func nextQuery() -> (contact: NodeContact, kind: QueryKind, version: DiscoveryVersion)? {
         for index in current.indices {
             if let contact = current[index].lookup.next() {
-                return (contact, current[index].target, current[index].version)
+                return (contact, .nodes(target: current[index].target, exactID: searchedID), current[index].version)
             }
         }
         return nil
@@ -123,6 +151,8 @@ struct Lookups: Sendable {
     mutating func endIfFinished(liveCount: Int, now: Instant, random: inout NodeRandom) -> Bool {
         guard !current.isEmpty, current.allSatisfy(\.lookup.isFinished) else { return false }
         current = []
+        // A search must not postpone the scheduled lookups.
+        guard searchedID.take() == nil else { return true }
         isInitialised = true
         schedule.lookupEnded(foundNew: hasFoundNew, liveCount: liveCount, now: now, random: &random)
         hasFoundNew = false

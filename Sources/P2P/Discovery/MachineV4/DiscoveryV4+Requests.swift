@@ -96,7 +96,7 @@ extension DiscoveryV4 {
         let expiration = expiration(local, now)
         let packet: PacketV4 =
             switch queries[index].kind {
-            case .nodes(let target): .findNode(PacketV4.FindNode(target: target, expiration: expiration))
+            case .nodes(let target, _): .findNode(PacketV4.FindNode(target: target, expiration: expiration))
             case .record: .enrRequest(PacketV4.ENRRequest(expiration: expiration))
             }
         let hash = send(packet, to: queries[index].contact.udpEndpoint)

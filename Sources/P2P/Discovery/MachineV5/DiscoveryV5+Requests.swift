@@ -19,7 +19,7 @@ extension DiscoveryV5 {
     mutating func query(_ contact: NodeContact, for kind: QueryKind, as local: LocalNode, now: Instant) {
         let distances =
             switch kind {
-            case .nodes(let target): Self.distances(of: target.nodeID, from: contact.id)
+            case .nodes(let target, let exactID): Self.distances(of: exactID ?? target.nodeID, from: contact.id)
             case .record: [0]
             }
         let call = CallV5.Kind.query(kind, distances: distances)

@@ -9,6 +9,7 @@ extension NodeDiscovery {
     /// otherwise of a random target.
     mutating func beginLookup(_ now: Instant) {
         guard lookups.deadline <= now else { return }
+        if lookups.schedule.next > now { return lookups.beginSearch(by: versions, from: table, random: &random) }
         let isRefresh = lookups.schedule.beginRefreshIfDue(now: now, random: &random)
         if isRefresh || table.count == 0 { startFromEntryPoints(now) }
         let own = local.record.publicKey
@@ -16,18 +17,15 @@ extension NodeDiscovery {
         lookups.begin(target, by: versions, from: table)
     }
 
-    /// While few nodes are live, pings some of the entry points and of the former nodes that don't answer.
-    ///
-    /// When a network has fallen apart, the nodes of each part soon know only each other, and their lookups end among them.
-    /// Afterwards nothing but these leads to the other part. A node of a large network knows enough others, so it doesn't
-    /// burden its bootnodes.
-    mutating func pingEntryPoints(_ now: Instant) {
-        guard let due = lookups.entryDeadline(liveCount: table.liveCount), due <= now else { return }
-        lookups.schedule.entryPointsPinged(now: now, random: &random)
-        let silent = lookups.waysOut.filter { table[$0.id]?.isLive != true }
-        for contact in silent.shuffled(using: &random).prefix(Self.maxEntryPings) {
-            for version in versions.all { verifications.addEntryPoint(contact, by: version) }
-        }
+    /// Queues a lookup of one node. Its results appear in `knownContacts(of:)`.
+    package mutating func search(for id: NodeID, now: Instant) {
+        lookups.searches.add(id)
+        startDueWork(now)
+    }
+
+    /// A node's address in the table, followed by the unverified ones that searches have found.
+    package func knownContacts(of id: NodeID) -> [NodeContact] {
+        (table[id].map { [$0.contact] } ?? []) + lookups.searches.contacts(of: id)
     }
 
     private mutating func startFromEntryPoints(_ now: Instant) {
@@ -47,8 +45,8 @@ extension NodeDiscovery {
 
     /// Sends the queries that the lookups may send now, and ends them if they are finished.
     mutating func advanceLookup(_ now: Instant) {
-        while let (contact, target, version) = lookups.nextQuery() {
-            sides.query(contact, for: .nodes(target: target), by: version, as: local, now: now)
+        while let (contact, kind, version) = lookups.nextQuery() {
+            sides.query(contact, for: kind, by: version, as: local, now: now)
             handleOutcomes(now)
         }
         if lookups.endIfFinished(liveCount: knownCount, now: now, random: &random) { counters.lookups += 1 }
@@ -61,6 +59,7 @@ extension NodeDiscovery {
         var merged: [NodeContact] = []
         for contact in contacts where contact.id != id && local.accepts(contact, from: relay) {
             table.add(contact, from: .found, by: DiscoveryVersions(version), now: now, random: &random)
+            if contact.id == lookups.searchedID { lookups.searches.record(contact) }
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]
             merged.append(entry?.contact ?? contact)

@@ -15,8 +15,6 @@ package struct NodeDiscovery: Sendable {
     /// Nodes relayed by others are pinged while fewer pings than this are pending.
     static let maxVerificationPings = 32
     static let maxRecordFetches = 16
-    /// The maximum number of silent entry points that are pinged at a time.
-    static let maxEntryPings = 3
 
     /// This node: its record, endpoint and clock.
     var local: LocalNode
@@ -206,7 +204,9 @@ package struct NodeDiscovery: Sendable {
     mutating func startDueWork(_ now: Instant) {
         beginLookup(now)
         advanceLookup(now)
-        pingEntryPoints(now)
+        for contact in lookups.takeEntryPointsToPing(table, now: now, random: &random) {
+            for version in versions.all { verifications.addEntryPoint(contact, by: version) }
+        }
         drawCandidates(now)
         beginVerifications(now)
         beginRecordFetches(now)

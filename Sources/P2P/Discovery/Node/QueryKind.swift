@@ -2,8 +2,9 @@ import Primitives
 
 /// What a node is asked for.
 enum QueryKind: Hashable, Sendable {
-    /// The nodes nearest to the node id of a key. discv4 sends the key itself, discv5 distances.
-    case nodes(target: PublicKey)
+    /// The nodes nearest to the node id of a key. discv4 sends the key itself, discv5 distances. If `exactID` is set,
+    /// the key only approximates it, and discv5 uses the ID.
+    case nodes(target: PublicKey, exactID: NodeID? = nil)
     /// The node's own record.
     case record
 }
