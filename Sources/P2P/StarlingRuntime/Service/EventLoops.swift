@@ -8,7 +8,9 @@ final class EventLoops: Sendable {
 
     /// - Parameter count: number of loops to create; nil uses those of the process.
     init(count: Int?) {
-        group = count.map { MultiThreadedEventLoopGroup(numberOfThreads: max(1, $0)) } ?? .singleton
+        // SwiftNIO traps if it can't create a thread or its file descriptors.
+        let limit = max(64, System.coreCount)
+        group = count.map { MultiThreadedEventLoopGroup(numberOfThreads: min(max(1, $0), limit)) } ?? .singleton
         areOwned = count != nil
     }
 

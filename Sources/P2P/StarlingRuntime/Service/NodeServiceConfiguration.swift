@@ -32,10 +32,11 @@ public struct NodeServiceConfiguration: Sendable {
     public var tcpPort: UInt16?
     /// The UDP port to listen on: 0 for an ephemeral port, or nil to use `node.udpPort`.
     public var udpPort: UInt16?
-    /// The number of dedicated event loops; nil uses the process-wide group, which has one per core.
+    /// The number of dedicated event loops; nil uses the process-wide group, which has one per core. The node
+    /// creates at least one, and at most 64 or one per core, whichever is more.
     public var threads: Int?
     /// The number of worker threads for the node's disk-bound and CPU-bound jobs. Responses to peers are built on
-    /// additional threads, one for every two cores.
+    /// additional threads, one for every two cores. The value is clamped to 1...256.
     public var jobThreads = 2
     /// The maximum time that `stop` waits for peers and jobs.
     public var stopTimeout = Duration.seconds(5)
