@@ -12,9 +12,9 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     case backpressure(Duration)
     /// The peer has no handler for requests with this name.
     case unsupported(String)
-    /// The peer is overloaded and didn't handle the request. Retry later.
+    /// The peer is overloaded and didn't handle the request, or the connection has too many streams. Retry later.
     case busy
-    /// The peer's handler failed. The text comes from the peer.
+    /// The peer's handler failed, or the peer aborted a stream. The text comes from the peer.
     case rejected(String)
     /// A value can't be encoded, or a response can't be decoded.
     case coding(String)
@@ -33,13 +33,20 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     public static let connectionRefused: Self = .connectionFailed(
         "connection refused; check that the other node is running, and listens on the address and port in its URL")
 
+    /// The `connectionFailed` error for a byte stream to a peer that runs version 1 of the wire format.
+    public static let streamsUnsupported: Self = .connectionFailed(
+        "the peer's release of Starling has no byte streams; upgrade it, or send messages instead")
+
+    /// The `connectionFailed` error for a byte stream that this node has aborted, or for a write after `finish`.
+    public static let streamClosed: Self = .connectionFailed("this node has closed the stream; open a new one")
+
     public var description: String {
         switch self {
         case .connectionFailed(let reason), .coding(let reason), .subscriptionRefused(let reason): reason
         case .disconnected: "the peer has disconnected; connect again"
         case .timedOut(let timeout): "the peer didn't respond within \(timeout)"
         case .backpressure(let timeout):
-            "the peer hasn't read earlier messages for \(timeout); check that it reads every type that this node sends"
+            "the peer hasn't read earlier messages for \(timeout); check its link, and that it reads every type that this node sends"
         case .unsupported(let name): "the peer has no handler for \(name) requests"
         case .busy: "the peer is overloaded; retry later"
         case .rejected(let reason): "the peer rejected the request: \(reason.visible)"

@@ -2,7 +2,7 @@ import DequeModule
 public import DevP2P
 import SansIO
 
-/// An application's devp2p capability, with typed requests, one-way messages and topics.
+/// An application's devp2p capability, with typed requests, one-way messages, byte streams and topics.
 ///
 ///     var calculator = MessageProtocol("calc")
 ///     calculator.handle(Add.self) { request, _ in request.left + request.right }
@@ -15,12 +15,11 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
 
     /// A finished request handler's response. Its content is not public API.
     public struct JobResult: Sendable {
-        let peer: Peer
-        let response: MessageFrame
+        let number: UInt64
+        let result: HandlerResult
     }
 
     typealias Context = CapabilityContext<Self>
-    typealias Handler = @Sendable (_ payload: [UInt8], Peer) throws -> [UInt8]
 
     /// The maximum size of an encoded message, request or response. It leaves room for framing within 1 MiB.
     public static let maxMessageBytes: Int = 1_000_000
@@ -31,36 +30,66 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     /// The name and version that peers negotiate.
     public let capabilityName: CapabilityName
 
-    var handlers: [String: Handler] = [:]
+    var server: RequestServer = .init()
+    var streams: StreamTable = .init()
+    /// Whether frames wait for the upload limit. Then only the retry timer sends any, so that no peer jumps the queue.
+    var isWaitingForUpload: Bool = false
     var sessions: [ConnectionID: PeerSession] = [:]
     var pending: PendingOperations = PendingOperations()
     var inbox: Inbox = Inbox()
-    var validators: [Topic: @Sendable ([UInt8]) -> Bool] = [:]
-    /// The tickets of publications that wait for the rate limit.
-    var queuedPublications: Deque<UInt64> = []
-    /// The time at which everything published so far has been sent at the publishing rate.
-    var publishedUntil: Instant = Instant(nanoseconds: .min)
+    var topics = TypedTopics()
 
     /// - Parameter name: the capability's name. devp2p specifies at most eight ASCII characters.
     public init(_ name: String, version: UInt64 = 1) { capabilityName = CapabilityName(name, version: version) }
 
     public init(stringLiteral name: String) { self.init(name) }
 
-    /// Sets the handler for one type of request.
+    /// The maximum number of request handlers that run at once, 256 by default. Further requests wait, and a free slot
+    /// goes to the peer with the fewest running handlers.
+    public var maxConcurrentHandlers: Int {
+        get { server.maxRunning }
+        set { server.maxRunning = newValue }
+    }
+
+    /// One peer's share of `maxConcurrentHandlers`. The default is 16, the number of requests that it can have in flight.
+    public var maxConcurrentHandlersPerPeer: Int {
+        get { server.maxRunningPerPeer }
+        set { server.maxRunningPerPeer = newValue }
+    }
+
+    /// Why a node must not start with this protocol; nil if it may.
+    package var configurationProblem: String? {
+        guard min(maxConcurrentHandlers, maxConcurrentHandlersPerPeer) < 1 else { return server.handlers.problem }
+        return "maxConcurrentHandlers is \(maxConcurrentHandlers), and maxConcurrentHandlersPerPeer is "
+            + "\(maxConcurrentHandlersPerPeer); both must be at least 1"
+    }
+
+    /// Sets a synchronous handler for one type of request.
     ///
-    /// The handler runs on a worker thread, so it may block briefly, for example on the disk. One peer's requests are
-    /// handled one at a time, in order; different peers' requests may run in parallel. Throw `RequestRejection` to send
-    /// a reason to the requester.
+    /// In a `P2PNode`, the handler runs on its own thread, so it may block, and `Task.isCancelled` shows whether the
+    /// request was cancelled. One peer's synchronous handlers run one at a time, in order; different peers' run in
+    /// parallel. Throw `RequestRejection` to send a reason to the requester.
+    @_disfavoredOverload
     public mutating func handle<Request: P2PRequest>(
         _ type: Request.Type, _ handler: @escaping @Sendable (Request, Peer) throws -> Request.Response
     ) {
-        handlers[Request.messageName] = { payload, peer in
-            guard let request = try? MessageCoding.decode(Request.self, from: payload) else {
-                throw RequestRejection("it is not a valid \(Request.messageName)")
-            }
-            return try Envelope.payload(of: handler(request, peer))
+        add(RequestHandler(synchronous: handler))
+    }
+
+    /// Sets a synchronous handler for a request without a response value.
+    public mutating func handle<Request: P2PRequest>(
+        _ type: Request.Type, _ handler: @escaping @Sendable (Request, Peer) throws -> Void
+    ) where Request.Response == NoResponse {
+        handle(type) { (request, peer) throws -> NoResponse in
+            try handler(request, peer)
+            return NoResponse()
         }
     }
+
+    package mutating func add(_ handler: RequestHandler) { server.handlers.add(handler) }
+
+    /// Passes handlers to a driver that can cancel them, instead of running them as the node's jobs.
+    package mutating func runHandlers(with runner: ReplyTo<HandlerEffect>) { server.runner = runner }
 
     public var descriptors: [CapabilityDescriptor] {
         var limits: IngressLimits = .standard
@@ -70,29 +99,29 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
 
     public var namedMetrics: [NamedMetric] {
         let help: String = "Received messages that were dropped because the application didn't read them."
-        return [.counter("\(capabilityName.name)_dropped_messages_total", help, inbox.droppedCount)]
+        return [
+            .counter("\(capabilityName.name)_dropped_messages_total", help, inbox.droppedCount + topics.droppedCount)
+        ]
     }
 
     public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        sessions[peer.connection] = PeerSession(opensAt: node.now + peer.traits.contestedFor)
+        sessions[peer.connection] = PeerSession(peer: peer, opensAt: node.now + peer.traits.contestedFor)
         sendQueued(to: peer, &node)
     }
 
-    public mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
-        switch message.body {
-        case .credit(let bytes): receiveCredit(bytes, from: peer, &node)
-        case .message(let envelope): receiveMessage(envelope, from: peer, &node)
-        case .request(let id, let envelope): receiveRequest(id, envelope, from: peer, &node)
-        case .response(let id, let status, let payload): receiveResponse(id, status, payload, from: peer, &node)
-        }
+    public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) { endSession(with: peer, &node) }
+
+    mutating func endSession(with peer: Peer, _ node: inout Context) {
+        guard let session = sessions.removeValue(forKey: peer.connection) else { return }
+        let queued = [session.queuedSends, session.queuedRequests, session.queuedStreams].flatMap { $0 }
+        for ticket in (queued + session.sentRequests.keys).sorted() { pending.fail(ticket, .disconnected, &node) }
+        inbox.peerLeft(peer, unreadBytes: session.unreadBytes)
+        server.peerLeft(peer, &node)
+        streams.peerLeft(peer, &pending, &node)
     }
 
-    public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        guard let session = sessions.removeValue(forKey: peer.connection) else { return }
-        for ticket in (Array(session.queuedSends) + session.queuedRequests + session.sentRequests).sorted() {
-            pending.fail(ticket, .disconnected, &node)
-        }
-        inbox.peerLeft(peer, unreadBytes: session.unreadBytes)
+    public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
+        if let peer = server.finish(result.number, result.result, &node) { sendQueued(to: peer, &node) }
     }
 
     public mutating func commandReceived(_ command: MessageCommand, _ node: inout CapabilityContext<Self>) {
@@ -100,6 +129,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         if case .cancel = command.operation {
             abandon(ticket, .cancelled, &node)
             return node.reply(.failure(.cancelled), to: command.reply)
+        }
+        if case .handlerFinished(let result) = command.operation {
+            return jobCompleted(JobResult(number: ticket, result: result), &node)
         }
         pending.add(command)
         switch command.operation {
@@ -114,44 +146,65 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             pending.succeed(ticket, .init(), &node)
         case .send(_, let peer, let timeout): enqueue(ticket, in: \.queuedSends, of: peer, timeout, &node)
         case .request(_, let peer, let timeout): enqueue(ticket, in: \.queuedRequests, of: peer, timeout, &node)
-        case .receive(let mailbox): addReader(ticket, to: mailbox, &node)
-        case .subscribe(let topic, let validate): subscribe(ticket, to: topic, validate, &node)
-        case .unsubscribe(let topic): unsubscribe(ticket, from: topic, &node)
-        case .publish:
-            queuedPublications.append(ticket)
-            publishQueued(&node)
-        case .cancel: break
+        case .receive(let name): deliver(from: inbox.addReader(ticket, of: name), &node)
+        case .openStream(_, let peer, let timeout): enqueue(ticket, in: \.queuedStreams, of: peer, timeout, &node)
+        case .acceptStream(let name): streams.accept(name.qualified, ticket: ticket, &pending, &node)
+        case .stream(let handle, let operation, let timeout):
+            if let timeout { pending.setDeadline(node.now + timeout, of: ticket, &node) }
+            streams.perform(operation, on: handle, ticket: ticket, &pending, &node)
+            sendQueued(to: handle.peer, &node)
+        case .topic(let operation):
+            topics.perform(operation, ticket: ticket, application: capabilityName, &pending, &node)
+        case .cancel, .handlerFinished: break
         }
     }
 
     public mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
         while let ticket = pending.popDue(&node) {
             switch pending[ticket] {
-            case .send(_, _, let timeout): abandon(ticket, .backpressure(timeout), &node)
-            case .request(_, _, let timeout), .awaitPeer(_, let timeout): abandon(ticket, .timedOut(timeout), &node)
-            default:
-                publishQueued(&node)
-                for peer in node.peers { sendQueued(to: peer, &node) }
+            case .send(_, _, let timeout), .topic(.publish(_, _, let timeout)), .topic(.flush(_, let timeout)):
+                abandon(ticket, .backpressure(timeout), &node)
+            case .request(_, _, let timeout), .awaitPeer(_, let timeout), .openStream(_, _, let timeout),
+                .stream(_, _, let timeout?):
+                abandon(ticket, .timedOut(timeout), &node)
+            default: retrySending(&node)
             }
         }
     }
 
+    public mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
+        topics.receive(message, &pending, &node)
+    }
+
+    public mutating func topicEvent(_ event: TopicEvent, _ node: inout CapabilityContext<Self>) {
+        topics.handle(event, &pending, &node)
+    }
+
     public mutating func stopping(_ node: inout CapabilityContext<Self>) {
         for ticket in pending.tickets(where: { _ in true }) { pending.fail(ticket, .stopped, &node) }
+        server.stop(&node)
     }
 
     /// Whether both sides have sent their first Credit.
-    func isEstablished(_ peer: Peer) -> Bool {
-        sessions[peer.connection].map { $0.isOpen && $0.opensAt == nil } ?? false
-    }
+    func isEstablished(_ peer: Peer) -> Bool { sessions[peer.connection]?.isEstablished ?? false }
 
     /// Fails an operation, and frees its place in a queue.
     private mutating func abandon(_ ticket: UInt64, _ error: MessageError, _ node: inout Context) {
         let operation: MessageCommand.Operation? = pending[ticket]
         pending.fail(ticket, error, &node)
         switch operation {
-        case .send(_, let peer, _), .request(_, let peer, _): sendQueued(to: peer, &node)
-        case .receive(let mailbox): inbox.removeReader(ticket, from: mailbox)
+        case .send(_, let peer, _): sendQueued(to: peer, &node)
+        case .request(_, let peer, _):
+            if let session = sessions[peer.connection], !session.isLegacy, session.sentRequests[ticket] != nil {
+                node.send(MessageFrame(.cancel(id: ticket)), to: peer)
+            }
+            sendQueued(to: peer, &node)
+        case .receive(let name): inbox.removeReader(ticket, of: name)
+        case .openStream(_, let peer, _): streams.abandonOpen(ticket, to: peer, &pending, &node)
+        case .acceptStream: streams.abandonAccept(ticket)
+        case .stream(let handle, .write, _), .stream(let handle, .finish, _):
+            streams.close(handle, reason: "a write was cancelled or timed out", &pending, &node)
+        case .topic(let operation): topics.abandon(operation, ticket: ticket)
         default: break
         }
     }

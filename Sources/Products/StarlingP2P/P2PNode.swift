@@ -1,5 +1,6 @@
 public import DevP2P
 public import NodeRecord
+public import Primitives
 public import StarlingMessaging
 public import StarlingRuntime
 import Synchronization
@@ -21,8 +22,13 @@ public final class P2PNode: Sendable {
     /// The running `connect` calls for each node, and whether the node stays a static peer when the last one has failed.
     private let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
     private let lastTicket: Atomic<UInt64> = Atomic(0)
+    private let handlers: HandlerTasks
 
-    private init(_ service: NodeService, name: CapabilityName) { (self.service, self.name) = (service, name) }
+    private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks) {
+        self.service = service
+        self.name = name
+        self.handlers = handlers
+    }
 
     // MARK: Lifetime
 
@@ -56,6 +62,7 @@ public final class P2PNode: Sendable {
     public static func start(
         _ messages: MessageProtocol, settings: P2PSettings = P2PSettings(), capabilities: [any Capability] = []
     ) async throws(StartError) -> P2PNode {
+        if let problem = messages.configurationProblem { throw .invalidSettings(problem) }
         let name: CapabilityName = messages.capabilityName
         var store: any KeyValueStore = MemoryStore()
         var key: PrivateKey? = settings.key
@@ -71,21 +78,35 @@ public final class P2PNode: Sendable {
         if let onEvent = settings.onEvent {
             Task { [events = service.events(buffering: 4096)] in for await event in events { onEvent(event) } }
         }
+        let handlers = HandlerTasks(name, of: service)
+        var messages = messages
+        messages.runHandlers(with: ReplyTo { handlers.perform($0) })
         do throws(NodeServiceError) {
             try await service.register(messages)
             for capability in capabilities { try await service.register(capability) }
             try await service.start()
         } catch {
             await service.stop()
+            await handlers.drain(until: .now)
             throw .service(error)
         }
-        return P2PNode(service, name: name)
+        return P2PNode(service, name: name, handlers: handlers)
     }
 
-    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted get two seconds to leave.
-    public func stop() async { await service.stop() }
+    /// Disconnects from all peers and closes the ports. Messages that `send` or `publish` has accepted get two seconds to leave.
+    ///
+    /// Running request handlers are cancelled, and get `NodeServiceConfiguration.stopTimeout` to return.
+    public func stop() async {
+        await flushBeforeLeaving(nil)
+        let deadline = ContinuousClock.now + service.configuration.stopTimeout
+        await service.stop()
+        await handlers.drain(until: deadline)
+    }
 
     // MARK: Peers
+
+    /// This node's ID, with which other nodes can find it through discovery.
+    public var id: NodeID { service.configuration.node.key.publicKey.nodeID }
 
     /// The URL at which other nodes can dial this one.
     public var enode: EnodeURL {
@@ -100,7 +121,7 @@ public final class P2PNode: Sendable {
         get async throws(MessageError) { try await perform(.listPeers).peers.map { RemotePeer($0, of: self) } }
     }
 
-    /// Connects to the node with an `enode://` URL or an `enr:` record.
+    /// Connects to the node with an `enode://` URL, an `enr:` record, or a node ID in hexadecimal.
     ///
     /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
     /// again to get the peer of the new connection. Discovery also starts from that node, as from a bootnode.
@@ -108,12 +129,17 @@ public final class P2PNode: Sendable {
     /// - Throws: `connectionFailed`, with the cause of the last attempt. For a closed port, it is `connectionRefused`.
     @discardableResult
     public func connect(_ url: String, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
+        if let id = NodeID(hex: url) { return try await connect(id, timeout: timeout) }
         let reference: NodeReference
         do {
             reference = try NodeReference(url)
         } catch {
             throw .connectionFailed(error.description)
         }
+        return try await connect(to: reference, timeout: timeout.clampedTimeout)
+    }
+
+    func connect(to reference: NodeReference, timeout: Duration) async throws(MessageError) -> RemotePeer {
         if let reason = reference.dialObstacle { throw .connectionFailed(reason) }
         let id: NodeID = reference.publicKey.nodeID
         guard reference.publicKey != service.configuration.node.key.publicKey else {
@@ -140,7 +166,7 @@ public final class P2PNode: Sendable {
             if count > 1 { attempts[id] = (count - 1, staysStatic || isConnected) }
             return count == 1 && !staysStatic && !isConnected
         }
-        if isAbandoned { try? await service.removePeer(id) }
+        if isAbandoned { try? await service.removeStaticPeer(id) }
     }
 
     /// Connects to the node with this URL; see `connect(_:timeout:)` for a string.
@@ -161,14 +187,8 @@ public final class P2PNode: Sendable {
         }
         let id: NodeID = reference.publicKey.nodeID
         while true {
-            do {
-                let step: Duration = min(.milliseconds(250), timeout - (.now - start))
-                if let peer = try await perform(.awaitPeer(id, timeout: step)).peers.first {
-                    return RemotePeer(peer, of: self)
-                }
-            } catch {
-                guard case .timedOut = error else { throw error }
-            }
+            let step = min(.milliseconds(250), timeout - (.now - start))
+            if let peer = try await waitForPeer(id, timeout: step) { return peer }
             let peers = (try? await service.snapshot.peers) ?? []
             let session = peers.first { $0.peer.id == id }
             if let session, !session.capabilities.contains(name) {
@@ -196,22 +216,12 @@ public final class P2PNode: Sendable {
     ///
     /// Read every type that peers send: a peer's `send` waits while 1 MiB of its messages is unread.
     public func messages<Value: P2PMessage>(of type: Value.Type) -> MessageStream<Value> {
-        MessageStream(node: self, mailbox: .messages(Value.messageName))
+        MessageStream(node: self, source: .mailbox(.of(Value.self)))
     }
 
-    /// Subscribes to a topic, whose messages reach all subscribers over any number of hops.
-    ///
-    /// - Parameters:
-    ///   - topic: a name of 1 to 64 bytes that no other capability of this node subscribes to.
-    ///   - isValid: whether to accept and forward a message. It runs on the node's event loop, so it must be fast.
-    public func subscribe<Value: P2PMessage>(
-        to topic: String, of type: Value.Type, isValid: @escaping @Sendable (Value) -> Bool = { _ in true }
-    ) async throws(MessageError) -> P2PTopic<Value> {
-        guard let name = Topic(bytes: topic.utf8) else {
-            throw .subscriptionRefused("the topic name has \(topic.utf8.count) bytes; use 1 to \(Topic.maxBytes)")
-        }
-        try await perform(.subscribe(name) { (try? MessageCoding.decode(Value.self, from: $0)).map(isValid) ?? false })
-        return P2PTopic(node: self, topic: name)
+    /// The byte streams that peers open with `RemotePeer.openStream` and a header of this type.
+    public func streams<Header: P2PMessage>(of type: Header.Type) -> IncomingStreams<Header> {
+        IncomingStreams(node: self)
     }
 
     /// Runs an operation on the node's event loop, and waits for its result.

@@ -1,6 +1,9 @@
+import DevP2P
 public import EthCrypto
 public import NodeCore
 public import NodeRecord
+import PeerBook
+import StarlingMessaging
 public import StarlingRuntime
 
 /// The settings of a `P2PNode`.
@@ -68,9 +71,29 @@ public struct P2PSettings: Sendable {
         }
         var configuration: NodeServiceConfiguration = NodeServiceConfiguration(node: node)
         (configuration.bindHost, configuration.portMapping, configuration.proxy) = (bindHost, portMapping, proxy)
+        configuration.connectionLimits.pausesReading = false
         if proxy != nil { configuration.connectionLimits.allowForProxy() }
         customize(&configuration)
+        try Self.checkCustomized(&configuration)
         return configuration
+    }
+
+    /// Clamps or refuses the lower-level settings whose extreme values would overflow, or make a timer spin.
+    private static func checkCustomized(_ configuration: inout NodeServiceConfiguration) throws(StartError) {
+        configuration.stopTimeout = configuration.stopTimeout.clampedTimeout
+        for timeout in [\ConnectionLimits.handshake, \.hello, \.idle, \.pingInterval, \.answer, \.write, \.flush] {
+            configuration.connectionLimits[keyPath: timeout] =
+                configuration.connectionLimits[keyPath: timeout].clampedTimeout
+        }
+        guard configuration.connectionLimits.pingInterval >= .milliseconds(1) else {
+            throw .invalidSettings("connectionLimits.pingInterval must be at least a millisecond")
+        }
+        do {
+            // Only the parser checks the ranges of points and settings.
+            _ = try ReputationTable(text: configuration.node.reputation.description)
+        } catch {
+            throw .invalidSettings("reputation is invalid: \(error)")
+        }
     }
 
     private func check(isLoopback: Bool) throws(StartError) {
@@ -87,7 +110,7 @@ public struct P2PSettings: Sendable {
 
 /// The reason why a `P2PNode` didn't start.
 public enum StartError: Error, Sendable, CustomStringConvertible {
-    /// Two settings conflict, or one is out of range. The text names them.
+    /// Two settings or the names of two request types conflict, or a setting is out of range. The text names them.
     case invalidSettings(String)
     /// The data directory can't be used.
     case dataDirectory(String)

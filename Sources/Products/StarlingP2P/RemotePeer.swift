@@ -18,12 +18,37 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
 
     /// Sends a request, and returns the response of the peer's handler.
     ///
-    /// Up to 16 requests per peer are in flight; others wait their turn. `timeout` includes that wait.
+    /// Up to 16 requests per peer are in flight; others wait their turn. `timeout` includes that wait. A timeout or
+    /// the cancellation of this task cancels the peer's handler.
     public func request<Request: P2PRequest>(
         _ request: Request, timeout: Duration = .seconds(10)
     ) async throws(MessageError) -> Request.Response {
-        let response: [UInt8] = try await node.perform(.request(Envelope(request), to: info, timeout: timeout)).payload
-        return try MessageCoding.decode(from: response)
+        try await response(to: request, timeout: timeout).decode(as: Request.Response.self)
+    }
+
+    /// Sends a request without a response value, and waits until the peer's handler has returned.
+    public func request<Request: P2PRequest>(
+        _ request: Request, timeout: Duration = .seconds(10)
+    ) async throws(MessageError) where Request.Response == NoResponse {
+        _ = try await response(to: request, timeout: timeout)
+    }
+
+    private func response(to request: some P2PRequest, timeout: Duration) async throws(MessageError) -> EncodedValue {
+        try await node.perform(.request(PreparedMessage(request), to: info, timeout: timeout.clampedTimeout)).value
+    }
+
+    /// Opens a byte stream, and waits until the peer accepts it with `P2PNode.streams(of:)`.
+    ///
+    /// - Parameter header: describes the stream to the peer, in at most 16 KiB.
+    /// - Throws: `timedOut` if the peer doesn't accept it; `busy` if this node has 32 streams open to the peer;
+    ///   `streamsUnsupported`.
+    public func openStream(
+        _ header: some P2PMessage, timeout: Duration = .seconds(10)
+    ) async throws(MessageError) -> PeerStream {
+        let outcome = try await node.perform(
+            .openStream(PreparedMessage(header), to: info, timeout: timeout.clampedTimeout))
+        guard let handle = outcome.stream else { throw .disconnected }
+        return PeerStream(handle, of: node)
     }
 
     /// Sends a one-way message. Messages of one type arrive in order.
@@ -33,12 +58,12 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
     ///
     /// - Throws: `backpressure` if the wait exceeds `timeout`.
     public func send(_ message: some P2PMessage, timeout: Duration = .seconds(30)) async throws(MessageError) {
-        try await node.perform(.send(Envelope(message), to: info, timeout: timeout))
+        try await node.perform(.send(PreparedMessage(message), to: info, timeout: timeout.clampedTimeout))
     }
 
     /// Stops the redialing that `P2PNode.connect` started, and closes the connection, or the newer one that replaced it.
     public func disconnect() async {
-        try? await node.service.removePeer(id)
+        try? await node.service.removeStaticPeer(id)
         _ = try? await node.perform(.disconnect(info))
     }
 }

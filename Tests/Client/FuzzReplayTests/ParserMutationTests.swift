@@ -3,9 +3,9 @@ import SansIO
 import Testing
 
 /// A short, seeded run without coverage guidance, so that the ordinary tests try more than the seeds.
-@Suite("Mutated seeds of the JSON-RPC parsers")
+@Suite("Mutated seeds of the JSON-RPC parsers and typed messaging")
 struct ParserMutationTests {
-    @Test(arguments: ["json", "ipc", "http", "websocket"])
+    @Test(arguments: ["json", "ipc", "http", "websocket", "values", "messaging", "topics2"])
     func propertiesHold(_ name: String) throws {
         let target = try #require(FuzzTarget.named(name))
         var random = NodeRandom(seed: 46)

@@ -115,9 +115,12 @@ struct SimulatedMessagingTests {
         typealias Event = MessageFrame.Body
         static let name = CapabilityName("tested", version: 1)
         let frames: [MessageFrame.Body]
+        var version: UInt64 = 1
 
         mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-            for body in [.credit(.max), .credit(.max)] + frames { node.send(MessageFrame(body), to: peer) }
+            for body in [.credit(.max, version: version), .credit(.max)] + frames {
+                node.send(MessageFrame(body), to: peer)
+            }
         }
 
         mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
@@ -129,7 +132,9 @@ struct SimulatedMessagingTests {
     func onlyAPeerThatExceedsItsCreditIsPenalized(count: Int) throws {
         let node = try simulation.add(MessageProtocol.tested)
         let flood = try simulation.add(
-            Flood(frames: Array(repeating: .message(Envelope(Chunk(number: 0))), count: count)))
+            Flood(
+                frames: Array(
+                    repeating: .message(PreparedMessage(Chunk(number: 0)).envelope(isLegacy: true)), count: count)))
         _ = try? simulation.connect(node, to: flood)
         simulation.run(for: .seconds(3))
         #expect(
@@ -138,26 +143,14 @@ struct SimulatedMessagingTests {
 
     @Test func excessRequestsAreAnsweredWithBusy() throws {
         let node = try simulation.add(MessageProtocol.tested)
-        let envelope = try Envelope(Add(left: 1, right: 1))
+        let envelope = try PreparedMessage(Add(left: 1, right: 1)).envelope(isLegacy: true)
         let flood = try simulation.add(Flood(frames: (0..<200).map { .request(id: $0, envelope) }))
         try simulation.connect(node, to: flood)
         simulation.run(for: .seconds(3))
-        let statuses = flood.events.compactMap { event -> MessageFrame.Status? in
-            if case .response(_, let status, _) = event.event(of: Flood.self) { status } else { nil }
+        let statuses = flood.events.compactMap { event -> HandlerResult.Status? in
+            if case .response(_, let result) = event.event(of: Flood.self) { result.status } else { nil }
         }
         #expect(statuses.count == 200 && Set(statuses) == [.success, .busy])
-    }
-
-    @Test func aFullTopicDropsItsOldestMessagesAndSaysSo() throws {
-        let (_, _, peer) = try pair()
-        var inbox = Inbox()
-        let mailbox = Mailbox.topic(Topic("t"))
-        for number in UInt8(0)..<20 {
-            inbox.append(Inbox.Entry(payload: Array(repeating: number, count: 1_000_000), peer: peer.info), to: mailbox)
-        }
-        inbox.addReader(1, to: mailbox)
-        let delivery = inbox.popDelivery(from: mailbox)
-        #expect(delivery?.dropped == 4 && delivery?.entry.payload.first == 4)
     }
 
     @Test func theSameSeedGivesTheSameTrace() throws {

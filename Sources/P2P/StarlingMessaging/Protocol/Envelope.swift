@@ -1,40 +1,42 @@
 import RLP
 
-/// An encoded message with the name of its type.
-package struct Envelope: Hashable, Sendable {
-    static let maxNameBytes: Int = 64
-    /// The bytes that each message counts besides its payload, so that empty messages aren't free.
+/// An encoded message with the name of its type, as it is on the wire.
+struct Envelope: Hashable, Sendable {
+    /// The bytes that each message counts besides its value, so that empty messages aren't free.
     static let overhead: Int = 256
 
     let name: String
-    let payload: [UInt8]
+    let value: EncodedValue
 
     /// The size for flow control and queue limits.
-    var cost: Int { payload.count + Self.overhead }
+    var cost: Int { value.byteCount + Self.overhead }
 
-    package init<Value: P2PMessage>(_ message: Value) throws(MessageError) {
-        name = Value.messageName
-        guard name.utf8.count <= Self.maxNameBytes else {
-            throw .coding("the message name \(name) exceeds \(Self.maxNameBytes) bytes; set a shorter messageName")
+    /// Whether it has the form of version 1: an unqualified name, and no shape.
+    var isLegacy: Bool { value.shape.isEmpty }
+}
+
+extension Envelope {
+    /// Reads the last elements of a frame's list.
+    init(from list: inout RLPReader) throws(RLPError) {
+        guard let name = String(validating: try list.readBytes(limit: MessageName.maxBytes), as: UTF8.self) else {
+            throw .invalidValue
         }
-        payload = try Self.payload(of: message)
-    }
-
-    /// Reads the name and the payload from a frame's list.
-    init(_ list: inout RLPReader) throws(RLPError) {
-        name = String(decoding: try list.readBytes(limit: Self.maxNameBytes), as: UTF8.self)
-        payload = Array(try list.readBytes(limit: MessageProtocol.maxMessageBytes))
+        self.init(name: name, value: try Self.readValue(from: &list))
     }
 
     func write(to list: inout RLPWriter) {
         list.write(name.utf8)
-        list.write(payload)
+        Self.write(value, to: &list)
     }
 
-    /// Encodes a value, and checks its size.
-    package static func payload(of value: some Encodable) throws(MessageError) -> [UInt8] {
-        let bytes: [UInt8] = try MessageCoding.encode(value)
-        guard bytes.count <= MessageProtocol.maxMessageBytes else { throw .tooLarge(bytes: bytes.count) }
-        return bytes
+    static func readValue(from list: inout RLPReader) throws(RLPError) -> EncodedValue {
+        let values = try list.readBytes(limit: MessageProtocol.maxMessageBytes)
+        let shape = list.isAtEnd ? [] : try list.readBytes(limit: EncodedValue.maxBytes - values.count)
+        return EncodedValue(values: Array(values), shape: Array(shape))
+    }
+
+    static func write(_ value: EncodedValue, to list: inout RLPWriter) {
+        list.write(value.values)
+        if !value.shape.isEmpty { list.write(value.shape) }
     }
 }

@@ -1,27 +1,31 @@
 import DequeModule
 import DevP2P
 
-/// Received messages that the application hasn't read, and the readers that wait for one.
+/// The one-way messages that the application hasn't read, and the readers that wait for one.
 ///
-/// Flow control bounds the messages of each connected peer. This type bounds the rest: topic messages, and the messages
-/// of peers that have disconnected.
+/// Flow control bounds the messages of each connected peer. This type bounds those of peers that have disconnected.
 struct Inbox: Sendable {
+    enum Mailbox: Hashable, Comparable, Sendable {
+        case qualified(String)
+        /// Messages of version 1 peers, until the application reads a type with this unqualified name.
+        case legacy(String)
+    }
+
     struct Entry: Sendable {
-        let payload: [UInt8]
+        let value: EncodedValue
         let peer: Peer
-        var cost: Int { payload.count + Envelope.overhead }
+        var cost: Int { value.byteCount + Envelope.overhead }
     }
 
     private struct Queue: Sendable {
         var entries: Deque<Entry> = []
-        var bytes: Int = 0
         var dropped: Int = 0
         var readers: Deque<UInt64> = []
         /// False if only a peer has named the mailbox.
         var isRead: Bool = false
     }
 
-    /// The limit for one topic, and for all disconnected peers together.
+    /// The limit for all disconnected peers together.
     static let maxBytes: Int = 16 << 20
 
     /// Above this number of mailboxes, an empty one that was never read is forgotten with its count of dropped messages.
@@ -31,28 +35,41 @@ struct Inbox: Sendable {
     private var orphans: [ConnectionID: Int] = [:]
     private(set) var orphanedBytes: Int = 0
     private var queues: [Mailbox: Queue] = [:]
+    /// The mailboxes that the application reads, by their version 1 name.
+    private var aliases: [String: Set<Mailbox>] = [:]
     private(set) var droppedCount: UInt64 = 0
 
-    /// Adds a message. A full topic drops its oldest messages.
-    mutating func append(_ entry: Entry, to mailbox: Mailbox) {
-        var queue: Queue = queues.removeValue(forKey: mailbox) ?? Queue()
-        queue.entries.append(entry)
-        queue.bytes += entry.cost
-        while case .topic = mailbox, queue.bytes > Self.maxBytes, let oldest = queue.entries.popFirst() {
-            queue.bytes -= oldest.cost
-            queue.dropped += 1
-            droppedCount += 1
+    /// Adds a message, and returns its mailbox. Drops it and returns nil if its name matches several types.
+    mutating func append(_ envelope: Envelope, from peer: Peer) -> Mailbox? {
+        var mailbox = Mailbox.qualified(envelope.name)
+        if envelope.isLegacy {
+            let candidates = aliases[envelope.name] ?? []
+            guard candidates.count <= 1 else {
+                for candidate in candidates { queues[candidate]?.dropped += 1 }
+                droppedCount += 1
+                return nil
+            }
+            mailbox = candidates.first ?? .legacy(envelope.name)
         }
-        queues[mailbox] = queue
+        queues[mailbox, default: Queue()].entries.append(Entry(value: envelope.value, peer: peer))
+        return mailbox
     }
 
-    mutating func addReader(_ ticket: UInt64, to mailbox: Mailbox) {
+    /// Adds a reader of a type, and returns the type's mailbox.
+    mutating func addReader(_ ticket: UInt64, of name: MessageName) -> Mailbox {
+        let mailbox = Mailbox.qualified(name.qualified)
         queues[mailbox, default: Queue()].readers.append(ticket)
+        guard aliases[name.legacy, default: []].insert(mailbox).inserted else { return mailbox }
         queues[mailbox]?.isRead = true
+        if let early = queues.removeValue(forKey: .legacy(name.legacy)) {
+            queues[mailbox]?.entries += early.entries
+            queues[mailbox]?.dropped += early.dropped
+        }
+        return mailbox
     }
 
-    mutating func removeReader(_ ticket: UInt64, from mailbox: Mailbox) {
-        queues[mailbox]?.readers.removeAll { $0 == ticket }
+    mutating func removeReader(_ ticket: UInt64, of name: MessageName) {
+        queues[.qualified(name.qualified)]?.readers.removeAll { $0 == ticket }
     }
 
     /// Pairs the oldest reader with the oldest message; nil unless both exist.
@@ -61,18 +78,12 @@ struct Inbox: Sendable {
         defer { queues[mailbox] = queue }
         guard let reader = queue.readers.first, let entry = queue.entries.popFirst() else { return nil }
         queue.readers.removeFirst()
-        queue.bytes -= entry.cost
-        if case .messages = mailbox, let bytes = orphans[entry.peer.connection] {
+        if let bytes = orphans[entry.peer.connection] {
             orphans[entry.peer.connection] = bytes > entry.cost ? bytes - entry.cost : nil
             orphanedBytes -= entry.cost
         }
-        let dropped: Int = queue.dropped
-        queue.dropped = 0
-        return (reader, entry, dropped)
+        return (reader, entry, exchange(&queue.dropped, with: 0))
     }
-
-    /// Removes a mailbox, and returns its readers.
-    mutating func remove(_ mailbox: Mailbox) -> [UInt64] { Array(queues.removeValue(forKey: mailbox)?.readers ?? []) }
 
     /// Keeps a departing peer's messages readable, because a peer may send its last message and exit. Above `maxBytes`,
     /// drops those of the oldest connections until a quarter of the space is free.
@@ -89,14 +100,12 @@ struct Inbox: Sendable {
             orphanedBytes -= orphans.removeValue(forKey: connection) ?? 0
             evicted.insert(connection)
         }
-        let names: [String] = queues.keys.compactMap { if case .messages(let name) = $0 { name } else { nil } }
-        for mailbox in names.sorted().map(Mailbox.messages) {
+        for mailbox in queues.keys.sorted() {
             guard var queue = queues.removeValue(forKey: mailbox) else { continue }
-            let lost: [Entry] = queue.entries.filter { evicted.contains($0.peer.connection) }
+            let lost = queue.entries.count { evicted.contains($0.peer.connection) }
             queue.entries.removeAll { evicted.contains($0.peer.connection) }
-            queue.bytes -= lost.reduce(0) { $0 + $1.cost }
-            queue.dropped += lost.count
-            droppedCount += UInt64(lost.count)
+            queue.dropped += lost
+            droppedCount += UInt64(lost)
             if queue.isRead || !queue.entries.isEmpty || queues.count < Self.maxIdleQueues { queues[mailbox] = queue }
         }
     }

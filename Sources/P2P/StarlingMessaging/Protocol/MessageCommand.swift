@@ -8,13 +8,18 @@ public struct MessageCommand: Sendable {
         case awaitPeer(NodeID, timeout: Duration)
         case listPeers
         case disconnect(Peer)
-        case send(Envelope, to: Peer, timeout: Duration)
-        case request(Envelope, to: Peer, timeout: Duration)
-        /// Completes with the next message of a mailbox.
-        case receive(Mailbox)
-        case subscribe(Topic, validate: @Sendable ([UInt8]) -> Bool)
-        case unsubscribe(Topic)
-        case publish([UInt8], on: Topic)
+        case send(PreparedMessage, to: Peer, timeout: Duration)
+        case request(PreparedMessage, to: Peer, timeout: Duration)
+        /// Completes with the next one-way message of a type.
+        case receive(MessageName)
+        /// Completes when the peer has accepted the stream.
+        case openStream(PreparedMessage, to: Peer, timeout: Duration)
+        /// Completes with the next stream whose header has this type.
+        case acceptStream(MessageName)
+        case stream(StreamHandle, StreamOperation, timeout: Duration? = nil)
+        /// Reports the result of the handler whose number is this command's ticket. It has no reply.
+        case handlerFinished(HandlerResult)
+        case topic(TopicOperation)
         /// Fails the pending operation that has this command's ticket.
         case cancel
     }
@@ -24,9 +29,12 @@ public struct MessageCommand: Sendable {
     /// The result of an operation. Each operation sets only the properties that apply to it.
     package struct Outcome: Sendable {
         package var peers: [Peer] = []
-        package var payload: [UInt8] = []
+        package var value: EncodedValue = .init(values: [], shape: [])
+        package var stream: StreamHandle?
+        package var chunks: [[UInt8]] = []
         /// The number of messages that the mailbox dropped before this one.
         package var dropped: Int = 0
+        package var topic: TopicOutcome?
     }
 
     /// Identifies the operation among the node's pending ones. It is also a request's ID on the wire.
@@ -37,11 +45,8 @@ public struct MessageCommand: Sendable {
     package init(_ operation: Operation, ticket: UInt64, reply: Reply) {
         (self.operation, self.ticket, self.reply) = (operation, ticket, reply)
     }
-}
 
-/// A queue of received messages.
-package enum Mailbox: Hashable, Sendable {
-    /// One-way messages with this type name.
-    case messages(String)
-    case topic(Topic)
+    package init(finished number: UInt64, _ result: HandlerResult) {
+        self.init(.handlerFinished(result), ticket: number, reply: ReplyTo { _ in })
+    }
 }

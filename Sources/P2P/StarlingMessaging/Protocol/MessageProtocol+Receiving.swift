@@ -1,83 +1,60 @@
-import DequeModule
 public import DevP2P
 
-// Peers' one-way messages and requests.
+// Frames from peers, and the delivery of one-way messages.
 extension MessageProtocol {
-    static let maxReasonBytes: Int = 1024
-
-    mutating func receiveMessage(_ envelope: Envelope, from peer: Peer, _ node: inout Context) {
-        guard let owed = sessions[peer.connection].map({ $0.unreadBytes + $0.readBytes }) else { return }
-        guard owed < PeerSession.window else {
+    public mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
+        guard let isLegacy = sessions[peer.connection]?.isLegacy else { return }
+        do throws(WireError) {
+            switch message.body {
+            case .credit(let bytes, let version): receiveCredit(bytes, version: version, from: peer, &node)
+            case .message(let envelope): try receiveMessage(envelope, from: peer, &node)
+            case .request(let id, let envelope): server.receiveRequest(id, envelope, from: peer, &node)
+            case .response(let id, let result): receiveResponse(id, result, from: peer, &node)
+            case .cancel where isLegacy, .stream where isLegacy: throw .ruleBroken
+            case .cancel(let id): server.cancel(id, of: peer, &node)
+            case .ack: try streams.receiveAck(from: peer, now: node.now)
+            case .stream(let id, let frame): try streams.receive(frame, id: id, from: peer, &pending, &node)
+            }
+            sendQueued(to: peer, &node)
+        } catch {
             node.report(.protocolBreach, by: peer)
-            return node.disconnect(peer, .protocolBreach)
+            node.disconnect(peer, .protocolBreach)
+            // Frames that are already in flight must not continue a stream after the gap.
+            endSession(with: peer, &node)
         }
+    }
+
+    private mutating func receiveMessage(_ envelope: Envelope, from peer: Peer, _ node: inout Context) throws(WireError)
+    {
+        guard let owed = sessions[peer.connection].map({ $0.unreadBytes + $0.readBytes }), owed < PeerSession.window
+        else { throw .ruleBroken }
         sessions[peer.connection]?.unreadBytes += envelope.cost
-        inbox.append(Inbox.Entry(payload: envelope.payload, peer: peer), to: .messages(envelope.name))
-        deliver(from: .messages(envelope.name), &node)
-        returnCredit(to: peer, &node)
+        let mailbox = inbox.append(envelope, from: peer)
+        if let mailbox { deliver(from: mailbox, &node) }
+        sessions[peer.connection]?.consumed(mailbox == nil ? envelope.cost : 0, &node)
     }
 
-    mutating func addReader(_ ticket: UInt64, to mailbox: Mailbox, _ node: inout Context) {
-        if case .topic(let topic) = mailbox, validators[topic] == nil {
-            return pending.fail(ticket, .unsubscribed, &node)
+    mutating func deliver(from mailbox: Inbox.Mailbox, _ node: inout Context) {
+        while let (reader, entry, dropped) = inbox.popDelivery(from: mailbox) {
+            pending.succeed(reader, .init(peers: [entry.peer], value: entry.value, dropped: dropped), &node)
+            sessions[entry.peer.connection]?.consumed(entry.cost, &node)
         }
-        inbox.addReader(ticket, to: mailbox)
-        deliver(from: mailbox, &node)
     }
 
-    mutating func deliver(from mailbox: Mailbox, _ node: inout Context) {
-        guard let (reader, entry, dropped) = inbox.popDelivery(from: mailbox) else { return }
-        pending.succeed(reader, .init(peers: [entry.peer], payload: entry.payload, dropped: dropped), &node)
-        guard case .messages = mailbox else { return }
-        sessions[entry.peer.connection]?.unreadBytes -= entry.cost
-        sessions[entry.peer.connection]?.readBytes += entry.cost
-        returnCredit(to: entry.peer, &node)
-    }
-
-    /// Returns credit in batches, or at once if the sender has run out.
-    private mutating func returnCredit(to peer: Peer, _ node: inout Context) {
-        guard let (unread, read) = sessions[peer.connection].map({ ($0.unreadBytes, $0.readBytes) }), read > 0,
-            read >= PeerSession.window / 4 || unread + read >= PeerSession.window
+    private mutating func receiveResponse(_ id: UInt64, _ result: HandlerResult, from peer: Peer, _ node: inout Context)
+    {
+        guard sessions[peer.connection]?.sentRequests.removeValue(forKey: id) != nil,
+            case .request(let request, _, _) = pending[id]
         else { return }
-        sessions[peer.connection]?.readBytes = 0
-        node.send(MessageFrame(.credit(UInt64(read))), to: peer)
-    }
-
-    mutating func receiveRequest(_ id: UInt64, _ envelope: Envelope, from peer: Peer, _ node: inout Context) {
-        guard let count = sessions[peer.connection]?.incomingRequests.count else { return }
-        guard handlers[envelope.name] != nil, count < PeerSession.maxRequests else {
-            let status: MessageFrame.Status = handlers[envelope.name] == nil ? .unsupported : .busy
-            return node.send(MessageFrame(.response(id: id, status, payload: [])), to: peer)
-        }
-        sessions[peer.connection]?.incomingRequests.append(.init(id: id, envelope: envelope, arrival: node.now))
-        if count == 0 { serveNextRequest(of: peer, &node) }
-    }
-
-    public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
-        guard sessions[result.peer.connection]?.incomingRequests.popFirst() != nil else { return }
-        node.send(result.response, to: result.peer)
-        serveNextRequest(of: result.peer, &node)
-    }
-
-    private func serveNextRequest(of peer: Peer, _ node: inout Context) {
-        guard let request = sessions[peer.connection]?.incomingRequests.first,
-            let handler = handlers[request.envelope.name]
-        else { return }
-        node.serve("handle request", to: peer, bytes: Self.maxMessageBytes, since: request.arrival) { budget in
-            func respond(_ status: MessageFrame.Status, _ payload: some Sequence<UInt8>) -> JobResult {
-                JobResult(
-                    peer: peer, response: MessageFrame(.response(id: request.id, status, payload: Array(payload))))
-            }
-            guard budget > 0 else { return respond(.busy, []) }
-            do {
-                return respond(.success, try handler(request.envelope.payload, peer))
-            } catch let rejection as RequestRejection {
-                return respond(.rejected, rejection.reason.utf8.prefix(Self.maxReasonBytes))
-            } catch MessageError.tooLarge(let bytes) {
-                return respond(.rejected, "its response has \(bytes) bytes, above the limit".utf8)
-            } catch {
-                return respond(.rejected, "its handler failed".utf8)
-            }
+        switch result.status {
+        case .success:
+            node.credit(.usefulResponse, to: peer, bytes: result.value.byteCount)
+            pending.succeed(id, .init(value: result.value), &node)
+        case .unsupported: pending.fail(id, .unsupported(request.name.qualified), &node)
+        case .busy: pending.fail(id, .busy, &node)
+        case .rejected:
+            let reason = result.value.values.prefix(MessageFrame.maxReasonBytes)
+            pending.fail(id, .rejected(String(decoding: reason, as: UTF8.self)), &node)
         }
     }
 }

@@ -2,8 +2,11 @@ import DequeModule
 import DevP2P
 import SansIO
 
-// This node's one-way messages and requests.
+// Session establishment, and the order in which queued frames are sent.
 extension MessageProtocol {
+    /// How long frames wait before they check again for upload capacity or the end of congestion.
+    private static let retryInterval: Duration = .milliseconds(20)
+
     mutating func enqueue(
         _ ticket: UInt64, in queue: WritableKeyPath<PeerSession, Deque<UInt64>>, of peer: Peer, _ timeout: Duration,
         _ node: inout Context
@@ -14,48 +17,58 @@ extension MessageProtocol {
         sendQueued(to: peer, &node)
     }
 
-    /// Sends what flow control allows, and discards abandoned operations at the front of the queues.
+    /// Sends what flow control allows.
     mutating func sendQueued(to peer: Peer, _ node: inout Context) {
+        var budget = UploadAllowance(isWaitingForUpload ? 0 : node.availableUploadBytes)
+        sendQueued(to: peer, &budget, &node)
+    }
+
+    /// Resumes all peers' queues, in random order so that they share a limited upload.
+    mutating func retrySending(_ node: inout Context) {
+        isWaitingForUpload = false
+        var budget = UploadAllowance(node.availableUploadBytes)
+        let peers = node.peers
+        for peer in peers.shuffled(using: &node.random) { sendQueued(to: peer, &budget, &node) }
+    }
+
+    private mutating func sendQueued(to peer: Peer, _ budget: inout UploadAllowance, _ node: inout Context) {
         if let opensAt = sessions[peer.connection]?.opensAt {
             guard opensAt <= node.now else { return pending.retry(at: opensAt, &node) }
             sessions[peer.connection]?.opensAt = nil
-            node.send(MessageFrame(.credit(UInt64(PeerSession.window))), to: peer)
+            node.send(MessageFrame(.credit(UInt64(PeerSession.window), version: MessageFrame.version)), to: peer)
             completeConnects(to: peer, &node)
         }
-        guard var session = sessions.removeValue(forKey: peer.connection) else { return }
-        var uploadBytes: Int = node.availableUploadBytes
-        while let ticket = session.queuedSends.first {
-            if case .send(let envelope, _, _) = pending[ticket] {
-                guard session.sendCredit > 0 else { break }
-                guard uploadBytes > 0 else {
-                    pending.retry(at: node.now + .milliseconds(100), &node)
-                    break
-                }
-                session.sendCredit -= envelope.cost
-                uploadBytes -= envelope.cost
-                node.send(MessageFrame(.message(envelope)), to: peer)
-                pending.succeed(ticket, .init(), &node)
-            }
-            session.queuedSends.removeFirst()
+        let hasResponsesLeft = server.sendResponses(to: peer, &budget, &node)
+        if isEstablished(peer) {
+            sessions[peer.connection]?.sendMessages(&budget, &pending, &node)
+            sessions[peer.connection]?.sendRequests(server.handlers, &pending, &node)
+            openQueuedStreams(to: peer, &node)
+            streams.sendData(to: peer, &budget, &pending, &node)
         }
-        while let ticket = session.queuedRequests.first {
-            if case .request(let envelope, _, _) = pending[ticket] {
-                guard session.sentRequests.count < PeerSession.maxRequests else { break }
-                session.sentRequests.insert(ticket)
-                node.send(MessageFrame(.request(id: ticket, envelope)), to: peer)
-            }
-            session.queuedRequests.removeFirst()
-        }
-        sessions[peer.connection] = session
+        if budget.isExhausted { isWaitingForUpload = true }
+        if budget.isExhausted || hasResponsesLeft { pending.retry(at: node.now + Self.retryInterval, &node) }
     }
 
-    mutating func receiveCredit(_ bytes: UInt64, from peer: Peer, _ node: inout Context) {
+    private mutating func openQueuedStreams(to peer: Peer, _ node: inout Context) {
+        while let ticket = sessions[peer.connection]?.queuedStreams.popFirst() {
+            guard case .openStream(let message, _, _) = pending[ticket] else { continue }
+            do throws(MessageError) {
+                guard sessions[peer.connection]?.isLegacy == false,
+                    let header = try sessions[peer.connection]?.envelope(for: message)
+                else { throw .streamsUnsupported }
+                try streams.open(header, ticket: ticket, to: peer, &node)
+            } catch {
+                pending.fail(ticket, error, &node)
+            }
+        }
+    }
+
+    mutating func receiveCredit(_ bytes: UInt64, version: UInt64, from peer: Peer, _ node: inout Context) {
         guard let credit = sessions[peer.connection]?.sendCredit else { return }
         // Capped, so that a peer can't make this node fill the connection's output buffer.
         sessions[peer.connection]?.sendCredit = min(PeerSession.window, credit + Int(min(bytes, 1 << 30)))
-        sendQueued(to: peer, &node)
-        guard sessions[peer.connection]?.isOpen == false else { return }
-        sessions[peer.connection]?.isOpen = true
+        guard sessions[peer.connection]?.version == nil else { return }
+        sessions[peer.connection]?.version = min(version, MessageFrame.version)
         completeConnects(to: peer, &node)
     }
 
@@ -63,23 +76,6 @@ extension MessageProtocol {
         guard isEstablished(peer) else { return }
         for ticket in pending.tickets(where: { if case .awaitPeer(peer.id, _) = $0 { true } else { false } }) {
             pending.succeed(ticket, .init(peers: [peer]), &node)
-        }
-    }
-
-    mutating func receiveResponse(
-        _ id: UInt64, _ status: MessageFrame.Status, _ payload: [UInt8], from peer: Peer, _ node: inout Context
-    ) {
-        guard sessions[peer.connection]?.sentRequests.remove(id) != nil else { return }
-        defer { sendQueued(to: peer, &node) }
-        guard case .request(let request, _, _) = pending[id] else { return }
-        switch status {
-        case .success:
-            node.credit(.usefulResponse, to: peer, bytes: payload.count)
-            pending.succeed(id, .init(payload: payload), &node)
-        case .unsupported: pending.fail(id, .unsupported(request.name), &node)
-        case .busy: pending.fail(id, .busy, &node)
-        case .rejected:
-            pending.fail(id, .rejected(String(decoding: payload.prefix(Self.maxReasonBytes), as: UTF8.self)), &node)
         }
     }
 }

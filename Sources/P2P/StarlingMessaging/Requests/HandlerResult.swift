@@ -1,0 +1,34 @@
+/// The content of a Response frame.
+package struct HandlerResult: Hashable, Sendable {
+    enum Status: UInt8 {
+        case success, unsupported, busy, rejected
+    }
+
+    let status: Status
+    var value: EncodedValue = .init(values: [], shape: [])
+
+    static func rejected(_ reason: String) -> Self {
+        let text = Array(reason.utf8.prefix(MessageFrame.maxReasonBytes))
+        return Self(status: .rejected, value: EncodedValue(values: text, shape: []))
+    }
+
+    /// Reveals the error's text only if it is a `RequestRejection`.
+    static func failure(_ error: any Error) -> Self {
+        rejected((error as? RequestRejection)?.reason ?? "its handler failed")
+    }
+
+    /// Encodes a response in the same version as its request.
+    static func response<Value: Codable>(_ response: Value, to request: EncodedValue) -> Self {
+        do throws(MessageError) {
+            var value = try EncodedValue(response)
+            if request.shape.isEmpty {
+                try value.checkPositional(as: Value.self)
+                value.shape = []
+            }
+            return Self(status: .success, value: value)
+        } catch {
+            if case .tooLarge(let bytes) = error { return rejected("its response has \(bytes) bytes, above the limit") }
+            return rejected("its response can't be encoded for this node")
+        }
+    }
+}

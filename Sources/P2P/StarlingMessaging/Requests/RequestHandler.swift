@@ -1,0 +1,52 @@
+package import DevP2P
+
+/// An application's handler, wrapped with the decoding of its request and the encoding of its response.
+package struct RequestHandler: Sendable {
+    package typealias Work = @Sendable () async -> HandlerResult
+
+    let name: MessageName
+    /// Runs the handler to completion on the calling thread.
+    package let runBlocking: @Sendable (EncodedValue, Peer) -> HandlerResult
+    /// Nil for a synchronous handler.
+    package let runAsync: (@Sendable (EncodedValue, Peer) async -> HandlerResult)?
+
+    var isSynchronous: Bool { runAsync == nil }
+
+    init<Request: P2PRequest>(synchronous handler: @escaping @Sendable (Request, Peer) throws -> Request.Response) {
+        name = .of(Request.self)
+        runAsync = nil
+        runBlocking = { value, peer in
+            do { return .response(try handler(Self.decode(value), peer), to: value) } catch { return .failure(error) }
+        }
+    }
+
+    /// - Parameter wait: runs asynchronous work on the calling thread, for drivers that have only jobs.
+    package init<Request: P2PRequest>(
+        _ handler: @escaping @Sendable (Request, Peer) async throws -> Request.Response,
+        wait: @escaping @Sendable (@escaping Work) -> HandlerResult
+    ) {
+        let run: @Sendable (EncodedValue, Peer) async -> HandlerResult = { value, peer in
+            do {
+                return .response(try await handler(Self.decode(value), peer), to: value)
+            } catch {
+                return .failure(error)
+            }
+        }
+        name = .of(Request.self)
+        runAsync = run
+        runBlocking = { value, peer in wait { await run(value, peer) } }
+    }
+
+    private static func decode<Request: P2PRequest>(_ value: EncodedValue) throws(RequestRejection) -> Request {
+        guard let request = try? value.decode(as: Request.self) else {
+            throw RequestRejection("it is not a valid \(MessageName.of(Request.self).qualified)")
+        }
+        return request
+    }
+}
+
+/// An instruction to the driver that runs handlers. Each `start` is answered with one `handlerFinished` operation.
+package enum HandlerEffect: Sendable {
+    case start(number: UInt64, RequestHandler, EncodedValue, Peer)
+    case cancel(number: UInt64)
+}

@@ -1,0 +1,14 @@
+/// A frame of one byte stream (docs/specs/messaging.md).
+enum StreamFrame: Hashable, Sendable {
+    case open(Envelope)
+    /// Allows this many more bytes of data. The first one accepts the stream.
+    case window(UInt32)
+    case data(ArraySlice<UInt8>)
+    /// Ends the sender's direction.
+    case finish
+    /// Ends both directions. One that wasn't finished has failed.
+    case reset(isBusy: Bool, reason: [UInt8])
+
+    static let maxHeaderBytes: Int = 16 << 10
+    static let maxDataBytes: Int = 64 << 10
+}

@@ -1,0 +1,147 @@
+import Testing
+
+@testable import StarlingMessaging
+@testable import StarlingTesting
+
+@Suite("Byte streams in the simulator")
+struct SimulatedStreamTests {
+    let simulation: Simulation = .init(
+        seed: 1, crypto: .plain, links: LinkModel(minimumDelay: .milliseconds(20), maximumDelay: .milliseconds(21)))
+    let server: SimulatedNode
+    let peer: SimulatedPeer
+    let local: SimulatedStream
+    let remote: SimulatedStream
+
+    init() throws {
+        server = try simulation.add(MessageProtocol.tested)
+        peer = try simulation.connect(simulation.add(MessageProtocol.tested), to: server)
+        (local, remote) = try peer.openStream(Line(text: "file"), acceptedBy: server)
+    }
+
+    private func noise(_ count: Int) -> [UInt8] {
+        var random = NodeRandom(seed: 2)
+        // The block is longer than a frame, so its repetitions don't compress.
+        var bytes = random.bytes(min(count, 70_001))
+        while bytes.count < count { bytes += bytes }
+        return Array(bytes.prefix(count))
+    }
+
+    private func startWriting(_ bytes: [UInt8], to stream: SimulatedStream) throws -> SimulatedOperation {
+        try SimulatedOperation(.stream(stream.handle, .write(bytes)), at: stream.node, in: simulation)
+    }
+
+    @Test func aWriterWaitsForTheReaderAndEachDirectionEndsSeparately() throws {
+        let bytes = noise(5_000_000)
+        let write = try startWriting(bytes, to: local)
+        simulation.run(for: .seconds(60))
+        #expect(write.result == nil)
+        let other = try peer.openStream(Line(text: "other"), acceptedBy: server)
+        try other.local.write([1])
+        #expect(try other.remote.read() == [1], "an unread stream doesn't block others")
+        var received: [UInt8] = []
+        while received.count < bytes.count, let chunk = try remote.read() { received += chunk }
+        let isIntact = received == bytes
+        #expect(isIntact)
+        try local.finish()
+        #expect(try remote.read() == nil)
+        #expect(throws: MessageError.streamClosed) { try local.write([1]) }
+        #expect(throws: MessageError.timedOut(.seconds(1))) { try local.read(timeout: .seconds(1)) }
+        try remote.write([2])
+        #expect(try local.read() == [2])
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func onlyAFinishedStreamEndsWithoutAnError(isFinished: Bool, crashes: Bool) throws {
+        try local.write([1, 2])
+        if isFinished { try local.finish() }
+        simulation.run(for: .seconds(1))
+        if crashes { simulation.crash(local.node) } else { local.abort("disk full") }
+        simulation.run(for: .seconds(1))
+        let error: MessageError = crashes ? .disconnected : .rejected("disk full")
+        #expect(try remote.read() == [1, 2])
+        if isFinished { #expect(try remote.read() == nil) } else { #expect(throws: error) { try remote.read() } }
+        if isFinished { try remote.finish() }
+        #expect(throws: error) { try remote.write([3]) }
+        #expect(throws: error) { try remote.finish() }
+    }
+
+    @Test func aPartialWriteAbortsTheStream() throws {
+        #expect(throws: MessageError.timedOut(.seconds(30))) { try local.write(noise(3 << 20)) }
+        #expect(throws: MessageError.streamClosed) { try local.finish() }
+        #expect(throws: MessageError.rejected("a write was cancelled or timed out")) {
+            while try remote.read() != nil {}
+        }
+    }
+
+    @Test(arguments: [32_000, 250_000, 2_000_000], [false, true])
+    func aStreamOnASlowLinkDoesNotDelayRequests(rate: Int, isDownload: Bool) throws {
+        simulation.setLink(of: local.node, upload: Double(rate), download: Double(rate))
+        let (writer, reader) = isDownload ? (remote, local) : (local, remote)
+        _ = try startWriting(noise(5 * rate), to: writer)
+        let start = simulation.now
+        var received = 0
+        var slowest = Duration.zero
+        while received < 5 * rate, let chunk = try reader.read() {
+            received += chunk.count
+            let sent = simulation.now
+            _ = try peer.request(Add(left: 1, right: 1))
+            if sent - start > .seconds(1) { slowest = max(slowest, simulation.now - sent) }
+        }
+        #expect(slowest < .milliseconds(rate < 100_000 ? 400 : 150))
+        // The simulator delivers each socket write whole, so a window is acknowledged at once and the link idles half the time.
+        #expect(simulation.now - start < .seconds(12))
+    }
+
+    @Test func anUploadLimitAppliesToStreamsAndLetsResponsesPass() throws {
+        var limited = server.configuration
+        limited.key = try PrivateKey([UInt8](repeating: 9, count: 32))
+        limited.advertisedIP = .v4(0x0a00_0009)
+        limited.uploadLimits = [try #require(UploadLimit(bytesPerSecond: 50_000))]
+        let node = try simulation.add(limited, hosts: [CapabilityConfiguration(MessageProtocol.tested)])
+        let peer = try simulation.connect(server, to: node)
+        let write = try startWriting(noise(500_000), to: peer.openStream(Line(text: ""), acceptedBy: node).remote)
+        simulation.run(for: .seconds(7))
+        #expect(try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(300)) == 2)
+        #expect(write.result == nil)
+        try write.wait(.seconds(6))
+    }
+
+    @Test func limitsAreReportedAndUnacceptedStreamsAreForgotten() throws {
+        #expect(throws: MessageError.self) { try peer.openStream(Chunk(number: 0), acceptedBy: server) }
+        #expect(throws: MessageError.timedOut(.seconds(10))) {
+            try peer.openStream(Line(text: ""), acceptedBy: peer.node)
+        }
+        simulation.run(for: .seconds(1))
+        let counts = simulation.nodes.map {
+            $0.core.host(CapabilityHost<MessageProtocol>.self)?.capability.streams.states.count
+        }
+        #expect(counts == [1, 1])
+        for _ in 1..<StreamTable.maxStreams { _ = try peer.openStream(Line(text: ""), acceptedBy: server) }
+        #expect(throws: MessageError.busy) { try peer.openStream(Line(text: ""), acceptedBy: server) }
+        local.abort()
+        _ = try peer.openStream(Line(text: ""), acceptedBy: server)
+    }
+
+    @Test func aPeerThatBreaksTheRulesIsPenalized() throws {
+        typealias Flood = SimulatedMessagingTests.Flood
+        func send(_ frames: [MessageFrame.Body], version: UInt64 = 2) throws -> (
+            offences: Int, last: MessageFrame.Body?
+        ) {
+            let node = try simulation.add(MessageProtocol.tested)
+            let flood = try simulation.add(Flood(frames: frames, version: version))
+            _ = try? simulation.connect(node, to: flood)
+            simulation.run(for: .seconds(1))
+            let offences = node.events.count { if case .offence = $0 { true } else { false } }
+            return (offences, flood.events.compactMap { $0.event(of: Flood.self) }.last)
+        }
+        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope(isLegacy: false))
+        let excess = try send((1...33).map { .stream(id: 2 * $0, open) })
+        #expect(excess.offences == 0 && excess.last == .stream(id: 67, .reset(isBusy: true, reason: [])))
+        for frame in [open, .data([1]), .window(1), .reset(isBusy: false, reason: noise(1025))] {
+            #expect(try send([.stream(id: 2, open), .stream(id: 2, frame)]).offences == 1)
+        }
+        #expect(try send([.stream(id: 2, .data(noise(65_537)[...]))]).offences == 1)
+        #expect(try send([.ack]).offences == 1)
+        #expect(try send([.stream(id: 2, open)], version: 1).offences == 1)
+    }
+}
