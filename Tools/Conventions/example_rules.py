@@ -10,6 +10,7 @@ DEFAULT_LINE_LIMIT = 150
 LINE_LIMITS = {
     "GroupChat": 15,  # The introduction to the networking library.
     "Calculator": 25,  # The introduction to request/response protocols.
+    "SecretSum": 100,  # The introduction to multi-party protocols.
     "HotStuff": 240,  # Two vote types with certificates, and timers for round synchronization.
     "Stake": 165,  # A chain that grows without a quorum, plus finality.
     "Onion": 245,  # A packet format, a mix node and a CLI.
