@@ -121,7 +121,7 @@ let p2p = layer(
         module("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
         module("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
         module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
-        module("StarlingMessaging", "Primitives SansIO RLP DevP2P DequeModule"),
+        module("StarlingMessaging", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P DequeModule"),
         module("Sidecar", "Primitives DevP2P"),
         module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
         module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
@@ -269,7 +269,7 @@ let rpc = layer(
         module(
             "StarlingMonitoring",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
+            Primitives SansIO RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
             StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
             Logging NIOCore NIOHTTP1 StarlingLibC
             """, exclude: ["Dashboard/Page"]),
@@ -413,10 +413,19 @@ let examples = [
     example("Onion", executable: "starling-onion", "StarlingP2P StarlingCrypto ArgumentParser"),
     example("OwnChain", executable: "own-chain", "Starling"),
     example("Rotation", executable: "rotation", "Starling"),
+    example("SecretSum", executable: "starling-secret-sum", "StarlingP2P"),
     example("Stake", executable: "stake", "Starling"),
     example("StoreAndForward", executable: "starling-courier", "StarlingP2P ArgumentParser"),
     example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
 ]
+
+/// Programs on the public API, for Tools/bench and Tests/Library/run.
+let tools: [Target] = [
+    ("starling-bench-messaging", "Tools/Benchmarks/Messaging"), ("starling-exchange", "Tests/Library/Exchange"),
+].map { name, path in
+    .executableTarget(
+        name: name, dependencies: ["StarlingP2P"], path: path, packageAccess: false, swiftSettings: strict)
+}
 
 /// The directories of Tests match those of Sources.
 let testDirectories: KeyValuePairs<String, [Target]> = [
@@ -424,7 +433,8 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         fixtures("TestVectors", "JSONText"),
         fixtures("TestChains", "Consensus"),
         fixtures("EthereumTests", "Consensus TestVectors"),
-        fixtures("FuzzTargets", "Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
+        fixtures(
+            "FuzzTargets", "StarlingMessaging Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
     ],
     "Core": [
         tests("EthCryptoTests", "EthCrypto TestVectors"),
@@ -501,7 +511,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests(
             "ExamplesTests",
             """
-            starling-calculator crawler key-value lottery StarlingServices \
+            starling-calculator starling-secret-sum crawler key-value lottery StarlingServices \
             starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
             """,
             publicOnly: true
@@ -588,7 +598,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: modules + examples + allTests
+    targets: modules + examples + tools + allTests
 )
 
 /// The modules of this package that a target names.
@@ -599,7 +609,7 @@ func directDependencies(of target: Target) -> [String] {
 // SwiftPM recompiles a target only if a direct dependency has changed. Tests and examples also use indirect ones, so after a change
 // of a type's layout, an incremental build would link stale code.
 let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
-for target in examples + allTests {
+for target in examples + tools + allTests {
     var pending = directDependencies(of: target)
     var known = Set(pending)
     while let next = pending.popLast().flatMap({ targetsByName[$0] }) {

@@ -86,6 +86,11 @@ def checks(build: Build) -> list[Part]:
         build.script("scenario steady", "{starling} simulate steady --nodes 5 --quiet"),
         build.script("scenario agreement", "{starling} simulate agreement --consensus qbft --quiet"),
         build.script("scenario state-sync", "{starling} simulate state-sync --quiet"),
+        build.script(
+            "chaos configurations",
+            "{starling} chaos --profile configurations --seeds 3..4 --jobs 1 --no-shrink"
+            " --features qbft,star,invitations,empty-block-period,votes",
+        ),
     ]
 
 
@@ -139,6 +144,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("curves", run + "curves.py {starling}", 1),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
         interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
+        interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
         interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
         # These two create their own namespaces.
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
