@@ -5,7 +5,7 @@ import Primitives
 // Messages of other validators, for those whose program doesn't have this program's topic.
 extension QBFT {
     /// Passes on the first valid copy of a message, like Besu (`QbftGossiperImpl`): to all connected validators but its
-    /// author and its sender. Those that share `topics/1` only get it if it isn't on the topic: its author has no topics.
+    /// author and its sender. Those that share `topics` only get it if it isn't on the topic: its author has no topics.
     func passOn(_ entry: MessageQueue.Entry, by author: Address, _ node: inout CapabilityContext<Self>) {
         guard let agreement, entry.message.height == agreement.height else { return }
         let source = entry.source.peer
@@ -20,7 +20,5 @@ extension QBFT {
 }
 
 extension Peer {
-    private static let topics = CapabilityName("topics", version: 1)
-
-    fileprivate var hasTopics: Bool { shared.contains(Self.topics) }
+    fileprivate var hasTopics: Bool { shared.contains { $0.name == "topics" } }
 }

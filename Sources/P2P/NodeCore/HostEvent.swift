@@ -1,3 +1,4 @@
+package import DevP2P
 package import Reach
 package import StarlingAdmission
 package import StarlingSockets
@@ -7,6 +8,7 @@ package import Topics
 package indirect enum HostEvent: Sendable {
     case reach(ReachCapability.Event)
     case topics(TopicsCapability.Event)
+    case topics2(Topics2Capability.Event)
     case pieces(PieceEvent)
     case admission(AdmissionGate.Event)
     case pieceRequest(PieceRequest)
@@ -20,6 +22,7 @@ package enum HostCommand: Sendable {
     /// Progress on a channel to which the host has subscribed with `HostEvent.pieceRequest`.
     case pieces(PieceEvent)
     case socket(SocketInput)
+    case topic(TopicEvent)
     /// A command from the application, of a type that only the host knows.
     case application(any Sendable)
 }

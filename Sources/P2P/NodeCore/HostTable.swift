@@ -13,6 +13,7 @@ enum HostID: Equatable, Sendable {
     case topics
     case pieces
     case gate
+    case topics2
 }
 
 /// The hosts of a node's capabilities.
@@ -21,7 +22,9 @@ struct HostTable: Sendable {
     private var reach: CapabilityHost<ReachCapability>?
     /// The application's hosts, in the order of registration.
     private(set) var registered: [any CapabilityHosting] = []
+    /// `topics/1`, which has only the peers without `topics/2`.
     var topics: CapabilityHost<TopicsCapability>
+    var topics2: CapabilityHost<Topics2Capability>
     var pieces: CapabilityHost<PiecesCapability>
     /// Nil for a node that admits everyone.
     var gate: CapabilityHost<AdmissionGate>?
@@ -34,7 +37,8 @@ struct HostTable: Sendable {
     private var inboxHost: HostID = .topics
 
     init(_ configuration: NodeConfiguration) {
-        topics = CapabilityHost(TopicsCapability(limits: TopicLimits().scaled(by: configuration.timeoutScale)))
+        topics = CapabilityHost(TopicsCapability(timeoutScale: configuration.timeoutScale))
+        topics2 = CapabilityHost(Topics2Capability(timeoutScale: configuration.timeoutScale))
         pieces = CapabilityHost(PiecesCapability(timeoutScale: configuration.timeoutScale))
         if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
         gate = configuration.admission.map { CapabilityHost(AdmissionGate($0)) }
@@ -53,6 +57,7 @@ struct HostTable: Sendable {
         topics.join(&roster, as: .topics)
         pieces.join(&roster, as: .pieces)
         gate?.join(&roster, as: .gate)
+        topics2.join(&roster, as: .topics2)
     }
 
     /// A copy of a host, for infrequent queries.
@@ -63,6 +68,7 @@ struct HostTable: Sendable {
         case .topics: topics
         case .pieces: pieces
         case .gate: gate
+        case .topics2: topics2
         }
     }
 
@@ -74,10 +80,20 @@ struct HostTable: Sendable {
         case .reach: roster.enqueue(reach?.call(call, &node), from: host, as: HostEvent.reach)
         case .registered(let index):
             roster.enqueue(registered[index].dispatch(call, &node), from: host, as: HostEvent.init)
-        case .topics: roster.enqueue(topics.call(call, &node), from: host, as: HostEvent.topics)
+        case .topics:
+            roster.enqueue(topics.call(call, &node), from: host, as: HostEvent.topics)
+            updateLegacyPeers(&node)
+        case .topics2: roster.enqueue(topics2.call(call, &node), from: host, as: HostEvent.topics2)
         case .pieces: roster.enqueue(pieces.call(call, &node), from: host, as: HostEvent.pieces)
         case .gate: roster.enqueue(gate?.call(call, &node), from: host, as: HostEvent.admission)
         }
+    }
+
+    /// Passes an event to the topic's owner, and queues its effects.
+    mutating func notify(_ host: HostID, of event: TopicEvent, _ node: inout HostContext<any Sendable>) {
+        guard case .registered(let index) = host else { return }
+        let effects = node.lend { registered[index].topicEvent(event, &$0) }
+        roster.enqueue((effects, registered[index].deadline), from: host, as: HostEvent.init)
     }
 
     /// Counts a message that is sent to one peer.
@@ -86,6 +102,7 @@ struct HostTable: Sendable {
         case .reach: reach?.sent(message)
         case .registered(let index): registered[index].sent(message)
         case .topics: topics.sent(message)
+        case .topics2: topics2.sent(message)
         case .pieces: pieces.sent(message)
         case .gate: gate?.sent(message)
         }

@@ -33,6 +33,8 @@ package enum KernelEffect: Sendable {
 package enum KernelNotice: Sendable {
     case reach(ReachEvent)
     case admission(String)
+    /// A topic has lagged, or a request for it has failed.
+    case topic(TopicEvent, owner: CapabilityName)
     /// Stored peers, node lists or revocations can't be read or written.
     case storageFailed(String)
 }

@@ -95,7 +95,10 @@ extension NodeCore {
     private mutating func handle(_ event: HostEvent, of host: HostID) {
         switch event {
         case .reach(let event): withReach { $0.handle(event, $1, now: $2) }
-        case .topics(.message(let message, let owner)): call(hosts.roster.hosts[owner], .topicMessage(message))
+        case .topics2(let event):
+            if let notice = hosts.notice(for: event) { append(.notice(notice)) }
+            withHosts { $0.deliver(event, &$1) }
+        case .topics(.message(let message, _)): withHosts { $0.withTopics2(&$1) { $0.receive(message, &$1) } }
         case .topics(.contacts(let contacts, let peer)):
             let advertised = contacts.map {
                 NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)

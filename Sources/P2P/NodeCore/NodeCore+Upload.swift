@@ -10,7 +10,8 @@ extension NodeCore {
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        if upload.admit(message, to: id, now: now) { transmit(message, to: id) }
+        let hasFlowControl = message.capability == hosts.topics2.index
+        if upload.admit(message, to: id, hasFlowControl: hasFlowControl, now: now) { transmit(message, to: id) }
     }
 
     /// Runs a job that builds a response, or queues it until upload capacity and a worker thread are available.

@@ -173,6 +173,7 @@ public struct NodeCore: Sendable {
             }
             discovery.seed([contact])
             discovery.meet(contact, now: now)
+        case .findNode(let id): if configuration.discoveryEnabled { discovery.search(for: id, now: now) }
         case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
         case .admission(let command): withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
         case .socket(let input): deliver(.socket(input), to: .sockets)
@@ -198,6 +199,9 @@ public struct NodeCore: Sendable {
         callAll(.stopping)
         // The records need the connected peers, so they are saved before the connections close.
         savePeers(isLast: true)
+        // The hosts' last messages must precede the Disconnect.
+        var budget = Self.maxHostEffects
+        drainHosts(&budget)
         for id in connections.keys.sorted() { close(id, .quitting) }
     }
 

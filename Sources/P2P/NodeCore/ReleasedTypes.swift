@@ -1,6 +1,7 @@
 public import DevP2P
 package import Reach
 import StarlingAdmission
+import Topics
 
 // The adapter between the kernel's enums and the released ones. Programs switch exhaustively over `NodeInput`, `NodeEffect`,
 // `NodeEvent`, `HostCall` and `HostEffect`, so those can't gain cases: newer values cross them as `any Sendable` payloads.
@@ -21,7 +22,7 @@ extension NodeInput {
         switch command {
         case .reach: .command(ReachCapability.name, command)
         case .expect: .command(CapabilityName("trusted", version: 0), command)
-        case .seedDiscovery: .command(CapabilityName("seed", version: 0), command)
+        case .seedDiscovery, .findNode: .command(CapabilityName("seed", version: 0), command)
         case .setRecordEntry: .command(CapabilityName("record", version: 0), command)
         case .admission: .command(AdmissionGate.name, command)
         case .socket: .command(.sockets, command)
@@ -37,9 +38,9 @@ extension KernelCommand {
 }
 
 extension HostCall {
-    static func command(_ command: HostCommand) -> HostCall {
+    package static func command(_ command: HostCommand) -> HostCall {
         switch command {
-        case .pieces, .socket: .commandReceived(command)
+        case .pieces, .socket, .topic: .commandReceived(command)
         case .application(let payload): .commandReceived(payload)
         }
     }
@@ -87,8 +88,14 @@ extension NodeEvent {
         switch notice {
         case .reach(let event): self = .capability(ReachCapability.name, event)
         case .admission(let text): self = .capability(AdmissionGate.name, text)
+        case .topic(let event, _): self = .capability(Topics2Capability.name, event)
         case .storageFailed(let text): self = .peersForgotten(text)
         }
+    }
+
+    /// The `lagged` or `refused` event of any capability's topic; nil for other events.
+    public var topicEvent: TopicEvent? {
+        if case .capability(_, let payload) = self { Payload.open(payload) } else { nil }
     }
 
     package var ofReach: ReachEvent? {

@@ -35,7 +35,7 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
                 if let command = Payload.open(payload, as: Hosted.Command.self) {
                     hosted.handle(command: command, &context)
                 }
-            case .pieces: return
+            case .pieces, .topic: return
             }
         case .stopping: hosted.handle(.stopping, &context)
         case .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,

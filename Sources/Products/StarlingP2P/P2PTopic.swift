@@ -1,24 +1,84 @@
-import DevP2P
+public import DevP2P
 public import StarlingMessaging
 
 /// A subscription to a topic, and the sequence of its messages from other nodes.
 ///
-/// A topic can't slow its publishers down. If 16 MiB of messages are unread, the oldest are dropped, and
-/// `ReceivedMessage.dropped` reports how many.
+/// A slow subscriber doesn't slow the others. It misses messages instead, which `ReceivedMessage.dropped` and `events` report.
+/// If 16 MiB of messages are unread, the oldest are dropped.
 public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
     let node: P2PNode
     let topic: Topic
 
     /// Returns an iterator over the topic's unread messages.
-    public func makeAsyncIterator() -> MessageStream<Value> { MessageStream(node: node, mailbox: .topic(topic)) }
+    public func makeAsyncIterator() -> MessageStream<Value> { MessageStream(node: node, source: .topic(self)) }
 
-    /// Publishes a message to the nodes that currently subscribe to the topic. Delivery is best effort.
-    ///
-    /// The call waits if the node publishes more than 2 MiB or 256 messages per second.
-    public func publish(_ message: Value) async throws(MessageError) {
-        try await node.perform(.publish(Envelope.payload(of: message), on: topic))
+    /// The events `joined`, `neighbourUp`, `neighbourDown` and `lagged`, since the subscription began.
+    public var events: TopicEvents { TopicEvents(node: node, topic: topic) }
+
+    /// The connected peers that subscribe to the topic.
+    public var neighbours: [RemotePeer] {
+        get async throws(MessageError) {
+            try await node.perform(.topic(.neighbours(topic))).peers.map { RemotePeer($0, of: node) }
+        }
     }
 
-    /// Ends the subscription and the sequence, and discards unread messages.
-    public func unsubscribe() async { _ = try? await node.perform(.unsubscribe(topic)) }
+    /// Publishes a message, and waits for up to a minute while no neighbour keeps up.
+    public func publish(_ message: Value) async throws(MessageError) {
+        try await publish(message, timeout: .seconds(60))
+    }
+
+    /// Publishes a message. Each connected subscriber receives it, or learns that it has lagged.
+    ///
+    /// The call waits while no neighbour keeps up with this node's messages. It doesn't wait for a first neighbour.
+    ///
+    /// - Throws: `backpressure` if the wait exceeds `timeout`.
+    public func publish(_ message: Value, timeout: Duration) async throws(MessageError) {
+        try await node.perform(.topic(.publish(EncodedValue(message), on: topic, timeout: timeout.clampedTimeout)))
+    }
+
+    /// Waits until the published messages have been sent to every neighbour, including the slowest.
+    ///
+    /// - Throws: `backpressure` if the wait exceeds `timeout`.
+    public func flush(timeout: Duration = .seconds(60)) async throws(MessageError) {
+        try await node.perform(.topic(.flush(topic, timeout: timeout.clampedTimeout)))
+    }
+
+    /// Ends the subscription and its sequences, and discards unread messages. Published messages get two seconds to leave.
+    public func unsubscribe() async {
+        await node.flushBeforeLeaving(topic)
+        // In its own task, so that a cancelled task can unsubscribe too.
+        await Task { _ = try? await node.perform(.topic(.unsubscribe(topic))) }.value
+    }
+
+    func nextMessage() async -> ReceivedMessage<Value>? {
+        var missed = 0
+        while case .message(let encoded, let sender, let dropped) = try? await node.perform(.topic(.nextMessage(topic)))
+            .topic
+        {
+            missed += dropped
+            if let value = try? encoded.decode(as: Value.self) {
+                return ReceivedMessage(
+                    value: value, peer: RemotePeer(sender.peer, of: node), dropped: missed, author: sender.author)
+            }
+            missed += 1
+        }
+        return nil
+    }
+}
+
+/// The events of a topic. The sequence ends with the subscription, or when the task is cancelled.
+///
+/// If several tasks iterate over it, each event goes to one of them.
+public struct TopicEvents: AsyncSequence, AsyncIteratorProtocol, Sendable {
+    let node: P2PNode
+    let topic: Topic
+
+    /// Returns the sequence itself, because the node holds all of its state.
+    public func makeAsyncIterator() -> Self { self }
+
+    /// Waits for the next event.
+    public func next() async -> TopicEvent? {
+        guard case .event(let event) = try? await node.perform(.topic(.nextEvent(topic))).topic else { return nil }
+        return event
+    }
 }

@@ -16,6 +16,9 @@ private struct Snapshots: Capability {
     static let name: CapabilityName = CapabilityName("snapshots", version: 1)
 
     let publishers: Set<NodeID>
+    var lagged = 0
+
+    mutating func topicEvent(_ event: TopicEvent, _ node: inout CapabilityContext<Self>) { lagged += event.count }
 
     mutating func started(_ node: inout CapabilityContext<Self>) {
         node.subscribe(to: Topic("snapshots", publishers: publishers))
@@ -37,10 +40,10 @@ struct LargeTopicTests {
         case current, old, trustsAnotherPublisher
     }
 
-    private static let (topics, pieces): (Int, Int) = (1, 2)
+    private static let (topics, pieces, topics2) = (1, 2, 3)
 
     /// Three nodes in a line. The first is the trusted publisher.
-    private func line(_ last: LastNode) throws -> HandWire {
+    private func line(_ last: LastNode, versions: [Int] = [topics, topics]) throws -> HandWire {
         let now = Instant(unixSeconds: 1_760_000_000)
         let keys = try (1...3).map { try PrivateKey([UInt8](repeating: $0, count: 32)) }
         let nodes = try keys.indices.map { index in
@@ -54,8 +57,8 @@ struct LargeTopicTests {
             return node
         }
         var wire = try HandWire(nodes, keys: keys, now: now)
-        try wire.connect(0, 1, sharing: [0, Self.topics, Self.pieces])
-        try wire.connect(1, 2, sharing: last == .old ? [0, Self.topics] : [0, Self.topics, Self.pieces])
+        try wire.connect(0, 1, sharing: [0, versions[0], Self.pieces])
+        try wire.connect(1, 2, sharing: last == .old ? [0, versions[1]] : [0, versions[1], Self.pieces])
         try wire.run(for: .seconds(3))
         return wire
     }
@@ -87,6 +90,19 @@ struct LargeTopicTests {
     func smallMessagesAndThoseOfOtherNodesTravelWhole(node: Int, size: Int) throws {
         var wire = try line(.current)
         #expect(try publish([UInt8](repeating: 1, count: size), at: node, &wire).whole == [1, 2 - node])
+    }
+
+    @Test(arguments: LastNode.allCases, [[topics2, topics2], [topics2, topics], [topics, topics2]])
+    func messagesCrossBothVersionsOrAreReportedAsLost(last: LastNode, versions: [Int]) throws {
+        var wire = try line(last, versions: versions)
+        #expect(try publish([2], at: 2, &wire).deliveries == [1, 1, 0])
+        for size in [1, 256 << 10] {
+            #expect(try publish([UInt8](repeating: 1, count: size), &wire).deliveries == [0, 1, 1])
+        }
+        let large = try publish([UInt8](repeating: 1, count: 1 << 20 + 1), &wire)
+        #expect(large.deliveries == [0, 1, last == .current ? 1 : 0] && wire.offences.isEmpty)
+        let lagged = wire.nodes.map { $0.host(CapabilityHost<Snapshots>.self)?.capability.lagged }
+        #expect(lagged == [0, 0, last != .current && versions[1] == Self.topics2 ? 1 : 0])
     }
 
     @Test func aRejectedMessagePenalizesNoForwarderAndReachesNoOldPeer() throws {

@@ -111,7 +111,8 @@ struct KernelTests {
     func withoutChain() throws {
         let store = MemoryStore()
         var core = try node(on: store)
-        #expect(core.localHello.capabilities.map(\.name.description) == ["greet/1", "topics/1", "st.piece/1"])
+        #expect(
+            core.localHello.capabilities.map(\.name.description) == ["greet/1", "topics/1", "st.piece/1", "topics/2"])
         #expect(NodeCore.columns.map(\.name) == ["peers", "capabilities"])
         core.handle(.stop, now: now)
         #expect(core.status.record.ethEntry == nil)

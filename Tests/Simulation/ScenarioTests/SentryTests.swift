@@ -115,7 +115,7 @@ struct SentryTests {
         }
         defer { (simulation.observer, simulation.inputObserver) = (nil, nil) }
         simulation.run(for: .seconds(50))
-        #expect(leaks == (isPrivate ? [] : ["ping", "reach", "topics", "blocks"]))
+        #expect(leaks == (isPrivate ? [] : ["ping", "reach", "blocks"]))
         #expect(simulation.nodes.allSatisfy { $0.height > 10 })
     }
 

@@ -37,6 +37,8 @@ public struct FuzzTarget: Sendable {
             run: fuzzConnection),
         FuzzTarget("eth", "messages of eth/68 and eth/69", maxBytes: 16_384, seeds: Seeds.eth, run: fuzzEth),
         FuzzTarget("topics", "messages of topics/1", maxBytes: 4096, seeds: Seeds.topics, run: fuzzTopics),
+        FuzzTarget(
+            "topics2", "messages and sessions of topics/2", maxBytes: 2048, seeds: Seeds.topics2, run: fuzzTopics2),
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),
         FuzzTarget("txids", "messages of st.txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
         FuzzTarget(
@@ -71,6 +73,10 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "webtransport", "the HTTP/3 streams of a browser", maxBytes: 9000, seeds: Seeds.webTransport,
             run: fuzzWebTransport),
+        FuzzTarget("values", "typed values and their shapes", maxBytes: 1024, seeds: Seeds.values, run: fuzzValues),
+        FuzzTarget(
+            "messaging", "requests, messages and byte streams", maxBytes: 2048, seeds: Seeds.messaging,
+            run: fuzzMessaging),
         FuzzTarget("bencode", "bencoded values", maxBytes: 4096, seeds: Seeds.bencode, run: fuzzBencode),
         FuzzTarget(
             "metainfo", "torrent files and magnet links", maxBytes: 4096, seeds: Seeds.metainfo, run: fuzzMetainfo),

@@ -9,6 +9,7 @@ package indirect enum ConsensusNotification: Sendable {
     case transactionsReady
     case responded(ChainResponse)
     case called(ConsensusCall)
+    case topic(TopicEvent)
 }
 
 /// The type-erased host of a consensus engine.
@@ -61,6 +62,7 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
             withContext(&context) { engine, node in
                 switch notification {
                 case .chainChanged: engine.chainChanged(&node)
+                case .topic(let event): engine.topicEvent(event, &node)
                 case .transactionsReady: engine.transactionsReady(&node)
                 case .responded(let response): engine.chainResponded(response, &node)
                 case .called(let call): engine.handleRPC(call, &node)

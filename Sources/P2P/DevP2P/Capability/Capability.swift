@@ -66,6 +66,9 @@ public protocol Capability: EventSource {
     /// returned here or reported later with `judge`.
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict
 
+    /// Called when a subscribed topic's neighbours change, when it lags or is congested, and when a request for a topic fails.
+    mutating func topicEvent(_ event: TopicEvent, _ node: inout CapabilityContext<Self>)
+
     /// Called when discovery finds a node, or a newer record of it. The node may never become a peer.
     mutating func nodeFound(_ contact: NodeContact, _ node: inout CapabilityContext<Self>)
 
@@ -112,6 +115,7 @@ extension Capability {
     public mutating func topicMessage(
         _ message: TopicMessage, _ node: inout CapabilityContext<Self>
     ) -> TopicVerdict { .ignore }
+    public mutating func topicEvent(_ event: TopicEvent, _ node: inout CapabilityContext<Self>) {}
     public mutating func nodeFound(_ contact: NodeContact, _ node: inout CapabilityContext<Self>) {}
     public mutating func talkRequested(
         _ request: TalkRequest, _ node: inout CapabilityContext<Self>

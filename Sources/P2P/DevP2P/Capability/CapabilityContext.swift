@@ -214,8 +214,8 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     }
 
     /// Subscribes to a topic: its messages, which may come from nodes any number of hops away, arrive in
-    /// `topicMessage`. Does nothing if another capability of this node owns the topic, or if the node has reached its
-    /// maximum number of topics.
+    /// `topicMessage`. If another capability of this node owns the topic, or if the node has reached its maximum
+    /// number of topics, `topicEvent` receives `refused`.
     public mutating func subscribe(to topic: Topic) {
         node.effects.append(.topic(.subscribe(topic)))
     }
@@ -227,9 +227,15 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
 
     /// Publishes a message to all other subscribers of a topic that this capability subscribes to. Messages are
     /// deduplicated by content, so include something unique, such as a sequence number.
+    ///
+    /// If the message is too large, or the capability doesn't subscribe to the topic, `topicEvent` receives `refused`.
     public mutating func publish(_ bytes: [UInt8], on topic: Topic) {
         node.effects.append(.topic(.publish(topic, bytes)))
     }
+
+    /// Forwards a message of a typed topic that this node can't validate, so that receivers don't penalize it for the content.
+    /// Call it instead of giving a verdict.
+    package mutating func forwardUnvalidated(_ message: TopicMessage) { publish(message.bytes, on: message.topic) }
 
     /// Reports the validation result for a message for which `topicMessage` returned `later`.
     public mutating func judge(_ message: TopicMessage, _ verdict: TopicVerdict) { judge(message.id, verdict) }

@@ -92,6 +92,10 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         for effect in effects { node.effects.append(effect.erased) }
     }
 
+    public mutating func topicEvent(_ event: TopicEvent, _ node: inout HostContext<any Sendable>) {
+        for effect in run(&node, { $0.topicEvent(event, &$1) }).effects { node.effects.append(effect.erased) }
+    }
+
     /// Handles one call, for an owner that knows the capability's type of event.
     @inlinable
     public mutating func take(_ call: HostCall, _ node: inout HostContext<C.Event>) {

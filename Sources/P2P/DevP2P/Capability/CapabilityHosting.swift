@@ -45,6 +45,9 @@ public protocol CapabilityHosting: Sendable {
     /// Counts a message that is sent to one peer.
     mutating func sent(_ message: OutboundMessage)
 
+    /// Handles an event of one of the host's topics. The default ignores it.
+    mutating func topicEvent(_ event: TopicEvent, _ node: inout HostContext<any Sendable>)
+
     /// Handles one call and appends its effects to the context.
     mutating func take(_ call: HostCall, _ node: inout HostContext<any Sendable>)
 }
@@ -53,5 +56,6 @@ extension CapabilityHosting {
     public var eventName: CapabilityName { descriptors.first?.name ?? CapabilityName("host", version: 0) }
     public var namedMetrics: [NamedMetric] { [] }
     public var snapshotPart: (any Sendable)? { nil }
+    public mutating func topicEvent(_ event: TopicEvent, _ node: inout HostContext<any Sendable>) {}
     public func answersTalk(of protocolName: String) -> Bool { false }
 }

@@ -15,7 +15,7 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
         case left(Peer)
         /// A message of a topic, which waits for a verdict.
         case topicMessage(TopicMessage)
-        /// The number of messages dropped at this point because the queue was full.
+        /// The number of messages dropped at this point because the queue was full, or a topic has lagged.
         case lost(UInt64)
     }
 
@@ -84,7 +84,8 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
         bytes += size
     }
 
-    private mutating func lose(_ count: UInt64) {
+    /// Records that messages were dropped at this point.
+    package mutating func lose(_ count: UInt64) {
         if case .lost(let before)? = items.last?.item {
             items[items.count - 1].item = .lost(before &+ count)
         } else {

@@ -17,6 +17,13 @@ public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// name are equal, whatever their publishers.
     public private(set) var publishers: Set<NodeID> = []
 
+    /// The capability that a peer must share to take part in the topic; nil admits every peer.
+    package var scope: CapabilityName?
+    /// Whether a `MessageProtocol` owns the topic. It gets the `TopicFlow` after each publication, and may `forwardUnvalidated`.
+    package var isTyped: Bool = false
+
+    package func admits(_ peer: Peer) -> Bool { scope.map(peer.shared.contains) ?? true }
+
     /// Creates a topic from a name of at most 64 bytes of UTF-8.
     public init(_ name: String) {
         bytes = Array(name.utf8)

@@ -6,7 +6,7 @@ public struct TopicMessage: Sendable {
     public let id: TopicMessageID
     /// The content.
     public let bytes: [UInt8]
-    /// The mesh neighbour that forwarded the message first. It need not be the author, nor share the capability.
+    /// The neighbour that forwarded the message first. It need not be the author, nor share the capability.
     /// For a message that arrived in pieces, it is the peer that sent the last piece, without validating the message.
     public let peer: Peer
 
@@ -28,6 +28,6 @@ public enum TopicVerdict: Hashable, Sendable {
     /// Drop it without penalizing the sender.
     case ignore
     /// Deferred: report the verdict with `CapabilityContext.judge`, for example after a job. Without a verdict, the
-    /// message is dropped after about ten seconds.
+    /// message is dropped after about ten seconds, and the subscribers that depend on this node lag.
     case later
 }

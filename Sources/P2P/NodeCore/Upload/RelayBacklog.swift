@@ -24,13 +24,14 @@ struct RelayBacklog: Sendable {
     /// The size of the first message on the wire.
     var nextBytes: Int? { entries.first?.message.frameBytes }
 
-    mutating func append(_ message: OutboundMessage, to connection: ConnectionID) -> Bool {
+    mutating func append(_ message: OutboundMessage, to connection: ConnectionID, hasFlowControl: Bool = false) -> Bool
+    {
         let size = message.frameBytes
         let peerBytes = bytesByPeer[connection] ?? 0
         // The first message is always accepted, so that large ones can be sent as well.
-        guard count < Self.maxCount, isEmpty || size <= maxBytes - bytes,
-            peerBytes == 0 || size <= Self.maxBytesPerPeer - peerBytes
-        else { return false }
+        let fitsQueue = count < Self.maxCount && (isEmpty || size <= maxBytes - bytes)
+        let fitsShare = peerBytes == 0 || size <= Self.maxBytesPerPeer - peerBytes
+        guard hasFlowControl || fitsQueue && fitsShare else { return false }
         entries.append(Entry(connection: connection, message: message))
         bytesByPeer[connection] = peerBytes + size
         bytes += size

@@ -53,7 +53,11 @@ struct Upload: Sendable {
     }
 
     /// Returns true and counts the message if it may be sent now. Otherwise queues it, or drops it if the queue is full.
-    mutating func admit(_ message: OutboundMessage, to connection: ConnectionID, now: Instant) -> Bool {
+    ///
+    /// - Parameter hasFlowControl: whether the sender bounds its queued messages itself. They are never dropped.
+    mutating func admit(
+        _ message: OutboundMessage, to connection: ConnectionID, hasFlowControl: Bool = false, now: Instant
+    ) -> Bool {
         let bytes = message.frameBytes
         if !message.endedStreams.isEmpty {
             let ended = backlog.remove(message.endedStreams, of: message.capability, to: connection)
@@ -62,7 +66,7 @@ struct Upload: Sendable {
         if message.uploadClass == .relay, budget.isLimited,
             !backlog.isEmpty || !budget.admits(bytes, .relay, now: now)
         {
-            if backlog.append(message, to: connection) {
+            if backlog.append(message, to: connection, hasFlowControl: hasFlowControl) {
                 counters.heldBack.relayDelayed &+= 1
             } else {
                 counters.heldBack.relayDropped &+= 1

@@ -47,7 +47,8 @@ enum SidecarRequest: Hashable, Sendable {
         case 0x09:
             let topic = try fields.topic(count: Int(try fields.byte()))
             let bytes = fields.rest()
-            let limit = capability.limits.maxMessageBytes
+            // A plugin's topics have no trusted publishers, which could send more.
+            let limit = min(capability.limits.maxMessageBytes, 1 << 20)
             guard bytes.count <= limit else { throw .oversizedPayload(bytes: bytes.count, limit: limit) }
             self = .publish(Array(bytes), on: topic)
         case 0x0a:

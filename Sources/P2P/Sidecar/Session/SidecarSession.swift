@@ -136,6 +136,9 @@ public struct SidecarSession: Sendable {
         }
     }
 
+    /// Tells the program that one of its topics has missed messages.
+    package mutating func relayLoss(of count: UInt64) { if case .serving = stage { queue.lose(count) } }
+
     /// Whether there are bytes to write.
     public var hasBytes: Bool { !output.isEmpty || !queue.isEmpty }
 

@@ -45,7 +45,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private let textResolver: TextResolver
     private var runningJobs = 0
     /// The receivers of the capabilities whose events bypass `events`.
-    private var relays: [CapabilityName: (any Sendable) -> Void] = [:]
+    var relays: [CapabilityName: EventRelay] = [:]
     private(set) var isStopping = false
     /// Succeeds when all connections are closed and all jobs are done.
     private var idle: EventLoopPromise<Void>?
@@ -144,13 +144,6 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     // MARK: Effects
 
-    /// Passes a host's events to `receiver` instead of `events`.
-    func relayEvents<Event: Sendable>(of name: CapabilityName, to receiver: @escaping (Event) -> Void) {
-        relays[name] = { if let event = Payload.open($0, as: Event.self) { receiver(event) } }
-    }
-
-    func stopRelaying(_ name: CapabilityName) { relays[name] = nil }
-
     private func scheduleFlush() {
         guard !isFlushScheduled else { return }
         isFlushScheduled = true
@@ -188,9 +181,13 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .reply(let reply): reply()
         case .reach(let order): natTraversal?.perform(order, on: loops.group.next(), core.configuration)
         case .socket(let effect): socketDriver?.perform(effect)
-        case .notice(let notice): events.emit(NodeEvent(notice))
+        case .notice(let notice):
+            if case .topic(let event, let owner) = notice, event.kind == .lagged {
+                relays[owner]?.lagged(UInt64(event.count))
+            }
+            events.emit(NodeEvent(notice))
         case .event(.capability(let name, let event)):
-            if let relay = relays[name] { relay(event) } else { events.emit(.capability(name, event)) }
+            if let relay = relays[name] { relay.receive(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
             if case .peerBook(let decision) = event { diagnostics.record(decision, in: core, now: now) }
             events.emit(event)

@@ -18,7 +18,7 @@ import Synchronization
 /// consensus protocols as a `Capability`.
 ///
 /// Only one task may iterate at a time. The buffer of unread messages is bounded; messages that don't fit are dropped,
-/// and reported by a `lost` event.
+/// and reported by a `lost` event, like the messages that a topic has missed.
 public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, Sendable {
     /// An event: a peer joined or left, a peer or topic message arrived, or messages were dropped.
     public typealias Event = RelayQueue<Message>.Item
@@ -77,7 +77,8 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
     /// Unsubscribes from a topic.
     public func unsubscribe(from topic: Topic) async { await submit(.unsubscribe(topic)) }
 
-    /// Publishes a message on a topic that this capability has subscribed to.
+    /// Publishes a message on a topic that this capability has subscribed to. If that fails, for example above 1 MiB, the node
+    /// emits a `NodeEvent` whose `topicEvent` is `refused`.
     public func publish(_ bytes: [UInt8], on topic: Topic) async { await submit(.publish(bytes, on: topic)) }
 
     /// Reports a topic message's validation result. Without a verdict in about ten seconds, it isn't forwarded.
@@ -123,9 +124,9 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
 
     private func takeReader() -> CheckedContinuation<Event?, Never>? { state.withLock { $0.reader.take() } }
 
-    private func enqueue(_ event: RelayEvent<Message>) {
+    private func updateQueue(_ change: (inout RelayQueue<Message>) -> Void) {
         let waiting: (CheckedContinuation<Event?, Never>, Event)? = state.withLock { state in
-            state.queue.append(event)
+            change(&state.queue)
             guard let reader = state.reader, let next = state.queue.popFirst() else { return nil }
             state.reader = nil
             return (reader, next)
@@ -139,7 +140,11 @@ extension AsyncCapability: ServiceAttachment {
         state.withLock { $0.driver = driver }
         let name = relay.descriptor.name
         try? await driver.home.submit {
-            driver.relayEvents(of: name) { [weak self] (event: RelayEvent<Message>) in self?.enqueue(event) }
+            driver.relays[name] = EventRelay { [weak self] (event: RelayEvent<Message>) in
+                self?.updateQueue { $0.append(event) }
+            } lagged: { [weak self] count in
+                self?.updateQueue { $0.lose(count) }
+            }
         }.get()
     }
 

@@ -26,6 +26,15 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
     /// Sends an event of the relay, together with others at the end of this iteration of the loop.
     func relay(_ event: RelayEvent<RawMessage>) {
         session.relay(event)
+        scheduleWrite()
+    }
+
+    func relayLoss(of count: UInt64) {
+        session.relayLoss(of: count)
+        scheduleWrite()
+    }
+
+    private func scheduleWrite() {
         guard !isWriteScheduled, let context else { return }
         isWriteScheduled = true
         context.eventLoop.execute { self.write() }

@@ -36,7 +36,7 @@ final class SocketDriver: ServiceAttachment, @unchecked Sendable {
         self.host = host
         self.allows = allows
         self.onStop = onStop
-        subscribe = { $0.relayEvents(of: .sockets, to: onEvent) }
+        subscribe = { $0.relays[.sockets] = EventRelay(onEvent) }
     }
 
     func open(on driver: NodeDriver) async {
@@ -49,7 +49,7 @@ final class SocketDriver: ServiceAttachment, @unchecked Sendable {
 
     func close() async {
         try? await home.flatSubmit { [self] in
-            driver?.stopRelaying(.sockets)
+            driver?.relays[.sockets] = nil
             driver.take()?.socketDriver = nil
             fetcher?.stop()
             fetches = [:]

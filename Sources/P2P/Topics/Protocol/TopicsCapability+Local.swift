@@ -23,7 +23,7 @@ extension TopicsCapability {
         topics[number] = OpenTopic(topic: topic, owner: owner)
         mesh.join(number)
         // A Subscribe must precede any graft that uses the number.
-        let receivers = node.peers.filter { mesh.knows($0.connection) }
+        let receivers = node.peers.filter { mesh.knows($0.connection) && topic.admits($0) }
         node.broadcast(.subscribe([TopicSubscription(number: UInt64(number), topic: topic)]), to: receivers)
         for peer in receivers where states[peer.connection]?.topics.values.contains(topic) == true {
             mesh.peerSubscribed(peer.connection, to: number, now: node.now)
@@ -70,7 +70,7 @@ extension TopicsCapability {
     }
 
     /// The first 16 bytes of the Keccak-256 hash of name, zero byte and content.
-    static func messageID(_ bytes: some Collection<UInt8>, _ topic: Topic) -> TopicMessageID {
+    package static func messageID(_ bytes: some Collection<UInt8>, _ topic: Topic) -> TopicMessageID {
         TopicMessageID(prefixOf: Keccak256.hash(topic.bytes + [0] + bytes))
     }
 

@@ -13,7 +13,7 @@ extension TopicsCapability {
             else { return node.report(.protocolBreach, by: peer) }
             states[peer.connection]?.topics[subscription.number] = subscription.topic
             states[peer.connection]?.closedTopics.remove(subscription.number)
-            if let ours = number(of: subscription.topic) {
+            if let ours = number(of: subscription.topic, for: peer) {
                 mesh.peerSubscribed(peer.connection, to: ours, now: node.now)
             }
         }
@@ -36,7 +36,12 @@ extension TopicsCapability {
             if !state.closedTopics.contains(number) { node.report(.protocolBreach, by: peer) }
             return nil
         }
-        return self.number(of: topic)
+        return self.number(of: topic, for: peer)
+    }
+
+    /// This node's number for a topic; nil if the topic's scope excludes the peer.
+    private func number(of topic: Topic, for peer: Peer) -> Int? {
+        number(of: topic).flatMap { topics[$0]?.topic.admits(peer) == true ? $0 : nil }
     }
 
     mutating func receivedContent(

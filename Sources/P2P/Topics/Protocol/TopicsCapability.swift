@@ -45,6 +45,7 @@ public struct TopicsCapability: Capability {
         let topic: Topic
         /// The capability's index in the node's list of hosts.
         let owner: Int
+        var reportedSubscribers = PeerSet()
     }
 
     struct Content: Sendable {
@@ -59,7 +60,7 @@ public struct TopicsCapability: Capability {
         states[peer.connection] = PeerState(
             published: TokenBucket(burst: limits.publishBurst, perSecond: limits.publishPerSecond, now: node.now))
         let takesPart = members.join(peer, &mesh, &node)
-        let subscriptions = subscriptions
+        let subscriptions = subscriptions.filter { $0.topic.admits(peer) }
         if takesPart, !subscriptions.isEmpty { node.send(.subscribe(subscriptions), to: peer) }
         carryOut(&node)
     }

@@ -24,9 +24,18 @@ public struct OutgoingMessage: Sendable {
         capability == BlockGossip.name ? BlocksMessageID(rawValue: message.id) : nil
     }
 
-    /// The id, if it is a message of `topics/1`; else nil.
+    /// The id, if it is a message of `topics/1`, or its counterpart in `topics/2`; else nil.
     public var topicsID: TopicsMessageID? {
-        capability == TopicsCapability.name ? TopicsMessageID(rawValue: message.id) : nil
+        if capability == TopicsCapability.name { return TopicsMessageID(rawValue: message.id) }
+        guard capability == Topics2Capability.name else { return nil }
+        return switch Topics2Message.Kind(rawValue: message.id) {
+        case .subscribe: .subscribe
+        case .unsubscribe: .unsubscribe
+        case .publish: .publish
+        case .have: .have
+        case .want: .want
+        case .credit, .push, .gone, .lost, .ack, nil: nil
+        }
     }
 
     private var piecesKind: PiecesMessage.Kind? {
@@ -58,10 +67,15 @@ public struct OutgoingMessage: Sendable {
         return try? BlocksMessage(id: message.id, payload: rlp[...])
     }
 
-    /// The decoded message, if it is one of `topics/1`; else nil.
+    /// The decoded message, if it is one of `topics/1`, or a Publish of `topics/2`; else nil.
     public var topics: TopicsMessage? {
-        guard capability == TopicsCapability.name, let rlp = message.rlp else { return nil }
-        return try? TopicsMessage(id: message.id, payload: rlp[...])
+        guard topicsID != nil, let rlp = message.rlp else { return nil }
+        if capability == TopicsCapability.name { return try? TopicsMessage(id: message.id, payload: rlp[...]) }
+        guard case .topic(let number, .publish(let bytes, _)) = try? Topics2Message(id: message.id, payload: rlp[...])
+        else {
+            return nil
+        }
+        return .publish(topic: number, bytes[...])
     }
 
     /// The decoded message, if it is one of `st.piece/1`; else nil.
@@ -73,6 +87,14 @@ public struct OutgoingMessage: Sendable {
     /// Another message of `eth` to send instead.
     public func replaced(by eth: EthMessage) -> OutboundMessage {
         OutboundMessage(eth, version: capability.version, capability: message.capability)
+    }
+
+    /// Another message of `topics` to send instead. A Publish is converted for a peer with `topics/2`.
+    public func replaced(by topics: TopicsMessage) -> OutboundMessage {
+        guard capability == Topics2Capability.name, case .publish(let number, let bytes) = topics else {
+            return OutboundMessage(topics, capability: message.capability)
+        }
+        return replaced(by: Topics2Message.topic(number, .publish(Array(bytes), isValidated: true)))
     }
 
     /// Another message of the same capability to send instead, for capabilities with one version.

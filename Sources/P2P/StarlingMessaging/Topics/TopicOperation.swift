@@ -1,0 +1,41 @@
+package import DevP2P
+package import EthCrypto
+
+/// An application's operation on a typed topic.
+package enum TopicOperation: Sendable {
+    case subscribe(TopicOptions)
+    case unsubscribe(Topic)
+    case publish(EncodedValue, on: Topic, timeout: Duration)
+    case nextMessage(Topic)
+    case nextEvent(Topic)
+    case neighbours(Topic)
+    /// Completes when the published messages of a topic, or of all topics, have been sent to every neighbour.
+    case flush(Topic?, timeout: Duration)
+}
+
+/// The result of `nextMessage` or `nextEvent`.
+package enum TopicOutcome: Sendable {
+    /// A message, and the number of those that were missed before it.
+    case message(EncodedValue, TopicSender, dropped: Int)
+    case event(TopicEvent)
+}
+
+/// The settings of a subscription.
+package struct TopicOptions: Sendable {
+    package let topic: Topic
+    /// The key that signs this node's messages; nil for a topic without signatures.
+    let key: PrivateKey?
+    /// Returns nil for a message that this version of the application can't decode.
+    let validate: @Sendable (EncodedValue, TopicSender) -> TopicValidation?
+
+    package init<Value: P2PMessage>(
+        _ name: String, key: PrivateKey?, validate: @escaping @Sendable (Value, TopicSender) -> TopicValidation
+    ) throws(MessageError) {
+        guard let topic = Topic(bytes: name.utf8) else {
+            throw .subscriptionRefused("the topic name has \(name.utf8.count) bytes; use 1 to \(Topic.maxBytes)")
+        }
+        self.topic = topic
+        self.key = key
+        self.validate = { value, sender in (try? value.decode(as: Value.self)).map { validate($0, sender) } }
+    }
+}

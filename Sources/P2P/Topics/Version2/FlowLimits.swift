@@ -1,0 +1,25 @@
+/// The limits that both sides of a `topics/2` session must know (docs/specs/topics-2.md). None depends on time.
+enum FlowLimits {
+    static let maxMessageBytes: Int = 1 << 20
+    /// The maximum number of IDs in one wire message.
+    static let maxItems: Int = 1_024
+    /// The credit that an announcement or a loss report takes.
+    static let itemCost: Int = 32
+
+    /// The credit of a connection. With one more message, it stays below the output at which a connection stops reading.
+    static let credit: Int = 512 << 10
+    /// Credit is returned in batches of at least this size.
+    static let creditBatch: Int = 8 << 10
+
+    // For each topic of a connection:
+
+    /// The cost of the announced messages that the receiver hasn't acknowledged.
+    static let maxAnnounced: Int = 4 << 20
+    /// The cost of the requested messages that haven't been sent.
+    static let maxRequested: Int = 512 << 10
+    /// The number of loss reports that the receiver hasn't acknowledged.
+    static let maxReports: Int = 4_096
+
+    /// The size of a message for flow control and memory limits, so that small messages aren't free.
+    static func cost(_ bytes: Int) -> Int { bytes + 512 }
+}

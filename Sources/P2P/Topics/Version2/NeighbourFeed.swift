@@ -1,0 +1,140 @@
+import DequeModule
+import DevP2P
+import SansIO
+
+/// The sending side of one topic on one connection. It pushes, announces or reports as lost every message of the log that the
+/// neighbour isn't known to have.
+struct NeighbourFeed: Sendable {
+    private typealias Item = Topics2Message.Item
+
+    /// A neighbour with more unacknowledged announcements is behind. It gets no pushes, which would mostly be duplicates.
+    private static let maxBacklog: Int = 64 << 10
+    /// The reports that go ahead of messages in each flush, so that neither starves the other.
+    private static let urgentReports: Int = 64
+
+    let neighbour: Neighbour
+    /// The size up to which the neighbour wants relayed messages pushed.
+    var maxPushedBytes: Int = 0
+    var reports: LossReports
+    /// Whether the rest of the log is sent as soon as possible. Otherwise it waits for the next batch of announcements.
+    var isDue: Bool = true
+
+    /// The position of the next entry to send.
+    private var cursor: Int
+    /// The later positions whose messages the neighbour has.
+    private var known: Set<Int> = []
+    private var requested: Deque<MessageLog.Entry> = []
+    private var requestedCost: Int = 0
+    /// The number of announcements minus that of requests.
+    private var requestable: Int = 0
+    // Total costs of announcements:
+    private var announced: Int = 0
+    private var announcedThroughOwn: Int = 0
+    private var acknowledged: Int = 0
+
+    init(_ neighbour: Neighbour, cursor: Int, now: Instant) {
+        self.neighbour = neighbour
+        self.cursor = cursor
+        reports = LossReports(lastOmission: cursor > 0 ? now : nil)
+    }
+
+    /// The progress of this node's own messages, which end before `ownEnd` in the log.
+    func flow(ownEnd: Int) -> TopicFlow {
+        let backlog = announcedThroughOwn - acknowledged
+        return cursor < ownEnd || backlog > Self.maxBacklog ? .congested : backlog > 0 ? .sending : .idle
+    }
+
+    /// Records that the neighbour has the message at a position.
+    mutating func skip(_ position: Int) {
+        if position >= cursor { known.insert(position) }
+        skipKnown()
+    }
+
+    /// Reports an entry as lost, unless the neighbour has it or knows of it. Call it in the order of the log.
+    mutating func abandon(_ id: TopicMessageID, at position: Int, _ context: RouterContext) {
+        guard position == cursor else { return }
+        reports.append(Item(id, 1), context)
+        advance()
+    }
+
+    mutating func abandonAll(_ log: MessageLog, _ context: RouterContext) {
+        while cursor < log.end { abandon(log[cursor].id, at: cursor, context) }
+    }
+
+    mutating func receivedAck(announced cost: Int, reports count: Int) {
+        acknowledged = min(announced, acknowledged + cost)
+        reports.acknowledged(count)
+    }
+
+    mutating func receivedWant(_ ids: [TopicMessageID], _ log: MessageLog, _ context: inout RouterContext) {
+        var gone: [TopicMessageID] = []
+        for id in ids {
+            guard requestable > 0, requestedCost < FlowLimits.maxRequested else {
+                return context.offences.append((.protocolBreach, neighbour.connection))
+            }
+            requestable -= 1
+            if let position = log.position(of: id) {
+                requested.append(log[position])
+                requestedCost += log[position].cost
+            } else {
+                gone.append(id)
+            }
+        }
+        if !gone.isEmpty { context.send(.gone(gone), to: neighbour) }
+    }
+
+    /// Sends what the connection's credit allows.
+    mutating func flush(_ log: MessageLog, _ context: inout RouterContext) {
+        sendReports(upTo: Self.urgentReports, &context)
+        while context.credit(of: neighbour.connection) > 0, let entry = requested.popFirst() {
+            requestedCost -= entry.cost
+            context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
+        }
+        if isDue { sendLog(log, &context) }
+        while sendReports(upTo: FlowLimits.maxItems, &context) {}
+    }
+
+    private mutating func sendLog(_ log: MessageLog, _ context: inout RouterContext) {
+        var items: [Item] = []
+        while cursor < log.end, context.credit(of: neighbour.connection) > items.count * FlowLimits.itemCost {
+            let entry = log[cursor]
+            if pushes(entry, context) {
+                if !items.isEmpty { context.send(.have(exchange(&items, with: [])), to: neighbour) }
+                context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
+            } else {
+                guard announced - acknowledged < FlowLimits.maxAnnounced else { break }
+                announced += entry.cost
+                requestable += 1
+                if entry.isOwn { announcedThroughOwn = announced }
+                items.append(Item(entry.id, entry.bytes.count))
+                if items.count == FlowLimits.maxItems { context.send(.have(exchange(&items, with: [])), to: neighbour) }
+            }
+            advance()
+        }
+        if !items.isEmpty { context.send(.have(items), to: neighbour) }
+        isDue = cursor < log.end
+    }
+
+    /// A message that has waited has probably reached the neighbour in another way.
+    private func pushes(_ entry: MessageLog.Entry, _ context: RouterContext) -> Bool {
+        guard entry.isOwn || maxPushedBytes >= max(1, entry.bytes.count), context.mayPush, !entry.isInPieces,
+            context.now - entry.time <= context.targetDelay(of: neighbour.connection)
+        else { return false }
+        return (entry.isOwn ? announcedThroughOwn : announced) - acknowledged <= Self.maxBacklog
+    }
+
+    /// Returns whether any were sent.
+    @discardableResult
+    private mutating func sendReports(upTo limit: Int, _ context: inout RouterContext) -> Bool {
+        let items = reports.take(upTo: min(limit, context.credit(of: neighbour.connection) / FlowLimits.itemCost))
+        if !items.isEmpty { context.send(.lost(items), to: neighbour) }
+        return !items.isEmpty
+    }
+
+    private mutating func advance() {
+        cursor += 1
+        skipKnown()
+    }
+
+    private mutating func skipKnown() { while known.remove(cursor) != nil { cursor += 1 } }
+}

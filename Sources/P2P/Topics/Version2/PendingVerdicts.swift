@@ -1,0 +1,42 @@
+import DequeModule
+import DevP2P
+import SansIO
+
+/// The messages of a topic that its owner hasn't judged, oldest first.
+struct PendingVerdicts: Sendable {
+    struct Message: Sendable {
+        let entry: MessageLog.Entry
+        /// Nil if the message arrived over `topics/1` or `st.piece/1`.
+        let source: ConnectionID?
+        let wasRequested: Bool
+        /// The neighbours that have it.
+        var holders: [ConnectionID]
+    }
+
+    private var messages: [TopicMessageID: Message] = [:]
+    /// The first ID is pending; later ones may have been judged.
+    private var order: Deque<TopicMessageID> = []
+    private(set) var cost: Int = 0
+
+    var oldest: Instant? { order.first.flatMap { messages[$0]?.entry.time } }
+
+    func contains(_ id: TopicMessageID) -> Bool { messages.keys.contains(id) }
+
+    mutating func append(_ message: Message) {
+        cost += message.entry.cost - (messages.updateValue(message, forKey: message.entry.id)?.entry.cost ?? 0)
+        order.append(message.entry.id)
+    }
+
+    mutating func addHolder(_ connection: ConnectionID, of id: TopicMessageID) {
+        if messages[id]?.holders.contains(connection) == false { messages[id]?.holders.append(connection) }
+    }
+
+    mutating func remove(_ id: TopicMessageID) -> Message? {
+        guard let message = messages.removeValue(forKey: id) else { return nil }
+        cost -= message.entry.cost
+        while let first = order.first, !contains(first) { order.removeFirst() }
+        return message
+    }
+
+    mutating func popFirst() -> Message? { order.first.flatMap { remove($0) } }
+}

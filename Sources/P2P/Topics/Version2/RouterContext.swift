@@ -1,0 +1,48 @@
+import DevP2P
+import SansIO
+
+/// The state that all topics of a node share, and their output.
+struct RouterContext: Sendable {
+    /// How long an ID is remembered. It is three times as long as a message is stored, which allows for a chain of slow nodes.
+    let memory: Duration
+    var now = Instant(nanoseconds: 0)
+    /// Whether the upload limit has capacity for messages that nobody has requested.
+    var mayPush: Bool = true
+    var credits: [ConnectionID: ConnectionCredit] = [:]
+    /// The messages that were received or published.
+    var seen: RecentSet<TopicMessageID>
+    /// The losses that were reported or disproved. They are separate from `seen`, so that a false report can't suppress a message.
+    var settled: RecentSet<TopicMessageID>
+
+    var outgoing: [(message: Topics2Message, receiver: ConnectionID)] = []
+    var offences: [(offence: Offence, peer: ConnectionID)] = []
+    var events: [Topics2Capability.Event] = []
+
+    init(timeoutScale: Int) {
+        memory = .seconds(120) * timeoutScale
+        seen = RecentSet(capacity: 1 << 19, lifetime: memory)
+        settled = RecentSet(capacity: 1 << 18, lifetime: memory)
+    }
+
+    func credit(of connection: ConnectionID) -> Int { credits[connection]?.available ?? 0 }
+
+    func targetDelay(of connection: ConnectionID) -> Duration { credits[connection]?.targetDelay ?? .zero }
+
+    mutating func send(_ message: Topics2Message, to connection: ConnectionID) {
+        credits[connection]?.sent(message.cost, now: now)
+        outgoing.append((message, connection))
+    }
+
+    mutating func send(_ body: Topics2Message.Body, to neighbour: Neighbour) {
+        send(.topic(neighbour.number, body), to: neighbour.connection)
+    }
+}
+
+/// A peer's subscription to one of this node's topics.
+struct Neighbour: Sendable {
+    let peer: Peer
+    /// The peer's number for the subscription.
+    let number: UInt64
+
+    var connection: ConnectionID { peer.connection }
+}

@@ -1,0 +1,358 @@
+import DevP2P
+import SansIO
+
+/// One subscription of this node in `topics/2`.
+///
+///     Have  -> MessageFetcher -> Want -> Publish -> PendingVerdicts -> MessageLog -> a NeighbourFeed for each neighbour
+///     Lost  -> MessageFetcher -> `lagged`, and LossReports for the other neighbours
+struct TopicRouter: Sendable {
+    typealias Item = Topics2Message.Item
+
+    /// Longer than the pause that a connection survives.
+    private static let messageLifetime: Duration = .seconds(40)
+    private static let verdictTimeout: Duration = .seconds(12)
+    /// Announcements of small relayed messages are batched for this long.
+    private static let batchDelay: Duration = .milliseconds(25)
+    /// A new neighbour is offered the messages since it subscribed, within these limits, so a replaced connection loses none.
+    private static let replay: (age: Duration, count: Int) = (.seconds(10), 4_096)
+
+    let topic: Topic
+    /// The capability's index in the node's list of hosts.
+    let owner: Int
+    let number: UInt64
+    /// The subscribers that have only `topics/1`.
+    private(set) var legacyPeers: [Peer] = []
+    private(set) var pending = PendingVerdicts()
+
+    private let since: Instant
+    private let timeoutScale: Int
+    private var log = MessageLog()
+    private var feeds: [NeighbourFeed] = []
+    private var fetcher: MessageFetcher
+    private var pushers = PushSelection()
+    private var batchDeadline: Instant?
+    /// Limits the covers that are forwarded, because nothing validates them.
+    private var covers: TokenBucket
+    /// Whether a neighbour's omitted reports wait for a gap ID.
+    private var needsGap: Bool = false
+    /// The position after this node's last own message.
+    private var ownEnd: Int = 0
+    /// The last state that the owner was told.
+    private var flow: TopicFlow = .idle
+    /// Whether the owner has subscribed or published since then.
+    private var hasNewRequest: Bool = true
+
+    init(_ topic: Topic, owner: Int, number: UInt64, timeoutScale: Int, now: Instant) {
+        self.topic = topic
+        self.owner = owner
+        self.number = number
+        self.timeoutScale = timeoutScale
+        since = now
+        fetcher = MessageFetcher(timeoutScale: timeoutScale)
+        covers = TokenBucket(burst: 1_024, perSecond: 256, now: now)
+    }
+
+    var storedCost: Int { log.cost + pending.cost }
+
+    var deadline: Instant? {
+        // A second late, so that messages expire in batches.
+        let expiry = Instant?.earliest(logExpiry, verdictExpiry).map { $0 + .seconds(1) }
+        return .earliest(expiry, batchDeadline, fetcher.deadline)
+    }
+
+    private var logExpiry: Instant? { log.oldest.map { $0 + Self.messageLifetime * timeoutScale } }
+    private var verdictExpiry: Instant? { pending.oldest.map { $0 + Self.verdictTimeout * timeoutScale } }
+
+    func subscription(now: Instant) -> Topics2Message.Subscription {
+        .init(number: number, topic: topic, ageMilliseconds: UInt32(clamping: (now - since).nanoseconds / 1_000_000))
+    }
+
+    // MARK: Neighbours
+
+    /// - Parameter age: the time since the neighbour subscribed.
+    mutating func add(_ neighbour: Neighbour, age: Duration, _ context: inout RouterContext) {
+        guard topic.admits(neighbour.peer) else { return }
+        emitArrival(of: neighbour.peer, &context)
+        let start = log.position(within: min(age, Self.replay.age), limit: Self.replay.count, now: context.now)
+        feeds.append(NeighbourFeed(neighbour, cursor: start, now: context.now))
+        fetcher.add(neighbour)
+        pushers.add(neighbour, &context)
+        flushFeed(feeds.count - 1, &context)
+    }
+
+    mutating func remove(_ connection: ConnectionID, lost: [Item], _ context: inout RouterContext) {
+        guard let index = index(of: connection) else { return }
+        emit(.neighbourDown(feeds.remove(at: index).neighbour.peer), &context)
+        pushers.remove(connection)
+        fetcher.remove(connection, &context)
+        for item in lost {
+            fetcher.suspect(item, from: nil, &context)
+            receiveCover(item, from: connection, &context)
+        }
+    }
+
+    mutating func setLegacyPeers(_ peers: [Peer], _ context: inout RouterContext) {
+        let current = Set(peers)
+        let previous = Set(legacyPeers)
+        for peer in legacyPeers where !current.contains(peer) { emit(.neighbourDown(peer), &context) }
+        legacyPeers.removeAll { !current.contains($0) }
+        for peer in peers where !previous.contains(peer) {
+            emitArrival(of: peer, &context)
+            legacyPeers.append(peer)
+        }
+    }
+
+    /// Ends the subscription, and returns what each neighbour will miss.
+    mutating func close(random: inout NodeRandom, _ context: inout RouterContext) -> [ConnectionID: [Item]] {
+        flushFeeds(&context)
+        var hasGap = false
+        for index in feeds.indices {
+            feeds[index].abandonAll(log, context)
+            if feeds[index].reports.truncate(to: FlowLimits.maxItems - 1, now: context.now) { hasGap = true }
+        }
+        if hasGap { insertGap(random: &random, &context) }
+        var lost: [ConnectionID: [Item]] = [:]
+        for index in feeds.indices { lost[feeds[index].neighbour.connection] = feeds[index].reports.takeAll() }
+        return lost
+    }
+
+    // MARK: Receiving
+
+    /// - Parameter isIgnored: whether the peer book ignores the peer's gossip.
+    mutating func receive(_ body: Topics2Message.Body, from peer: Peer, isIgnored: Bool, _ context: inout RouterContext)
+    {
+        let connection = peer.connection
+        var isWithinLimits = true
+        switch (body, index(of: connection)) {
+        case (.publish(let bytes, let isValidated), _):
+            // Under an upload limit, an Unsubscribe can overtake the peer's last messages.
+            let id = TopicsCapability.messageID(bytes, topic)
+            guard !isIgnored else {
+                fetcher.refused(id, by: connection, &context)
+                return fetcher.suspect(Item(id, 1), from: connection, &context)
+            }
+            receive(
+                MessageLog.Entry(id: id, bytes: bytes, time: context.now, isValidated: isValidated), from: peer,
+                &context)
+        case (_, nil): break
+        case (.push(let maxBytes), let index?): feeds[index].maxPushedBytes = maxBytes
+        case (.have(let items), let index?):
+            isWithinLimits = items.allSatisfy { item in
+                recordHolder(index, of: item.id)
+                let mayBePushed = pushers.mayPush(bytes: item.amount, announcedBy: connection)
+                return fetcher.announced(item, by: connection, mayBePushed: mayBePushed, &context)
+            }
+        case (.want(let ids), let index?):
+            feeds[index].receivedWant(ids, log, &context)
+            flushFeed(index, &context)
+        case (.gone(let ids), _): for id in ids { fetcher.refused(id, by: connection, &context) }
+        case (.lost(let items), _):
+            isWithinLimits = items.allSatisfy { item in
+                receiveCover(item, from: connection, &context)
+                return fetcher.reported(item, by: connection, &context)
+            }
+        case (.ack(let announced, let reports), let index?):
+            feeds[index].receivedAck(announced: announced, reports: reports)
+            flushFeed(index, &context)
+        }
+        if !isWithinLimits { context.offences.append((.protocolBreach, connection)) }
+    }
+
+    private mutating func receive(_ entry: MessageLog.Entry, from peer: Peer, _ context: inout RouterContext) {
+        let wasRequested = fetcher.delivered(entry.id, by: peer.connection, context)
+        if context.seen.insert(entry.id, now: context.now) {
+            let holders = fetcher.resolve(entry.id) + [peer.connection]
+            deliver(
+                .init(entry: entry, source: peer.connection, wasRequested: wasRequested, holders: holders), peer,
+                &context)
+        } else if let index = index(of: peer.connection) {
+            recordHolder(index, of: entry.id)
+            if !wasRequested { pushers.duplicated(bytes: entry.bytes.count, by: peer.connection, &context) }
+        }
+    }
+
+    /// Handles a message that arrived over `topics/1` or `st.piece/1`.
+    mutating func receive(_ message: TopicMessage, _ context: inout RouterContext) {
+        guard context.seen.insert(message.id, now: context.now) else { return }
+        let entry = MessageLog.Entry(id: message.id, bytes: message.bytes, time: context.now)
+        deliver(
+            .init(entry: entry, source: nil, wasRequested: false, holders: fetcher.resolve(message.id)), message.peer,
+            &context)
+    }
+
+    mutating func handle(_ event: PieceEvent, _ context: inout RouterContext) {
+        switch event.change {
+        case .started: fetcher.transferStarted(event.subject, now: context.now)
+        case .completed: fetcher.transferEnded(event.subject)
+        case .failed:
+            fetcher.transferEnded(event.subject)
+            fetcher.suspect(Item(event.subject, 1), from: nil, &context)
+        }
+    }
+
+    private mutating func deliver(_ message: PendingVerdicts.Message, _ peer: Peer, _ context: inout RouterContext) {
+        pending.append(message)
+        let entry = message.entry
+        context.events.append(
+            .message(TopicMessage(topic: topic, id: entry.id, bytes: entry.bytes, from: peer), owner: owner))
+    }
+
+    private mutating func recordHolder(_ index: Int, of id: TopicMessageID) {
+        if let position = log.position(of: id) { return feeds[index].skip(position) }
+        pending.addHolder(feeds[index].neighbour.connection, of: id)
+    }
+
+    private mutating func receiveCover(_ item: Item, from connection: ConnectionID, _ context: inout RouterContext) {
+        guard item.amount == 0, item.id.isGap, !context.settled.contains(item.id), covers.take(now: context.now) else {
+            return
+        }
+        context.settled.insert(item.id, now: context.now)
+        fetcher.resolve(item.id)
+        report(item, except: [connection], context)
+    }
+
+    // MARK: Sending
+
+    /// Applies the owner's verdict, and returns the message if it is forwarded.
+    ///
+    /// - Parameter verdict: nil forwards the message without vouching for it.
+    mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict?, _ context: inout RouterContext)
+        -> PendingVerdicts.Message?
+    {
+        guard verdict != .later, let message = pending.remove(id), verdict != .ignore else { return nil }
+        var entry = message.entry
+        guard verdict != .reject else {
+            if entry.isValidated, let source = message.source { context.offences.append((.invalidMessage, source)) }
+            return nil
+        }
+        if verdict == .accept, let source = message.source {
+            context.credits[source]?.accepted(entry.cost)
+            if let neighbour = index(of: source).map({ feeds[$0].neighbour }) {
+                pushers.delivered(bytes: entry.bytes.count, by: neighbour, wasRequested: message.wasRequested, &context)
+            }
+        }
+        entry.isValidated = verdict == .accept
+        entry.time = context.now
+        forward(entry, holders: message.holders, &context)
+        return message
+    }
+
+    /// Returns false for a duplicate.
+    mutating func publish(_ entry: MessageLog.Entry, _ context: inout RouterContext) -> Bool {
+        hasNewRequest = true
+        guard context.seen.insert(entry.id, now: context.now) else { return false }
+        forward(entry, holders: fetcher.resolve(entry.id), &context)
+        ownEnd = log.end
+        return true
+    }
+
+    private mutating func forward(_ entry: MessageLog.Entry, holders: [ConnectionID], _ context: inout RouterContext) {
+        // A neighbour that doesn't get the pieces of a larger message has no other way to get it.
+        guard entry.bytes.count <= FlowLimits.maxMessageBytes else {
+            return report(Item(entry.id, 1), except: holders, context)
+        }
+        log.append(entry)
+        for index in feeds.indices {
+            if holders.contains(feeds[index].neighbour.connection) {
+                feeds[index].skip(log.end - 1)
+            } else if entry.isOwn || entry.bytes.count > PushSelection.smallBytes || feeds[index].maxPushedBytes > 0 {
+                feeds[index].isDue = true
+                flushFeed(index, &context)
+            } else {
+                scheduleBatch(now: context.now)
+            }
+        }
+    }
+
+    /// Continues sending after a connection has returned credit.
+    mutating func resume(_ connection: ConnectionID, _ context: inout RouterContext) {
+        if let index = index(of: connection) { flushFeed(index, &context) }
+    }
+
+    private mutating func flushFeed(_ index: Int, _ context: inout RouterContext) {
+        feeds[index].flush(log, &context)
+        if feeds[index].reports.needsGap { needsGap = true }
+    }
+
+    private mutating func flushFeeds(_ context: inout RouterContext) {
+        batchDeadline = nil
+        for index in feeds.indices {
+            feeds[index].isDue = true
+            flushFeed(index, &context)
+        }
+    }
+
+    private mutating func scheduleBatch(now: Instant) { batchDeadline = batchDeadline ?? now + Self.batchDelay }
+
+    // MARK: Losses
+
+    /// Drops the oldest message of the log or of those without a verdict, whichever takes more memory.
+    mutating func evict(_ context: RouterContext) {
+        if pending.cost > log.cost { evictPending(context) } else { evictLogged(context) }
+    }
+
+    private mutating func evictLogged(_ context: RouterContext) {
+        guard let entry = log.popFirst() else { return }
+        for index in feeds.indices { feeds[index].abandon(entry.id, at: log.start - 1, context) }
+        scheduleBatch(now: context.now)
+    }
+
+    private mutating func evictPending(_ context: RouterContext) {
+        if let message = pending.popFirst() { report(Item(message.entry.id, 1), except: message.holders, context) }
+    }
+
+    private mutating func report(_ item: Item, except informed: [ConnectionID], _ context: RouterContext) {
+        for index in feeds.indices where !informed.contains(feeds[index].neighbour.connection) {
+            feeds[index].reports.append(item, context)
+        }
+        scheduleBatch(now: context.now)
+    }
+
+    private mutating func insertGap(random: inout NodeRandom, _ context: inout RouterContext) {
+        let id = TopicMessageID(gapUsing: &random)
+        context.settled.insert(id, now: context.now)
+        for index in feeds.indices { feeds[index].reports.insertGap(id, context) }
+        scheduleBatch(now: context.now)
+    }
+
+    // MARK: Timers and events
+
+    mutating func deadlineReached(_ context: inout RouterContext) {
+        while logExpiry ?? .distantFuture <= context.now { evictLogged(context) }
+        while verdictExpiry ?? .distantFuture <= context.now { evictPending(context) }
+        fetcher.deadlineReached(&context)
+        if batchDeadline ?? .distantFuture <= context.now { flushFeeds(&context) }
+    }
+
+    /// Sends the requests and emits the events that the last input has caused.
+    ///
+    /// - Parameter isBridgeBusy: whether messages wait for `topics/1` peers. Those can't be told that they lag, so publishing waits.
+    mutating func finishInput(isBridgeBusy: Bool, random: inout NodeRandom, _ context: inout RouterContext) {
+        fetcher.flush(&context)
+        let losses = fetcher.takeLosses()
+        for loss in losses { report(loss.report, except: loss.informed, context) }
+        if !losses.isEmpty { emit(.lagged(losses.reduce(0) { $0 + $1.report.amount }), &context) }
+        if exchange(&needsGap, with: false) { insertGap(random: &random, &context) }
+
+        guard hasNewRequest || flow != .idle else { return }
+        let flows = Set(feeds.lazy.map { [ownEnd] in $0.flow(ownEnd: ownEnd) })
+        let isCongested = flows == [.congested] || isBridgeBusy && !legacyPeers.isEmpty
+        let previous = exchange(&flow, with: isCongested ? .congested : flows.isSubset(of: [.idle]) ? .idle : .sending)
+        let isNews = topic.isTyped ? hasNewRequest || flow != previous : isCongested != (previous == .congested)
+        if isNews { emit(.flow(flow), &context) }
+        hasNewRequest = false
+    }
+
+    private func index(of connection: ConnectionID) -> Int? {
+        feeds.indices.first { feeds[$0].neighbour.connection == connection }
+    }
+
+    private func emitArrival(of peer: Peer, _ context: inout RouterContext) {
+        if feeds.isEmpty, legacyPeers.isEmpty { emit(.joined, &context) }
+        emit(.neighbourUp(peer), &context)
+    }
+
+    private func emit(_ change: TopicEvent.Change, _ context: inout RouterContext) {
+        context.events.append(.change(TopicEvent(change, on: topic), owner: owner))
+    }
+}

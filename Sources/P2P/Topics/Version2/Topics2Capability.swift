@@ -1,0 +1,301 @@
+package import DevP2P
+import SansIO
+
+/// `topics/2`: publish/subscribe with flow control (docs/specs/topics-2.md).
+///
+/// A neighbour gets each message or a report of its loss, and no offence depends on time. This type has the sessions, and a
+/// `TopicRouter` for each subscription. It is the only source of messages and events for the topics' owners, so the node passes it
+/// what arrives over `topics/1` and `st.piece/1`.
+package struct Topics2Capability: Capability {
+    package typealias Message = Topics2Message
+    package typealias Context = CapabilityContext<Self>
+
+    /// `owner` is the index of the topic's capability in the node's list of hosts.
+    package enum Event: Sendable {
+        case message(TopicMessage, owner: Int)
+        case change(TopicEvent, owner: Int)
+        /// A message to send to the `topics/1` peers.
+        case bridged(TopicMessageID, [UInt8], Topic)
+    }
+
+    private struct Session: Sendable {
+        let peer: Peer
+        var subscriptions: [Topic: UInt64] = [:]
+        /// Rotates the topic that uses returned credit first.
+        var turn: Int = 0
+        var isIgnored: Bool = false
+    }
+
+    package static let name = CapabilityName("topics", version: 2)
+    package static let limits: IngressLimits = TopicsCapability.limits
+    /// The least time that a Subscribe is assumed to have travelled.
+    private static let minTransitTime: Duration = .milliseconds(50)
+
+    private let timeoutScale: Int
+    private let maxStoredCost: Int
+    private var context: RouterContext
+    private var sessions: [ConnectionID: Session] = [:]
+    private var routers: [TopicRouter] = []
+    private var nextNumber: UInt64 = 0
+    /// When to return the credit that is withheld from each connection.
+    private var creditReturns = DeadlineHeap<ConnectionID>()
+    private var bridge = LegacyBridge()
+    private var laggedCount: UInt64 = 0
+
+    /// - Parameter maxStoredCost: the memory for the messages of all topics.
+    package init(timeoutScale: Int = 1, maxStoredCost: Int = 64 << 20) {
+        self.timeoutScale = timeoutScale
+        self.maxStoredCost = maxStoredCost
+        context = RouterContext(timeoutScale: timeoutScale)
+    }
+
+    /// Empty until the node subscribes to a topic.
+    package var namedMetrics: [NamedMetric] {
+        guard nextNumber > 0 else { return [] }
+        return [
+            .counter("topic_messages_missed_total", "Topic messages that didn't reach this node.", laggedCount),
+            .counter(
+                "topic_legacy_messages_dropped_total", "Topic messages above the rate that topics/1 peers accept.",
+                bridge.droppedCount),
+        ]
+    }
+
+    // MARK: Requests of the topics' owners
+
+    package mutating func subscribe(to topic: Topic, owner: Int, _ node: inout Context) {
+        begin(node)
+        if let index = index(of: topic) {
+            if routers[index].owner != owner {
+                refuse("another capability subscribes to \(topic)", topic, owner, &node)
+            }
+            return
+        }
+        guard routers.count < Topic.maxCount else {
+            return refuse("the limit of \(Topic.maxCount) topics is reached; unsubscribe from one", topic, owner, &node)
+        }
+        var router = TopicRouter(topic, owner: owner, number: nextNumber, timeoutScale: timeoutScale, now: node.now)
+        nextNumber += 1
+        for peer in node.peers where topic.admits(peer) {
+            context.send(.subscribe([router.subscription(now: node.now)]), to: peer.connection)
+            guard let number = sessions[peer.connection]?.subscriptions[topic] else { continue }
+            router.add(Neighbour(peer: peer, number: number), age: .zero, &context)
+        }
+        routers.append(router)
+        finish(&node)
+    }
+
+    package mutating func unsubscribe(from topic: Topic, _ node: inout Context) {
+        guard var router = index(of: topic).map({ routers.remove(at: $0) }) else { return }
+        begin(node)
+        let lost = router.close(random: &node.random, &context)
+        for peer in node.peers where router.topic.admits(peer) {
+            context.send(.unsubscribe(router.number, lost: lost[peer.connection] ?? []), to: peer.connection)
+        }
+        finish(&node)
+    }
+
+    package func hasSeen(_ id: TopicMessageID) -> Bool { context.seen.contains(id) }
+
+    /// - Parameter isInPieces: whether the message was just published over `st.piece/1`.
+    package mutating func publish(
+        _ bytes: [UInt8], on topic: Topic, owner: Int, isInPieces: Bool = false, _ node: inout Context
+    ) {
+        begin(node)
+        guard let index = index(of: topic), routers[index].owner == owner else {
+            return refuse("can't publish on \(topic) without subscribing to it", topic, owner, &node)
+        }
+        let id = TopicsCapability.messageID(bytes, topic)
+        guard bytes.count <= FlowLimits.maxMessageBytes || isInPieces || hasSeen(id) else {
+            let limits = "1 MiB, or 4 MiB at 4 MiB per second for the topic's publishers"
+            return refuse("can't publish \(bytes.count) bytes on \(topic): the limit is \(limits)", topic, owner, &node)
+        }
+        let entry = MessageLog.Entry(id: id, bytes: bytes, time: node.now, isOwn: true, isInPieces: isInPieces)
+        if routers[index].topic.isTyped, routers[index].pending.contains(id) {
+            // `CapabilityContext.forwardUnvalidated`
+            apply(nil, to: id, at: index)
+        } else if routers[index].publish(entry, &context) {
+            sendToLegacyPeers(entry, at: index)
+        }
+        finish(&node)
+    }
+
+    package mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict, owner: Int, _ node: inout Context) {
+        guard
+            let index = routers.indices.first(where: { routers[$0].owner == owner && routers[$0].pending.contains(id) })
+        else { return }
+        begin(node)
+        apply(verdict, to: id, at: index)
+        finish(&node)
+    }
+
+    private mutating func apply(_ verdict: TopicVerdict?, to id: TopicMessageID, at index: Int) {
+        guard let message = routers[index].judge(id, verdict, &context) else { return }
+        if let source = message.source { scheduleCredit(for: source) }
+        // `topics/1` forwards the accepted messages that it has received itself.
+        if message.source != nil || verdict == nil { sendToLegacyPeers(message.entry, at: index) }
+    }
+
+    private mutating func sendToLegacyPeers(_ entry: MessageLog.Entry, at index: Int) {
+        guard !routers[index].legacyPeers.isEmpty, entry.bytes.count <= FlowLimits.maxMessageBytes else { return }
+        bridge.append(LegacyBridge.Message(id: entry.id, bytes: entry.bytes, topic: routers[index].topic))
+    }
+
+    private func refuse(_ reason: String, _ topic: Topic, _ owner: Int, _ node: inout Context) {
+        node.emit(.change(TopicEvent(.refused(reason), on: topic), owner: owner))
+    }
+
+    // MARK: Inputs from `topics/1` and `st.piece/1`
+
+    package mutating func receive(_ message: TopicMessage, _ node: inout Context) {
+        withRouter(of: message.topic, &node) { $0.receive(message, &$1) }
+    }
+
+    package mutating func handle(_ event: PieceEvent, on topic: Topic, _ node: inout Context) {
+        withRouter(of: topic, &node) { $0.handle(event, &$1) }
+    }
+
+    package mutating func setLegacyPeers(_ peers: [Peer], of topic: Topic, _ node: inout Context) {
+        withRouter(of: topic, &node) { $0.setLegacyPeers(peers, &$1) }
+    }
+
+    private mutating func withRouter(
+        of topic: Topic, _ node: inout Context, _ body: (inout TopicRouter, inout RouterContext) -> Void
+    ) {
+        guard let index = index(of: topic) else { return }
+        begin(node)
+        body(&routers[index], &context)
+        finish(&node)
+    }
+
+    // MARK: Sessions
+
+    package mutating func peerJoined(_ peer: Peer, _ node: inout Context) {
+        sessions[peer.connection] = Session(peer: peer)
+        context.credits[peer.connection] = ConnectionCredit(peer, now: node.now)
+        let subscriptions = routers.filter { $0.topic.admits(peer) }.map { [now = node.now] in $0.subscription(now: now)
+        }
+        if !subscriptions.isEmpty { node.send(.subscribe(subscriptions), to: peer) }
+    }
+
+    package mutating func peerLeft(_ peer: Peer, _ node: inout Context) {
+        begin(node)
+        sessions[peer.connection] = nil
+        context.credits[peer.connection] = nil
+        creditReturns.set(peer.connection, to: nil)
+        for index in routers.indices { routers[index].remove(peer.connection, lost: [], &context) }
+        finish(&node)
+    }
+
+    /// Records whether the peer book ignores a peer's gossip. The node can't drop those messages itself, because they use credit.
+    package mutating func setIgnored(_ isIgnored: Bool, _ connection: ConnectionID) {
+        sessions[connection]?.isIgnored = isIgnored
+    }
+
+    package mutating func received(_ message: Message, from peer: Peer, _ node: inout Context) {
+        let connection = peer.connection
+        begin(node)
+        defer { finish(&node) }
+        guard context.credits[connection]?.received(message.cost, now: node.now) == true else {
+            return context.offences.append((.protocolBreach, connection))
+        }
+        scheduleCredit(for: connection)
+        switch message {
+        case .subscribe(let subscriptions):
+            if !subscriptions.allSatisfy({ add($0, of: peer) }) {
+                context.offences.append((.protocolBreach, connection))
+            }
+        case .unsubscribe(let number, let lost):
+            guard let topic = sessions[connection]?.subscriptions.first(where: { $0.value == number })?.key else {
+                return
+            }
+            sessions[connection]?.subscriptions[topic] = nil
+            if let index = index(of: topic) { routers[index].remove(connection, lost: lost, &context) }
+        case .credit(let amount):
+            context.credits[connection]?.returned(amount, now: node.now)
+            let turn = sessions[connection]?.turn ?? 0
+            sessions[connection]?.turn += 1
+            for offset in routers.indices { routers[(turn + offset) % routers.count].resume(connection, &context) }
+        case .topic(let number, let body):
+            guard let index = routers.indices.first(where: { routers[$0].number == number }),
+                routers[index].topic.admits(peer)
+            else { return }
+            routers[index].receive(body, from: peer, isIgnored: sessions[connection]?.isIgnored == true, &context)
+        }
+    }
+
+    package mutating func deadlineReached(_ node: inout Context) {
+        begin(node)
+        for index in routers.indices { routers[index].deadlineReached(&context) }
+        finish(&node)
+    }
+
+    package mutating func stopping(_ node: inout Context) {
+        for topic in routers.map(\.topic) { unsubscribe(from: topic, &node) }
+    }
+
+    /// Returns false for a subscription that exists or exceeds the limit.
+    private mutating func add(_ subscription: Message.Subscription, of peer: Peer) -> Bool {
+        guard let known = sessions[peer.connection]?.subscriptions, known.count < Topic.maxCount,
+            known[subscription.topic] == nil, !known.values.contains(subscription.number)
+        else { return false }
+        sessions[peer.connection]?.subscriptions[subscription.topic] = subscription.number
+        guard let index = index(of: subscription.topic) else { return true }
+        let age = .milliseconds(subscription.ageMilliseconds) + max(peer.traits.roundTrip, Self.minTransitTime)
+        routers[index].add(Neighbour(peer: peer, number: subscription.number), age: age, &context)
+        return true
+    }
+
+    private func index(of topic: Topic) -> Int? { routers.indices.first { routers[$0].topic == topic } }
+
+    private mutating func scheduleCredit(for connection: ConnectionID) {
+        if let time = context.credits[connection]?.returnTime { creditReturns.set(connection, to: time) }
+    }
+
+    // MARK: Each input
+
+    private mutating func begin(_ node: borrowing Context) {
+        context.now = node.now
+        context.mayPush = node.availableUploadBytes > 0
+        context.seen.expire(node.now)
+    }
+
+    private mutating func finish(_ node: inout Context) {
+        while routers.indices.reduce(0, { $0 + routers[$1].storedCost }) > maxStoredCost,
+            let largest = routers.indices.max(by: { routers[$0].storedCost < routers[$1].storedCost })
+        {
+            routers[largest].evict(context)
+        }
+        while let connection = creditReturns.popDue(node.now) {
+            if let amount = context.credits[connection]?.takeOwed() { context.send(.credit(amount), to: connection) }
+        }
+        while let message = bridge.popDue(now: node.now) {
+            node.emit(.bridged(message.id, message.bytes, message.topic))
+        }
+        node.deadline = .earliest(creditReturns.next, bridge.deadline)
+        for index in routers.indices {
+            routers[index].finishInput(isBridgeBusy: !bridge.isEmpty, random: &node.random, &context)
+            node.deadline = .earliest(node.deadline, routers[index].deadline)
+        }
+        performOutput(&node)
+    }
+
+    private mutating func performOutput(_ node: inout Context) {
+        var outgoing = exchange(&context.outgoing, with: [])[...]
+        while let message = outgoing.first?.message {
+            // Equal messages are encoded and compressed once.
+            let run = outgoing.prefix { $0.message == message }
+            node.broadcast(message, to: run.compactMap { sessions[$0.receiver]?.peer })
+            outgoing = outgoing[run.endIndex...]
+        }
+        for (offence, connection) in exchange(&context.offences, with: []) {
+            guard let peer = sessions[connection]?.peer else { continue }
+            node.report(offence, by: peer)
+            // The two sides' accounts differ from now on, even if the peer book forgives the peer.
+            if offence == .protocolBreach { node.disconnect(peer, .protocolBreach) }
+        }
+        for event in exchange(&context.events, with: []) {
+            if case .change(let change, _) = event { laggedCount &+= UInt64(change.count) }
+            node.emit(event)
+        }
+    }
+}
