@@ -36,7 +36,7 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
         try await node.perform(.topic(.publish(EncodedValue(message), on: topic, timeout: timeout.clampedTimeout)))
     }
 
-    /// Waits until the published messages have been sent to every neighbour, including the slowest.
+    /// Waits until every neighbour has received the published messages, has lagged or has left.
     ///
     /// - Throws: `backpressure` if the wait exceeds `timeout`.
     public func flush(timeout: Duration = .seconds(60)) async throws(MessageError) {

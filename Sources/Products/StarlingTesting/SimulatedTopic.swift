@@ -36,7 +36,8 @@ public struct SimulatedTopic<Value: P2PMessage> {
         try perform(.publish(EncodedValue(message), on: topic, timeout: timeout.clampedTimeout), within: timeout)
     }
 
-    /// Waits until the published messages have been sent to every neighbour. Throws `backpressure` if that takes too long.
+    /// Waits until every neighbour has received the published messages, has lagged or has left.
+    /// Throws `backpressure` if that takes too long.
     public func flush(timeout: Duration = .seconds(60)) throws(MessageError) {
         try perform(.flush(topic, timeout: timeout.clampedTimeout), within: timeout)
     }

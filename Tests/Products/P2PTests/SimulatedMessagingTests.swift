@@ -162,4 +162,16 @@ struct SimulatedMessagingTests {
         }
         #expect(traces[0] == traces[1])
     }
+
+    @Test func aRequestThatDoesNotDecodeIsRejectedWithItsProperty() throws {
+        struct Partial: P2PRequest {
+            typealias Response = Int
+            static let messageName = "Add"
+            let left: Int
+        }
+        let (_, _, peer) = try pair()
+        #expect(throws: MessageError.rejected("it is not a valid Add; check the type and value of right")) {
+            try peer.request(Partial(left: 1))
+        }
+    }
 }

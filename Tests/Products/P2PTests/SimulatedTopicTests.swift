@@ -105,6 +105,15 @@ struct SimulatedTopicTests {
         #expect(unread(topics[1]) == Array(0..<count) && offences.isEmpty)
     }
 
+    @Test(arguments: [100, 900_000]) func flushWaitsForDeliveryOnASlowLinkThatStaysUsable(size: Int) throws {
+        let nodes = try network(2) { _ in 0 }
+        let topics = try subscribe(nodes)
+        simulation.setLink(of: nodes[1], upload: 20_000, download: 20_000)
+        try topics[0].publish(Note(number: 1, bytes: noise(size)))
+        try topics[0].flush(timeout: .seconds(100))
+        #expect(unread(topics[1]) == [1] && events(topics[1]).map(\.kind) == [.joined, .neighbourUp])
+    }
+
     @Test func anUploadLimitDelaysMessagesAndDropsNone() throws {
         var random = NodeRandom(seed: 3)
         var limited = NodeConfiguration(
@@ -143,10 +152,10 @@ struct SimulatedTopicTests {
     @Test func aNodeThatStopsReportsWhatItHasNotSent() throws {
         let nodes = try network(2) { _ in 0 }
         let topics = try subscribe(nodes)
-        for number in 0..<2 { try topics[0].publish(Note(number: number, bytes: noise(100_000))) }
+        for number in 0..<3 { try topics[0].publish(Note(number: number, bytes: noise(40_000))) }
         simulation.handle(.stop, at: nodes[0])
         simulation.run(for: .seconds(5))
-        #expect(unread(topics[1]) == [0] && lag(topics[1]) == 1)
+        #expect(unread(topics[1]) == [0, 1] && lag(topics[1]) == 1)
     }
 
     @Test(arguments: [MessageProtocol("other"), MessageProtocol("app", version: 2)])

@@ -155,7 +155,7 @@ final class TopicLoad {
             let missed = audiences.indices.filter { audiences[$0].contains(node.index) && !received.contains($0) }
             totals = (totals.received + received.count, totals.missed + missed.count, totals.reported + feed.lagged)
             func fail(_ text: String) { violations.append("node \(node.index) \(text)") }
-            if missed.count > feed.lagged { fail("missed \(missed.count) messages, and was told of \(feed.lagged)") }
+            if missed.count > feed.lagged { fail("missed \(missed.count) messages, but lagged by \(feed.lagged)") }
             if missed.last == publications.count - 1 { fail("is deaf after the load") }
             if received.count < feed.numbers.count { fail("got duplicates") }
             for event in node.events {

@@ -70,12 +70,13 @@ private struct Topics2Session {
     }
 
     static func message(_ input: inout FuzzInput) -> Topics2Message {
-        let (kind, number, index) = (input.choice(10), UInt64(input.choice(2)), input.choice(ids.count))
+        let (kind, number, index) = (input.choice(11), UInt64(input.choice(2)), input.choice(ids.count))
         let amount = [0, 1, 40_000, 1 << 20, Int(UInt32.max)][input.choice(5)]
         let items = [Topics2Message.Item(ids[index], amount)]
         let bodies: [Topics2Message.Body] = [
             .push(maxBytes: amount), .publish(contents[index % contents.count], isValidated: amount > 0), .have(items),
             .want([ids[index]]), .gone([ids[index]]), .lost(items), .ack(announced: amount, reports: amount),
+            .part([3], offset: index % 3, total: 3, isValidated: true),
         ]
         switch kind {
         case 0: return .subscribe([.init(number: number, topic: topic, ageMilliseconds: UInt32(amount))])
@@ -106,7 +107,7 @@ extension Seeds {
         let program = FuzzOutput.program { output in
             output.put(0, 0, 0)
             for peer in UInt8(0)..<3 { output.put(peer, 0, 2, peer, 0, 7, 0, 0, 0, 0) }
-            for kind in UInt8(2)..<10 { output.put(0, kind, 4, kind, 0, 7, kind, 0, 1, 1, 0, 1, 5, 0, 0, 0, 6, 9, 0) }
+            for kind in UInt8(2)..<11 { output.put(0, kind, 4, kind, 0, 7, kind, 0, 1, 1, 0, 1, 5, 0, 0, 0, 6, 9, 0) }
             output.put(0, 0, 6, 255, 255, 0, 0, 3, 0, 0, 1)
         }
         let value = EncodedValue(values: [1], shape: [2])

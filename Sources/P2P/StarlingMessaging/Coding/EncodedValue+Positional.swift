@@ -36,7 +36,7 @@ extension EncodedValue {
     }
 
     /// Decodes in the order in which `init(from:)` reads. If the result encodes to other bytes, `encode(to:)` may have
-    /// another order. A decoding in that order takes precedence if it encodes to what was received.
+    /// another order. A decoding in that order takes precedence if it encodes to the received bytes.
     func decodeByPosition<Value: Decodable>(_ type: Value.Type) throws -> Value {
         let value = try PositionalDecoder.decode(type, from: values)
         guard let tree = Self.tree(ofDecoded: value), tree.values() != values else { return value }

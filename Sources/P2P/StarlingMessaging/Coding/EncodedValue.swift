@@ -42,14 +42,19 @@ package struct EncodedValue: Hashable, Sendable {
     /// Decodes by key, or by position if there is no shape.
     package func decode<Value: Decodable>(as type: Value.Type = Value.self) throws(MessageError) -> Value {
         do {
-            return try shape.isEmpty ? decodeByPosition(type) : decodeByKey(type, from: ValueShape.parse(self))
+            return try read(type)
         } catch {
             throw .coding("the message is not a valid \(type): \(error)")
         }
     }
 
+    /// Like `decode`, but throws the decoder's own error.
+    func read<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        try shape.isEmpty ? decodeByPosition(type) : decodeByKey(type, from: ValueShape.parse(self))
+    }
+
     /// A type that tries `Int` before `Double` would turn 2.0 into 2. So after any conversion, a decoding without
-    /// conversions takes precedence if it encodes to what was received.
+    /// conversions takes precedence if it encodes to the received value.
     func decodeByKey<Value: Decodable>(_ type: Value.Type, from tree: ValueNode) throws -> Value {
         let session = ValueDecoder.Session(byteCount: values.count)
         let value = try ValueDecoder.decode(type, from: tree, session: session)

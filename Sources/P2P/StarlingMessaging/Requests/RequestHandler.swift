@@ -38,10 +38,23 @@ package struct RequestHandler: Sendable {
     }
 
     private static func decode<Request: P2PRequest>(_ value: EncodedValue) throws(RequestRejection) -> Request {
-        guard let request = try? value.decode(as: Request.self) else {
-            throw RequestRejection("it is not a valid \(MessageName.of(Request.self).qualified)")
+        do { return try value.read(Request.self) } catch {
+            // Only the path is revealed, because the text of an error may be private.
+            let path = (error as? DecodingError)?.path.map(\.stringValue).joined(separator: ".") ?? ""
+            let hint = path.isEmpty ? "" : "; check the type and value of \(path)"
+            throw RequestRejection("it is not a valid \(MessageName.of(Request.self).qualified)\(hint)")
         }
-        return request
+    }
+}
+
+extension DecodingError {
+    fileprivate var path: [any CodingKey] {
+        switch self {
+        case .keyNotFound(let key, let context): context.codingPath + [key]
+        case .typeMismatch(_, let context), .valueNotFound(_, let context), .dataCorrupted(let context):
+            context.codingPath
+        @unknown default: []
+        }
     }
 }
 

@@ -9,7 +9,7 @@ package enum TopicOperation: Sendable {
     case nextMessage(Topic)
     case nextEvent(Topic)
     case neighbours(Topic)
-    /// Completes when the published messages of a topic, or of all topics, have been sent to every neighbour.
+    /// Completes when every neighbour has acknowledged the published messages of a topic, or of all topics.
     case flush(Topic?, timeout: Duration)
 }
 

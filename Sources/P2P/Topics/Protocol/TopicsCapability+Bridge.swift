@@ -2,7 +2,7 @@ package import DevP2P
 
 // `topics/1` beside `topics/2`, for browser tabs and earlier releases.
 extension TopicsCapability {
-    /// Creates the capability of a node. Its bursts allow for what an honest peer sends during the longest pause that a
+    /// Creates the capability of a node. Its bursts allow for an honest peer's traffic during the longest pause that a
     /// connection survives.
     package init(timeoutScale: Int) {
         var limits = TopicLimits().scaled(by: timeoutScale)

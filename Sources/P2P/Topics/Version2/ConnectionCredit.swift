@@ -7,19 +7,25 @@ struct ConnectionCredit: Sendable {
     /// those that await a verdict. Accepted messages have no rate limit.
     private static let wastedBytesPerSecond: Double = 4 * 1_048_576
     private static let wasteBurst: Duration = .seconds(1)
+    /// The delay of the credit for a message that doesn't fill a batch.
+    private static let receiptDelay: Duration = .milliseconds(250)
 
     /// The time in which the link should deliver everything in flight.
     let targetDelay: Duration
 
     /// The part of its credit that this node uses. It follows the link's speed, so that a slow link builds no long queue in front
     /// of other capabilities.
-    private var window: Int = 64 << 10
-    private var inFlight: Int = 0
+    private(set) var window: Int = 64 << 10
+    private(set) var totalSent: Int = 0
+    /// Returned credit is also the receipt for pushed messages.
+    private(set) var totalReturned: Int = 0
+    private var inFlight: Int { totalSent - totalReturned }
     /// A measurement of how long a full window takes to be returned.
     private var probe: (start: Instant, bytes: Int, remaining: Int)?
 
     /// The credit that the peer has used, and that this node hasn't returned.
     private var owed: Int = 0
+    private var receiptTime: Instant?
     /// When the peer's wasted bytes are paid off.
     private var debtEnd: Instant
 
@@ -34,12 +40,12 @@ struct ConnectionCredit: Sendable {
     var available: Int { window - inFlight }
 
     mutating func sent(_ cost: Int, now: Instant) {
-        inFlight += cost
+        totalSent += cost
         if available <= 0, probe == nil { probe = (now, inFlight, inFlight) }
     }
 
     mutating func returned(_ amount: Int, now: Instant) {
-        inFlight = max(0, inFlight - amount)
+        totalReturned = min(totalSent, totalReturned + amount)
         probe?.remaining -= amount
         guard let probe, probe.remaining < FlowLimits.creditBatch else { return }
         self.probe = nil
@@ -50,7 +56,9 @@ struct ConnectionCredit: Sendable {
     // MARK: Receiving
 
     /// Returns false if the peer has exceeded its credit.
-    mutating func received(_ cost: Int, now: Instant) -> Bool {
+    mutating func received(_ message: Topics2Message, now: Instant) -> Bool {
+        let cost = message.cost
+        if case .topic(_, .publish) = message, receiptTime == nil { receiptTime = now + Self.receiptDelay }
         owed += cost
         debtEnd = max(debtEnd, now) + Self.duration(of: cost)
         return owed <= FlowLimits.credit + FlowLimits.cost(FlowLimits.maxMessageBytes)
@@ -59,9 +67,15 @@ struct ConnectionCredit: Sendable {
     mutating func accepted(_ cost: Int) { debtEnd = debtEnd + (.zero - Self.duration(of: cost)) }
 
     /// When to return credit; nil while too little is owed.
-    var returnTime: Instant? { owed < FlowLimits.creditBatch ? nil : debtEnd + (.zero - Self.wasteBurst) }
+    var returnTime: Instant? {
+        let earliest = debtEnd + (.zero - Self.wasteBurst)
+        return owed >= FlowLimits.creditBatch ? earliest : receiptTime.map { max($0, earliest) }
+    }
 
-    mutating func takeOwed() -> Int { exchange(&owed, with: 0) }
+    mutating func takeOwed() -> Int {
+        receiptTime = nil
+        return exchange(&owed, with: 0)
+    }
 
     private static func duration(of cost: Int) -> Duration {
         .nanoseconds(Int64(Double(cost) / wastedBytesPerSecond * 1e9))

@@ -8,7 +8,7 @@ enum FlowLimits {
 
     /// The credit of a connection. With one more message, it stays below the output at which a connection stops reading.
     static let credit: Int = 512 << 10
-    /// Credit is returned in batches of at least this size.
+    /// Credit is returned without delay from this amount on.
     static let creditBatch: Int = 8 << 10
 
     // For each topic of a connection:

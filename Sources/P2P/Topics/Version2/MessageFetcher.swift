@@ -110,6 +110,12 @@ struct MessageFetcher: Sendable {
         if entry.announcers.isEmpty { awaitOffer(of: item.id, &context) }
     }
 
+    mutating func assemble(_ bytes: ArraySlice<UInt8>, offset: Int, total: Int, from connection: ConnectionID)
+        -> [UInt8]?
+    {
+        sources[connection]?.assemble(bytes, offset: offset, total: total)
+    }
+
     /// Handles Gone.
     mutating func refused(_ id: TopicMessageID, by connection: ConnectionID, _ context: inout RouterContext) {
         guard sources[connection]?.responded(id, isGone: true, context) != nil else { return }

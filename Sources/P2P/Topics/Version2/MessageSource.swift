@@ -24,6 +24,8 @@ struct MessageSource: Sendable {
     private var requestedCost: Int = 0
     /// Whether a request is overdue. Nothing more is requested until the neighbour responds.
     private var isStalled: Bool = false
+    /// The beginning of the message that is arriving in parts.
+    private var partial: [UInt8] = []
     private var unacknowledged: (announced: Int, reports: Int) = (0, 0)
     /// The part of that which the next Ack covers.
     private var resolved: (announced: Int, reports: Int) = (0, 0)
@@ -98,6 +100,14 @@ struct MessageSource: Sendable {
             isGone || latency <= context.targetDelay(of: neighbour.connection) ? request.cost : -request.cost / 2
         window = min(FlowLimits.maxRequested, max(Self.minWindow, window + change))
         return latency
+    }
+
+    /// Adds a part, and returns the message once it is complete. Parts from before a new subscription may not fit, and are dropped.
+    mutating func assemble(_ bytes: ArraySlice<UInt8>, offset: Int, total: Int) -> [UInt8]? {
+        if offset != partial.count { partial = [] }
+        guard offset == partial.count, !requests.isEmpty else { return nil }
+        partial += bytes
+        return partial.count == total ? exchange(&partial, with: []) : nil
     }
 
     mutating func markOverdue(_ id: TopicMessageID) { if requests[id] != nil { isStalled = true } }

@@ -25,6 +25,10 @@ struct NeighbourFeed: Sendable {
     private var known: Set<Int> = []
     private var requested: Deque<MessageLog.Entry> = []
     private var requestedCost: Int = 0
+    /// The bytes of the first requested message that were sent in parts.
+    private var sentOffset: Int = 0
+    /// The connection's total of used credit after the last push of an own message.
+    private var pushedThroughOwn: Int = 0
     /// The number of announcements minus that of requests.
     private var requestable: Int = 0
     // Total costs of announcements:
@@ -39,9 +43,11 @@ struct NeighbourFeed: Sendable {
     }
 
     /// The progress of this node's own messages, which end before `ownEnd` in the log.
-    func flow(ownEnd: Int) -> TopicFlow {
+    func flow(ownEnd: Int, _ context: RouterContext) -> TopicFlow {
         let backlog = announcedThroughOwn - acknowledged
-        return cursor < ownEnd || backlog > Self.maxBacklog ? .congested : backlog > 0 ? .sending : .idle
+        guard cursor >= ownEnd, backlog <= Self.maxBacklog else { return .congested }
+        let returned = context.credits[neighbour.connection]?.totalReturned ?? 0
+        return backlog > 0 || returned < pushedThroughOwn ? .sending : .idle
     }
 
     /// Records that the neighbour has the message at a position.
@@ -86,12 +92,27 @@ struct NeighbourFeed: Sendable {
     /// Sends what the connection's credit allows.
     mutating func flush(_ log: MessageLog, _ context: inout RouterContext) {
         sendReports(upTo: Self.urgentReports, &context)
-        while context.credit(of: neighbour.connection) > 0, let entry = requested.popFirst() {
-            requestedCost -= entry.cost
-            context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
-        }
+        sendRequested(&context)
         if isDue { sendLog(log, &context) }
         while sendReports(upTo: FlowLimits.maxItems, &context) {}
+    }
+
+    /// A message that exceeds the connection's window travels in parts. As one frame, it would block a slow link for longer than
+    /// requests and the connection itself wait.
+    private mutating func sendRequested(_ context: inout RouterContext) {
+        let window = context.window(of: neighbour.connection)
+        while context.credit(of: neighbour.connection) > 0, let entry = requested.first {
+            if sentOffset == 0, entry.cost <= window {
+                context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
+            } else {
+                let bytes = entry.bytes[sentOffset...].prefix(window / 4)
+                context.send(
+                    .part(bytes, offset: sentOffset, total: entry.bytes.count, isValidated: entry.isValidated),
+                    to: neighbour)
+                sentOffset = bytes.endIndex % entry.bytes.count
+            }
+            if sentOffset == 0 { requestedCost -= requested.removeFirst().cost }
+        }
     }
 
     private mutating func sendLog(_ log: MessageLog, _ context: inout RouterContext) {
@@ -101,6 +122,7 @@ struct NeighbourFeed: Sendable {
             if pushes(entry, context) {
                 if !items.isEmpty { context.send(.have(exchange(&items, with: [])), to: neighbour) }
                 context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
+                if entry.isOwn { pushedThroughOwn = context.credits[neighbour.connection]?.totalSent ?? 0 }
             } else {
                 guard announced - acknowledged < FlowLimits.maxAnnounced else { break }
                 announced += entry.cost
@@ -118,6 +140,7 @@ struct NeighbourFeed: Sendable {
     /// A message that has waited has probably reached the neighbour in another way.
     private func pushes(_ entry: MessageLog.Entry, _ context: RouterContext) -> Bool {
         guard entry.isOwn || maxPushedBytes >= max(1, entry.bytes.count), context.mayPush, !entry.isInPieces,
+            entry.cost <= context.window(of: neighbour.connection),
             context.now - entry.time <= context.targetDelay(of: neighbour.connection)
         else { return false }
         return (entry.isOwn ? announcedThroughOwn : announced) - acknowledged <= Self.maxBacklog

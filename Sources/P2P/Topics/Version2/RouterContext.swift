@@ -26,6 +26,8 @@ struct RouterContext: Sendable {
 
     func credit(of connection: ConnectionID) -> Int { credits[connection]?.available ?? 0 }
 
+    func window(of connection: ConnectionID) -> Int { credits[connection]?.window ?? 0 }
+
     func targetDelay(of connection: ConnectionID) -> Duration { credits[connection]?.targetDelay ?? .zero }
 
     mutating func send(_ message: Topics2Message, to connection: ConnectionID) {

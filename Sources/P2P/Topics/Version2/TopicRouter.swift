@@ -37,7 +37,7 @@ struct TopicRouter: Sendable {
     private var needsGap: Bool = false
     /// The position after this node's last own message.
     private var ownEnd: Int = 0
-    /// The last state that the owner was told.
+    /// The last state that was reported to the owner.
     private var flow: TopicFlow = .idle
     /// Whether the owner has subscribed or published since then.
     private var hasNewRequest: Bool = true
@@ -135,6 +135,9 @@ struct TopicRouter: Sendable {
                 MessageLog.Entry(id: id, bytes: bytes, time: context.now, isValidated: isValidated), from: peer,
                 &context)
         case (_, nil): break
+        case (.part(let part, let offset, let total, let isValidated), _):
+            guard let bytes = fetcher.assemble(part, offset: offset, total: total, from: connection) else { return }
+            receive(.publish(bytes, isValidated: isValidated), from: peer, isIgnored: isIgnored, &context)
         case (.push(let maxBytes), let index?): feeds[index].maxPushedBytes = maxBytes
         case (.have(let items), let index?):
             isWithinLimits = items.allSatisfy { item in
@@ -326,7 +329,7 @@ struct TopicRouter: Sendable {
 
     /// Sends the requests and emits the events that the last input has caused.
     ///
-    /// - Parameter isBridgeBusy: whether messages wait for `topics/1` peers. Those can't be told that they lag, so publishing waits.
+    /// - Parameter isBridgeBusy: whether messages wait for `topics/1` peers. Those get no loss reports, so publishing waits.
     mutating func finishInput(isBridgeBusy: Bool, random: inout NodeRandom, _ context: inout RouterContext) {
         fetcher.flush(&context)
         let losses = fetcher.takeLosses()
@@ -335,9 +338,11 @@ struct TopicRouter: Sendable {
         if exchange(&needsGap, with: false) { insertGap(random: &random, &context) }
 
         guard hasNewRequest || flow != .idle else { return }
-        let flows = Set(feeds.lazy.map { [ownEnd] in $0.flow(ownEnd: ownEnd) })
-        let isCongested = flows == [.congested] || isBridgeBusy && !legacyPeers.isEmpty
-        let previous = exchange(&flow, with: isCongested ? .congested : flows.isSubset(of: [.idle]) ? .idle : .sending)
+        let flows = feeds.indices.map { feeds[$0].flow(ownEnd: ownEnd, context) }
+        let isCongested =
+            !flows.isEmpty && flows.allSatisfy { $0 == .congested } || isBridgeBusy && !legacyPeers.isEmpty
+        let previous = exchange(
+            &flow, with: isCongested ? .congested : flows.allSatisfy { $0 == .idle } ? .idle : .sending)
         let isNews = topic.isTyped ? hasNewRequest || flow != previous : isCongested != (previous == .congested)
         if isNews { emit(.flow(flow), &context) }
         hasNewRequest = false

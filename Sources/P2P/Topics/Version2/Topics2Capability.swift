@@ -195,7 +195,7 @@ package struct Topics2Capability: Capability {
         let connection = peer.connection
         begin(node)
         defer { finish(&node) }
-        guard context.credits[connection]?.received(message.cost, now: node.now) == true else {
+        guard context.credits[connection]?.received(message, now: node.now) == true else {
             return context.offences.append((.protocolBreach, connection))
         }
         scheduleCredit(for: connection)

@@ -4,7 +4,7 @@ package import RLP
 /// The messages of `topics/2` (docs/specs/topics-2.md).
 package enum Topics2Message: CapabilityMessage, Hashable {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case subscribe, unsubscribe, credit, push, publish, have, want, gone, lost, ack
+        case subscribe, unsubscribe, credit, push, publish, have, want, gone, lost, ack, part
     }
 
     package struct Subscription: Hashable, Sendable {
@@ -35,6 +35,8 @@ package enum Topics2Message: CapabilityMessage, Hashable {
         /// Requests that relayed messages up to this size are sent without an announcement.
         case push(maxBytes: Int)
         case publish([UInt8], isValidated: Bool)
+        /// A section of a requested message that has `total` bytes.
+        case part(ArraySlice<UInt8>, offset: Int, total: Int, isValidated: Bool)
         case have([Item])
         case want([TopicMessageID])
         /// The response to Want for messages that the sender no longer stores.
@@ -56,12 +58,13 @@ package enum Topics2Message: CapabilityMessage, Hashable {
 
     package var id: UInt8 { kind.rawValue }
 
-    package var uploadClass: UploadClass { kind == .publish ? .relay : .control }
+    package var uploadClass: UploadClass { kind == .publish || kind == .part ? .relay : .control }
 
     /// The credit that the message takes.
     var cost: Int {
         switch self {
         case .topic(_, .publish(let bytes, _)): FlowLimits.cost(bytes.count)
+        case .topic(_, .part(let bytes, _, _, _)): FlowLimits.cost(bytes.count)
         case .topic(_, .have(let items)), .topic(_, .lost(let items)): items.count * FlowLimits.itemCost
         case .subscribe, .unsubscribe, .credit, .topic: 0
         }
@@ -74,6 +77,7 @@ package enum Topics2Message: CapabilityMessage, Hashable {
         case .credit: .credit
         case .topic(_, .push): .push
         case .topic(_, .publish): .publish
+        case .topic(_, .part): .part
         case .topic(_, .have): .have
         case .topic(_, .want): .want
         case .topic(_, .gone): .gone
@@ -97,6 +101,12 @@ package enum Topics2Message: CapabilityMessage, Hashable {
             case .topic(let number, .publish(let bytes, let isValidated)):
                 list.write(number)
                 list.write(bytes)
+                list.write(isValidated)
+            case .topic(let number, .part(let bytes, let offset, let total, let isValidated)):
+                list.write(number)
+                list.write(bytes)
+                list.write(UInt32(clamping: offset))
+                list.write(UInt32(clamping: total))
                 list.write(isValidated)
             case .topic(let number, .want(let ids)), .topic(let number, .gone(let ids)):
                 list.write(number)
@@ -132,6 +142,13 @@ package enum Topics2Message: CapabilityMessage, Hashable {
             return try .topic(
                 list.read(),
                 .publish(Array(list.readBytes(limit: FlowLimits.maxMessageBytes)), isValidated: list.read()))
+        case .part:
+            let number = try list.read(UInt64.self)
+            let bytes = try list.readBytes(limit: FlowLimits.maxMessageBytes)
+            let offset = try list.readAmount()
+            let total = try list.readAmount()
+            guard offset + bytes.count <= total, total <= FlowLimits.maxMessageBytes else { throw .invalidValue }
+            return .topic(number, .part(bytes, offset: offset, total: total, isValidated: try list.read()))
         case .have: return try .topic(list.read(), .have(list.readList(limit: limit)))
         case .want: return try .topic(list.read(), .want(list.readList(limit: limit)))
         case .gone: return try .topic(list.read(), .gone(list.readList(limit: limit)))

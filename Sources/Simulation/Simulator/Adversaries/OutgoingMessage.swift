@@ -31,7 +31,7 @@ public struct OutgoingMessage: Sendable {
         return switch Topics2Message.Kind(rawValue: message.id) {
         case .subscribe: .subscribe
         case .unsubscribe: .unsubscribe
-        case .publish: .publish
+        case .publish, .part: .publish
         case .have: .have
         case .want: .want
         case .credit, .push, .gone, .lost, .ack, nil: nil

@@ -114,6 +114,7 @@ struct Topics2Tests {
             ([.have(items(0..<4, amount: large)), .have(items(4..<5))], .protocolBreach),
             ([.have(items(0..<1, amount: large + 1))], .protocolBreach),
             ((0..<5).map { .lost(items($0 * 1024..<($0 + 1) * 1024)) }, .protocolBreach),
+            ([.part([1], offset: 0, total: large + 1, isValidated: true)], .malformedMessage),
             ([.want([id])], .protocolBreach),
             ([.have(items(0..<1025))], .oversizedMessage),
             ([.publish(Array(repeating: 0, count: large + 1), isValidated: true)], .oversizedMessage),
@@ -173,7 +174,7 @@ struct Topics2Tests {
     @Test func reportsBeyondTheQueueBecomeAGapThatOtherNeighboursCanDisregard() throws {
         var node = Node(neighbours: 2, maxStoredCost: 100_000)
         // Neighbour 2 returns no credit after this message.
-        node.publish(Array(repeating: 0, count: 70_000))
+        node.publish(Array(repeating: 0, count: 64 << 10 - 512))
         node.receive(message: .credit(1 << 20), from: 1)
         for batch in UInt64(0)..<34 {
             node.receive(.lost(items(batch * 1000..<(batch + 1) * 1000)), from: 1)
@@ -203,8 +204,8 @@ struct Topics2Tests {
     }
 
     @Test func aFullLogReportsWhatItDrops() {
-        var node = Node(neighbours: 1, maxStoredCost: 250_000)
-        for number in UInt8(0)..<10 { node.publish(Array(repeating: number, count: 100_000)) }
+        var node = Node(neighbours: 1, maxStoredCost: 150_000)
+        for number in UInt8(0)..<10 { node.publish(Array(repeating: number, count: 64 << 10 - 512)) }
         #expect(node.events.last?.kind == .congested)
         node.receive(message: .credit(1 << 20), from: 1)
         #expect(node.reports(to: 1).count == 7 && node.events.last?.kind == .writable)
