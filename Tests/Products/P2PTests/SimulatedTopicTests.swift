@@ -152,7 +152,7 @@ struct SimulatedTopicTests {
     @Test func aNodeThatStopsReportsWhatItHasNotSent() throws {
         let nodes = try network(2) { _ in 0 }
         let topics = try subscribe(nodes)
-        for number in 0..<3 { try topics[0].publish(Note(number: number, bytes: noise(40_000))) }
+        for number in 0..<3 { try topics[0].publish(Note(number: number, bytes: noise(5_000))) }
         simulation.handle(.stop, at: nodes[0])
         simulation.run(for: .seconds(5))
         #expect(unread(topics[1]) == [0, 1] && lag(topics[1]) == 1)

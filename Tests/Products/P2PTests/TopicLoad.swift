@@ -113,9 +113,9 @@ final class TopicLoad {
             simulation.run(for: start + .seconds(step.time) - simulation.now)
             try step.action()
         }
-        // The queues have drained when nothing has arrived for a while.
+        // The queues have drained when nothing new has arrived for a while.
         var progress = -1
-        while case let total = feeds.reduce(0, { $0 + $1.numbers.count + $1.lagged }), total > progress {
+        while case let total = feeds.reduce(0, { $0 + Set($1.numbers).count + $1.lagged }), total > progress {
             progress = total
             simulation.run(for: .seconds(30))
         }

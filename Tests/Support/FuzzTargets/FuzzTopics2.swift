@@ -26,7 +26,7 @@ public func fuzzTopics2(_ bytes: [UInt8]) throws(BrokenProperty) {
     while !input.isAtEnd { try session.step(&input) }
 }
 
-/// A capability that may send only accepted messages, and delivers none twice within two minutes.
+/// A capability that may send only accepted messages, and delivers none twice within four minutes.
 private struct Topics2Session {
     static let topic = FuzzNotes.topic
     static let contents = (0..<8).map { [UInt8](repeating: UInt8($0), count: $0 < 6 ? $0 : 40_000) }
@@ -90,7 +90,7 @@ private struct Topics2Session {
         switch effect {
         case .event(.message(let message, _)):
             guard let earlier = deliveries.updateValue(node.now, forKey: message.id) else { return }
-            try require(node.now - earlier >= .seconds(120), "a message is delivered twice")
+            try require(node.now - earlier >= .seconds(240), "a message is delivered twice")
         case .send(_, let message):
             guard let rlp = message.rlp, let sent = try? Topics2Message(id: message.id, payload: rlp[...]) else {
                 throw BrokenProperty("a sent message doesn't decode")

@@ -19,7 +19,7 @@ enum TopicFigures {
             for other in nodes { try await node.connect(other.enode) }
             nodes.append(node)
         }
-        // The mesh forms within two heartbeats.
+        // Lets the subscriptions and the setup traffic finish.
         try await Task.sleep(for: .seconds(2))
         let tally = Tally()
         let subscribers = topics.dropFirst()

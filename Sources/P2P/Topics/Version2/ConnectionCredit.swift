@@ -7,6 +7,8 @@ struct ConnectionCredit: Sendable {
     /// those that await a verdict. Accepted messages have no rate limit.
     private static let wastedBytesPerSecond: Double = 4 * 1_048_576
     private static let wasteBurst: Duration = .seconds(1)
+    /// A smaller window would never fill the batch that makes the peer return credit.
+    private static let minWindow: Int = FlowLimits.cost(FlowLimits.creditBatch)
     /// The delay of the credit for a message that doesn't fill a batch.
     private static let receiptDelay: Duration = .milliseconds(250)
 
@@ -15,7 +17,7 @@ struct ConnectionCredit: Sendable {
 
     /// The part of its credit that this node uses. It follows the link's speed, so that a slow link builds no long queue in front
     /// of other capabilities.
-    private(set) var window: Int = 64 << 10
+    private(set) var window: Int = Self.minWindow
     private(set) var totalSent: Int = 0
     /// Returned credit is also the receipt for pushed messages.
     private(set) var totalReturned: Int = 0
@@ -50,7 +52,7 @@ struct ConnectionCredit: Sendable {
         guard let probe, probe.remaining < FlowLimits.creditBatch else { return }
         self.probe = nil
         let fitting = Double(probe.bytes) * min(4, targetDelay / max(now - probe.start, .milliseconds(1)))
-        window = min(FlowLimits.credit, max(2 * FlowLimits.creditBatch, Int(fitting)))
+        window = min(FlowLimits.credit, max(Self.minWindow, Int(fitting)))
     }
 
     // MARK: Receiving

@@ -29,9 +29,14 @@ struct MessageLog: Sendable {
 
     func position(of id: TopicMessageID) -> Int? { positions[id] }
 
-    /// Returns the position from which all entries are at most this old, but no more than `limit` entries before the end.
-    func position(within age: Duration, limit: Int, now: Instant) -> Int {
-        end - entries.reversed().prefix(limit).prefix { now - $0.time <= age }.count
+    /// Returns the position from which all entries are at most this old.
+    func position(within age: Duration, now: Instant) -> Int {
+        var range = start..<end
+        while !range.isEmpty {
+            let middle = range.lowerBound + range.count / 2
+            range = now - self[middle].time <= age ? range.lowerBound..<middle : middle + 1..<range.upperBound
+        }
+        return range.lowerBound
     }
 
     mutating func append(_ entry: Entry) {

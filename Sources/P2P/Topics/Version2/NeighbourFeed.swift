@@ -101,8 +101,13 @@ struct NeighbourFeed: Sendable {
     /// requests and the connection itself wait.
     private mutating func sendRequested(_ context: inout RouterContext) {
         let window = context.window(of: neighbour.connection)
+        // A much older message could circulate again, because other nodes forget its ID.
+        let maxAge = neighbour.peer.scaled(.seconds(45))
+        var gone: [TopicMessageID] = []
         while context.credit(of: neighbour.connection) > 0, let entry = requested.first {
-            if sentOffset == 0, entry.cost <= window {
+            if sentOffset == 0, context.now - entry.time > maxAge {
+                gone.append(entry.id)
+            } else if sentOffset == 0, entry.cost <= window {
                 context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
             } else {
                 let bytes = entry.bytes[sentOffset...].prefix(window / 4)
@@ -113,6 +118,7 @@ struct NeighbourFeed: Sendable {
             }
             if sentOffset == 0 { requestedCost -= requested.removeFirst().cost }
         }
+        if !gone.isEmpty { context.send(.gone(gone), to: neighbour) }
     }
 
     private mutating func sendLog(_ log: MessageLog, _ context: inout RouterContext) {

@@ -3,7 +3,7 @@ import SansIO
 
 /// The state that all topics of a node share, and their output.
 struct RouterContext: Sendable {
-    /// How long an ID is remembered. It is three times as long as a message is stored, which allows for a chain of slow nodes.
+    /// How long an ID is remembered. It is six times as long as a message is stored, which allows for a chain of slow nodes.
     let memory: Duration
     var now = Instant(nanoseconds: 0)
     /// Whether the upload limit has capacity for messages that nobody has requested.
@@ -19,7 +19,7 @@ struct RouterContext: Sendable {
     var events: [Topics2Capability.Event] = []
 
     init(timeoutScale: Int) {
-        memory = .seconds(120) * timeoutScale
+        memory = .seconds(240) * timeoutScale
         seen = RecentSet(capacity: 1 << 19, lifetime: memory)
         settled = RecentSet(capacity: 1 << 18, lifetime: memory)
     }

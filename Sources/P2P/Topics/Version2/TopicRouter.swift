@@ -63,17 +63,25 @@ struct TopicRouter: Sendable {
     private var logExpiry: Instant? { log.oldest.map { $0 + Self.messageLifetime * timeoutScale } }
     private var verdictExpiry: Instant? { pending.oldest.map { $0 + Self.verdictTimeout * timeoutScale } }
 
-    func subscription(now: Instant) -> Topics2Message.Subscription {
-        .init(number: number, topic: topic, ageMilliseconds: UInt32(clamping: (now - since).nanoseconds / 1_000_000))
+    func subscription(sessionStart: Instant, now: Instant) -> Topics2Message.Subscription {
+        .init(
+            number: number, topic: topic, ageMilliseconds: UInt32(clamping: (now - since).nanoseconds / 1_000_000),
+            sessionMilliseconds: UInt64(clamping: (now - sessionStart).nanoseconds / 1_000_000))
     }
 
     // MARK: Neighbours
 
-    /// - Parameter age: the time since the neighbour subscribed.
-    mutating func add(_ neighbour: Neighbour, age: Duration, _ context: inout RouterContext) {
+    /// - Parameters:
+    ///   - age: the age of the subscription when the neighbour sent it.
+    ///   - delay: the time since then.
+    mutating func add(
+        _ neighbour: Neighbour, age: Duration = .zero, delay: Duration = .zero, _ context: inout RouterContext
+    ) {
         guard topic.admits(neighbour.peer) else { return }
         emitArrival(of: neighbour.peer, &context)
-        let start = log.position(within: min(age, Self.replay.age), limit: Self.replay.count, now: context.now)
+        let start = max(
+            log.position(within: delay + min(age, Self.replay.age), now: context.now),
+            log.position(within: delay, now: context.now) - Self.replay.count)
         feeds.append(NeighbourFeed(neighbour, cursor: start, now: context.now))
         fetcher.add(neighbour)
         pushers.add(neighbour, &context)

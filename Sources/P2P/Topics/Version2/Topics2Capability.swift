@@ -20,6 +20,7 @@ package struct Topics2Capability: Capability {
 
     private struct Session: Sendable {
         let peer: Peer
+        let start: Instant
         var subscriptions: [Topic: UInt64] = [:]
         /// Rotates the topic that uses returned credit first.
         var turn: Int = 0
@@ -28,8 +29,8 @@ package struct Topics2Capability: Capability {
 
     package static let name = CapabilityName("topics", version: 2)
     package static let limits: IngressLimits = TopicsCapability.limits
-    /// The least time that a Subscribe is assumed to have travelled.
-    private static let minTransitTime: Duration = .milliseconds(50)
+    /// The least difference that is assumed between the two sides' starts of a session.
+    private static let minStartSkew: Duration = .milliseconds(50)
 
     private let timeoutScale: Int
     private let maxStoredCost: Int
@@ -76,9 +77,11 @@ package struct Topics2Capability: Capability {
         var router = TopicRouter(topic, owner: owner, number: nextNumber, timeoutScale: timeoutScale, now: node.now)
         nextNumber += 1
         for peer in node.peers where topic.admits(peer) {
-            context.send(.subscribe([router.subscription(now: node.now)]), to: peer.connection)
-            guard let number = sessions[peer.connection]?.subscriptions[topic] else { continue }
-            router.add(Neighbour(peer: peer, number: number), age: .zero, &context)
+            guard let session = sessions[peer.connection] else { continue }
+            context.send(
+                .subscribe([router.subscription(sessionStart: session.start, now: node.now)]), to: peer.connection)
+            guard let number = session.subscriptions[topic] else { continue }
+            router.add(Neighbour(peer: peer, number: number), &context)
         }
         routers.append(router)
         finish(&node)
@@ -170,9 +173,10 @@ package struct Topics2Capability: Capability {
     // MARK: Sessions
 
     package mutating func peerJoined(_ peer: Peer, _ node: inout Context) {
-        sessions[peer.connection] = Session(peer: peer)
+        sessions[peer.connection] = Session(peer: peer, start: node.now)
         context.credits[peer.connection] = ConnectionCredit(peer, now: node.now)
-        let subscriptions = routers.filter { $0.topic.admits(peer) }.map { [now = node.now] in $0.subscription(now: now)
+        let subscriptions = routers.filter { $0.topic.admits(peer) }.map { [now = node.now] in
+            $0.subscription(sessionStart: now, now: now)
         }
         if !subscriptions.isEmpty { node.send(.subscribe(subscriptions), to: peer) }
     }
@@ -239,9 +243,14 @@ package struct Topics2Capability: Capability {
             known[subscription.topic] == nil, !known.values.contains(subscription.number)
         else { return false }
         sessions[peer.connection]?.subscriptions[subscription.topic] = subscription.number
-        guard let index = index(of: subscription.topic) else { return true }
-        let age = .milliseconds(subscription.ageMilliseconds) + max(peer.traits.roundTrip, Self.minTransitTime)
-        routers[index].add(Neighbour(peer: peer, number: subscription.number), age: age, &context)
+        guard let index = index(of: subscription.topic), let start = sessions[peer.connection]?.start else {
+            return true
+        }
+        let sent = min(context.now - start, .milliseconds(Int64(clamping: subscription.sessionMilliseconds)))
+        let delay = context.now - start - sent + max(peer.traits.roundTrip, Self.minStartSkew)
+        routers[index].add(
+            Neighbour(peer: peer, number: subscription.number), age: .milliseconds(subscription.ageMilliseconds),
+            delay: delay, &context)
         return true
     }
 

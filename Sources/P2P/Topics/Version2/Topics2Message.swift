@@ -12,11 +12,14 @@ package enum Topics2Message: CapabilityMessage, Hashable {
         let number: UInt64
         let topic: Topic
         let ageMilliseconds: UInt32
+        /// The age of the sender's session, from which the receiver learns how long the message was delayed.
+        let sessionMilliseconds: UInt64
 
-        package init(number: UInt64, topic: Topic, ageMilliseconds: UInt32 = 0) {
+        package init(number: UInt64, topic: Topic, ageMilliseconds: UInt32 = 0, sessionMilliseconds: UInt64 = 0) {
             self.number = number
             self.topic = topic
             self.ageMilliseconds = ageMilliseconds
+            self.sessionMilliseconds = sessionMilliseconds
         }
     }
 
@@ -164,6 +167,7 @@ extension Topics2Message.Subscription: RLPEncodable, RLPDecodable {
             list.write(number)
             list.write(topic.bytes)
             list.write(ageMilliseconds)
+            list.write(sessionMilliseconds)
         }
     }
 
@@ -173,6 +177,7 @@ extension Topics2Message.Subscription: RLPEncodable, RLPDecodable {
         guard let topic = Topic(bytes: try list.readBytes(limit: Topic.maxBytes)) else { throw .invalidValue }
         self.topic = topic
         ageMilliseconds = try list.read()
+        sessionMilliseconds = try list.read()
         try list.expectEnd()
     }
 }

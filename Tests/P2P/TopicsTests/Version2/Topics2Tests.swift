@@ -174,7 +174,7 @@ struct Topics2Tests {
     @Test func reportsBeyondTheQueueBecomeAGapThatOtherNeighboursCanDisregard() throws {
         var node = Node(neighbours: 2, maxStoredCost: 100_000)
         // Neighbour 2 returns no credit after this message.
-        node.publish(Array(repeating: 0, count: 64 << 10 - 512))
+        node.publish(Array(repeating: 0, count: FlowLimits.creditBatch))
         node.receive(message: .credit(1 << 20), from: 1)
         for batch in UInt64(0)..<34 {
             node.receive(.lost(items(batch * 1000..<(batch + 1) * 1000)), from: 1)
@@ -204,11 +204,32 @@ struct Topics2Tests {
     }
 
     @Test func aFullLogReportsWhatItDrops() {
-        var node = Node(neighbours: 1, maxStoredCost: 150_000)
-        for number in UInt8(0)..<10 { node.publish(Array(repeating: number, count: 64 << 10 - 512)) }
+        var node = Node(neighbours: 1, maxStoredCost: 20_000)
+        for number in UInt8(0)..<10 { node.publish(Array(repeating: number, count: FlowLimits.creditBatch)) }
         #expect(node.events.last?.kind == .congested)
         node.receive(message: .credit(1 << 20), from: 1)
         #expect(node.reports(to: 1).count == 7 && node.events.last?.kind == .writable)
+    }
+
+    @Test func aRequestThatHasWaitedTooLongIsRefused() {
+        var node = Node(neighbours: 2)
+        node.receive(content, from: 1)
+        node.publish(Array(repeating: 0, count: FlowLimits.creditBatch))
+        node.receive(.want([id]), from: 2)
+        node.wait(50)
+        node.receive(message: .credit(1 << 20), from: 2)
+        #expect(node.receivers(of: .gone([id])) == [2] && node.receivers(of: content).isEmpty)
+    }
+
+    @Test func aDelayedSubscribeMissesNothing() {
+        var node = Node(neighbours: 1)
+        node.receive(message: .unsubscribe(0, lost: []), from: 1)
+        node.publish([0])
+        node.wait(5)
+        node.publish([1])
+        node.wait(20)
+        node.receive(message: .subscribe([.init(number: 1, topic: Node.topic, sessionMilliseconds: 4_000)]), from: 1)
+        #expect(node.sent.last?.message == .topic(1, .have([Item(id, 1)])))
     }
 
     @Test func aNewNeighbourIsOfferedWhatWasPublishedSinceItSubscribed() {
