@@ -180,7 +180,9 @@ struct FieldTests {
         )
         chain.pool = PoolLimits(accountSlots: 3, globalSlots: 400, accountQueue: 5, globalQueue: 60)
         (chain.hasPrivateTransactions, chain.buildsWithBlobs) = (true, true)
-        var again = try Self.copy(RecordedChain(chain)).configuration(consensus) { false }
+        chain.allowedSenders = [.zero]
+        guard case .chain(let recorded) = try Self.copy(RecordedHost(chain)) else { throw MalformedField() }
+        var again = recorded.configuration(consensus) { false }
         #expect(again.genesis == chain.genesis)
         chain.genesis = .devnet()
         again.genesis = chain.genesis
@@ -198,7 +200,7 @@ struct FieldTests {
         let counts: [(Any, Int)] = [
             (node, 22), (node.slotPolicy, 4), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2),
             (node.addresses, 3),
-            (node.peerSources, 2), (chain, 15), (chain.pool, 17),
+            (node.peerSources, 2), (chain, 16), (chain.pool, 17),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

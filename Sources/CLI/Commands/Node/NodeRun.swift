@@ -121,10 +121,6 @@ struct NodeRun {
         for reservation in setup.reservations { try await service.register(reservation) }
         let content: TorrentNode? = try await registerTorrents(in: service)
         try await service.start()
-        // A recording has the allowlist as an input, not in its header.
-        if let accounts = setup.accounts {
-            try await service.send(ChainCommand.allowSenders(accounts.entries), to: EthNode.name)
-        }
         try await content?.waitUntilListening()
         return content
     }

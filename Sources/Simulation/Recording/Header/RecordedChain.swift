@@ -28,6 +28,8 @@ struct RecordedChain {
     private let targetGasLimit: UInt64
     private let pool: PoolLimits
     private let isPrivate: Bool
+    /// `RecordedHost` writes it, because earlier versions lack it.
+    var allowedSenders: [Address]?
 
     /// - Parameter isLate: returns whether the time limit for building a block has expired.
     func configuration(_ consensus: any ConsensusDriver, isLate: @escaping @Sendable () -> Bool) -> EthConfiguration {
@@ -41,6 +43,7 @@ struct RecordedChain {
         (chain.newestEth, chain.pool) = (newestEth, pool)
         chain.chosenGasLimit = targetGasLimit == 0 ? nil : targetGasLimit
         chain.hasPrivateTransactions = isPrivate
+        chain.allowedSenders = allowedSenders.map(Set.init)
         return chain
     }
 }
@@ -64,7 +67,7 @@ extension RecordedChain: Field {
             trust: chain.trust,
             sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
             targetGasLimit: chain.chosenGasLimit.map { max($0, 1) } ?? 0, pool: chain.pool,
-            isPrivate: chain.hasPrivateTransactions)
+            isPrivate: chain.hasPrivateTransactions, allowedSenders: chain.allowedSenders?.sorted())
     }
 
     private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }

@@ -1,6 +1,7 @@
 import DevP2P
 import EthNode
 import NodeCore
+import Primitives
 import StarlingContent
 
 /// A host of the recorded node.
@@ -24,7 +25,9 @@ indirect enum RecordedHost: Field {
 
     func write(to out: FieldWriter) {
         switch self {
-        case .chain(let chain): out.byte(0).put(chain)
+        case .chain(let chain):
+            out.byte(chain.allowedSenders == nil ? 0 : 4).put(chain)
+            if let senders = chain.allowedSenders { out.put(senders) }
         case .sidecar(let name, let count): out.byte(1).put(name).byte(count)
         case .own(let names): out.byte(2).put(names)
         case .content(let hosted): out.byte(3).put(hosted)
@@ -33,10 +36,14 @@ indirect enum RecordedHost: Field {
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
         switch try fields.byte() {
-        case 0: try .chain(fields.take())
-        case 1: try .sidecar(fields.take(), messageCount: fields.byte())
-        case 2: try .own(fields.take())
-        case 3: try .content(fields.take())
+        case 0: return try .chain(fields.take())
+        case 1: return try .sidecar(fields.take(), messageCount: fields.byte())
+        case 2: return try .own(fields.take())
+        case 3: return try .content(fields.take())
+        case 4:
+            var chain = try fields.take(RecordedChain.self)
+            chain.allowedSenders = try fields.take([Address].self)
+            return .chain(chain)
         default: throw MalformedField()
         }
     }
