@@ -71,7 +71,6 @@ public struct P2PSettings: Sendable {
         }
         var configuration: NodeServiceConfiguration = NodeServiceConfiguration(node: node)
         (configuration.bindHost, configuration.portMapping, configuration.proxy) = (bindHost, portMapping, proxy)
-        configuration.connectionLimits.pausesReading = false
         if proxy != nil { configuration.connectionLimits.allowForProxy() }
         customize(&configuration)
         try Self.checkCustomized(&configuration)

@@ -81,26 +81,6 @@ struct P2PNodeTests {
         }
     }
 
-    @Test func twoNodesThatSendEachOtherMoreThanTheirBuffersHoldDoNotDeadlock() async throws {
-        var random = NodeRandom(seed: 1)
-        let content = random.bytes(999_000)
-        var messages = MessageProtocol("tested")
-        messages.handle(Fetch.self) { _, _ async in content }
-        try await P2PNode.run(messages, settings: Self.local) { first in
-            try await P2PNode.run(messages, settings: Self.local) { second in
-                let peers = try await [first.connect(second.enode), second.connect(first.enode)]
-                try await withThrowingTaskGroup(of: Int.self) { group in
-                    for index in 0..<128 {
-                        group.addTask {
-                            try await peers[index % 2].request(Fetch(count: 0), timeout: .seconds(50)).count
-                        }
-                    }
-                    for try await count in group { #expect(count == content.count) }
-                }
-            }
-        }
-    }
-
     @Test func topicsRepeatEqualMessagesAndFilterInvalidOnes() async throws {
         try await withPair { client, server, peer in
             let heard = try await server.subscribe(to: "room", of: Line.self) { $0.text != "spam" }

@@ -28,9 +28,6 @@ public struct ConnectionLimits: Sendable {
     /// The output in bytes above which the connection stops reading: a peer must read its responses before it sends
     /// more requests.
     public var pausingOutputBytes = 2 << 20
-    /// Whether reading stops at `pausingOutputBytes`. If both sides send in bulk, both could stop, so protocols with their own
-    /// flow control turn it off.
-    package var pausesReading: Bool = true
     /// The output in bytes above which the connection is closed. It has room for the largest message on top of
     /// `pausingOutputBytes`.
     public var maxOutputBytes = 24 << 20

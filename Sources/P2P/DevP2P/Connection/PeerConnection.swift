@@ -155,7 +155,7 @@ public struct PeerConnection: ~Copyable, Sendable {
 
     /// Whether to read the socket. False while the node is behind with events, or the peer with reading.
     public var wantsRead: Bool {
-        !wantsClose && !ingress.isExhausted && !(isCongested && limits.pausesReading)
+        !wantsClose && !ingress.isExhausted && output.count < limits.pausingOutputBytes
     }
 
     /// Whether the peer reads more slowly than this node sends. Delay responses to it until the output has shrunk.

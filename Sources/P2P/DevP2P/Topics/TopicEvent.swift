@@ -1,6 +1,6 @@
 /// A change in a subscription to a topic.
 public struct TopicEvent: Sendable, CustomStringConvertible {
-    /// What has happened. Later releases may add kinds.
+    /// A kind of event. Later releases may add kinds.
     public struct Kind: Hashable, Sendable, CustomStringConvertible {
         public let description: String
 
@@ -38,7 +38,7 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
         self.topic = topic
     }
 
-    /// What has happened.
+    /// The kind of the event.
     public var kind: Kind {
         switch change {
         case .joined: .joined
@@ -75,7 +75,7 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
 
 /// The progress of a node's own messages on a topic.
 package enum TopicFlow: Sendable {
-    /// They have been sent to all neighbours.
+    /// All neighbours have acknowledged them.
     case idle
     /// At least one neighbour is ready for more.
     case sending
