@@ -15,7 +15,7 @@ import Topics
 
 @Suite("Attacks on st.piece/1")
 struct PieceAttackTests {
-    /// What the victim saw.
+    /// The victim's observations.
     private struct Outcome {
         /// The messages from the adversary.
         var manifests: [PieceManifest] = []

@@ -2,7 +2,7 @@ import Cluster
 import NodeRPC
 import Primitives
 
-// What the chain shows about votes and validators. Other clients, or nodes without `eth`, serve only a part of it.
+// On-chain votes and validators. Other clients, or nodes without `eth`, serve only a part of this data.
 extension VotingAPI {
     /// A change of the validators, and those that have voted for it in a block of this epoch.
     struct Tally {

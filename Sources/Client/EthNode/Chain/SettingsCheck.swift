@@ -38,7 +38,7 @@ struct SettingsCheck {
             return "the genesis has \(wanted), but the chain in the datadir was built \(was), and is already at block "
                 + "\(head): restore the setting, or use another --datadir"
         }
-        // The timestamps decide about a longer period, so that a file can be corrected to what the chain really did.
+        // A longer period is checked against the timestamps, so that a file can be corrected to the actual period.
         let starts = keys.map { max(1, $0.block) }
         for (start, end) in zip(starts, starts.dropFirst() + [head + 1])
         where settings.period(at: start) > stored.period(at: start) {

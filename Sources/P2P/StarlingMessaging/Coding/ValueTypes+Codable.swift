@@ -175,7 +175,7 @@ extension Topic: Codable {
     }
 }
 
-/// A byte string whose RLP conformance is in a higher module. Its encoding must not depend on what a program links.
+/// A byte string whose RLP conformance is in a higher module. Its encoding must not depend on the linked modules.
 protocol BuiltInByteString: BuiltInEncodable, BuiltInDecodable, Decodable {
     var bytes: [UInt8] { get }
     init?(_ bytes: [UInt8])

@@ -8,7 +8,7 @@ struct CombinationJudge {
     typealias Invariant = CombinationViolation.Invariant
     typealias Reading = CombinationSample.Reading
 
-    /// What the run has done to the network so far.
+    /// The run's changes to the network so far.
     struct Circumstances {
         /// The number of nodes that have been started.
         var started: Int = 0
