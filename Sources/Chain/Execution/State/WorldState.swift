@@ -30,6 +30,8 @@ public struct WorldState: Sendable {
     var changedAccounts: [Address: Account?] = [:]
     /// The accounts that `root` has put into the tries since the last commit.
     var updatedAccounts: Set<Address> = []
+    /// The accounts that the last commit changed.
+    var committedAccounts: Set<Address> = []
     /// The slots that may differ from the tries, with what these have.
     var changedSlots: [Address: [Hash32: UInt256]] = [:]
     /// What the present block has read and changed; nil before Amsterdam.
@@ -63,15 +65,13 @@ public struct WorldState: Sendable {
         (tries?.nodeCount ?? 0) + accounts.count + slots.values.reduce(0) { $0 + $1.count }
     }
 
-    /// Brings a committed state's `cachedCount` down to `limit`. Accounts and slots are evicted and the tries are kept, because
-    /// an account or slot takes one read to get back, and its trie path several.
+    /// Brings a committed state's `cachedCount` down to `limit`; nil if that is impossible.
     ///
     /// - Parameter isInTables: whether the store's tables hold this state. Otherwise its changes exist only in the cache.
-    /// - Returns: nil if the state can't be made small enough.
     package consuming func trimmed(to limit: Int, isInTables: Bool) -> WorldState? {
         guard cachedCount > limit else { return self }
-        guard isInTables, isReadFromTables, tries?.nodeCount ?? 0 <= limit else { return nil }
-        (accounts, slots, emptied) = ([:], [:], [])
+        if isInTables, isReadFromTables { CacheEviction(limit: limit).apply(to: &self) }
+        guard cachedCount <= limit else { return nil }
         return self
     }
 
@@ -134,6 +134,13 @@ public struct WorldState: Sendable {
         let code = ContractCode(bytes, hash: hash)
         codes[hash] = code
         return code
+    }
+
+    /// Evicts all stored codes if they exceed their limit, counting also those that were deployed and never read.
+    mutating func evictCodes() {
+        guard codes.values.reduce(0, { $0 + $1.bytes.count }) > Self.maxReadCodeBytes else { return }
+        codes = codes.filter { newCodes.contains($0.key) }
+        readCodeBytes = 0
     }
 
     /// Keeps a code that an account has from now on.
