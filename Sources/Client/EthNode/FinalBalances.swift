@@ -15,7 +15,7 @@ public enum FinalBalances {
     }
 
     private static func balances(of accounts: [Address], _ chain: ChainStore) throws -> [Address: UInt256]? {
-        guard let executed = try chain.stateHead()?.block.number else { return nil }
+        guard let executed = try StateLead.executedBlock(of: chain)?.number else { return nil }
         let confirmed = executed - min(executed, confirmations)
         let number = min(executed, try chain.newest(.finalized)?.number ?? confirmed)
         guard let block = try chain.canonicalHash(number) else { return nil }

@@ -1,7 +1,7 @@
 public import Chain
 public import ConsensusPort
 public import Execution
-import KeyValue
+package import KeyValue
 public import Primitives
 public import SansIO
 public import Storage
@@ -35,8 +35,8 @@ public struct ChainImporter: Sendable {
     package var mayLeaveState: Bool = false
     /// How the state reaches such a branch.
     package var stateRecovery: StateRecovery = .download
-    /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. Once the tries
-    /// alone exceed it, the next block reads the upper trie again. On a side branch, it replays all changes since the fork.
+    /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. A side
+    /// branch that exceeds it can't evict any, so its next block replays all changes since the fork.
     var maxCachedState: Int = 500_000
 
     /// Creates an importer.
@@ -49,6 +49,14 @@ public struct ChainImporter: Sendable {
         self.config = config
         self.rules = rules
         self.executor = executor
+    }
+
+    /// Whether the state tables may be ahead of the chain.
+    var allowsLead: Bool { mayLeaveState && executor != nil }
+
+    /// Returns the block that the state has reached, which is the head if the tables are ahead of it and may stay there.
+    package func executedBlock() throws(StorageError) -> BlockID? {
+        allowsLead ? try StateLead.executedBlock(of: chain) : try chain.stateHead()?.block
     }
 
     /// Imports blocks until one fails. The parent of each must be the previous block or a block in the store.
@@ -94,8 +102,13 @@ public struct ChainImporter: Sendable {
     public func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
         var importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
         (importer.mayLeaveState, importer.maxCachedState) = (mayLeaveState, maxCachedState)
+        let lead = Result { () throws(StateError) -> Bool in
+            allowsLead ? try LeadStep.perform(before: block.header, known.pendingDiff, in: chain) : false
+
+        }
         var run = ImportRun(importer: importer, known: known, movesHead: false, now: now)
         do throws(ImportError.Reason) {
+            run.outcome.hasLedState = try lead.mapError { ImportError.Reason.execution(ExecutionError($0)) }.get()
             try run.add(block, durable: false)
         } catch {
             let error = ImportError(number: block.number, hash: block.hash, reason: error)
@@ -224,9 +237,11 @@ public struct ChainImporter: Sendable {
     func check(_ execution: BlockExecution, of header: Header) throws(ImportError.Reason) {
         if let broken = execution.brokenRule(of: header) { throw .block(broken) }
         guard execution.hasAccessList(of: header) else { throw .header(.brokenRule(.accessListHash)) }
+        if execution.outcome.isAccessListTooLarge { throw .header(.brokenRule(.accessListSize)) }
     }
 }
 
 extension HeaderRule {
     static let accessListHash = HeaderRule("the block access list must match its hash in the header")
+    static let accessListSize = HeaderRule("the block access list may have one item for each 2,000 gas of the limit")
 }

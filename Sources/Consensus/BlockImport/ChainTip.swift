@@ -1,3 +1,4 @@
+import Chain
 import ConsensusPort
 import Execution
 import KeyValue
@@ -19,7 +20,7 @@ package struct ChainTip: Sendable {
     package private(set) var keptState: KeptState?
     /// The state after the last block on a side branch, and the number of updates since that block.
     private(set) var side: (state: KeptState, age: Int)?
-    /// The state changes of the last block that was executed since the head changed.
+    /// The state changes of the last block that was executed, until the tables or the head reach its height.
     private(set) var pendingDiff: PendingDiff?
 
     package init(head: ChainHead, finality: Finalities) { (self.head, self.finality) = (head, finality) }
@@ -36,9 +37,11 @@ package struct ChainTip: Sendable {
             side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
             keptState = invalidatesState ? nil : update.outcome.state ?? keptState
         }
+        if update.outcome.hasLedState { pendingDiff = nil }
         pendingDiff = invalidatesState ? nil : update.outcome.pendingDiff ?? pendingDiff
         guard let newHead = update.outcome.newHead else { return }
-        (head, pendingDiff) = (newHead, nil)
+        head = newHead
+        if update.outcome.droppedBlocks > 0 || pendingDiff?.block.number ?? 0 <= head.number { pendingDiff = nil }
         discardExecutions()
     }
 

@@ -30,6 +30,7 @@ package struct ChainUpdater: Sendable {
     package var known: ImportKnowledge {
         var known: ImportKnowledge = ImportKnowledge()
         known.executions = tip.executions
+        known.pendingDiff = tip.pendingDiff
         (known.state, known.sideState) = (tip.keptState, tip.side?.state)
         known.senders = Dictionary(transactions.map { ($0.transaction.hash, $0.sender) }) { first, _ in first }
         return known

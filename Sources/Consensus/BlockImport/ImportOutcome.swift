@@ -25,6 +25,8 @@ public struct ImportOutcome: Sendable {
     package var state: KeptState?
     /// The state changes of the last block that was executed and didn't become the head.
     var pendingDiff: PendingDiff?
+    /// Whether the state tables have moved ahead of the chain, which makes an earlier `pendingDiff` obsolete.
+    var hasLedState: Bool = false
     /// The accounts that may differ between the old head and the new one, as they are now. Nil unless the import was of one
     /// executed block on the old head.
     package var changedAccounts: [Address: Account]?

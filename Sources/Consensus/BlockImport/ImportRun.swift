@@ -123,7 +123,7 @@ struct ImportRun {
 
     /// The block's state changes, if they are still in memory and apply to the tables as they are.
     private func pendingDiff(of block: ChainHead) throws(ImportError.Reason) -> PendingDiff? {
-        guard let pending: PendingDiff = known.pendingDiff, pending.block == block.hash else { return nil }
+        guard let pending: PendingDiff = known.pendingDiff, pending.block.hash == block.hash else { return nil }
         let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
         return tables?.hash == block.header.parentHash ? pending : nil
     }
@@ -284,13 +284,16 @@ struct ImportRun {
             outcome.droppedTransactions += transactions.dropped.prefix(capacity)
             outcome.addedTransactions += transactions.added
         } else if let diff, !isPinned {
-            var pending: PendingDiff = PendingDiff(block: candidate.hash, body: body, diff: diff)
-            if !movesHead { pending.writeNodeHistory(number: candidate.number, to: chain.store) }
+            let id = BlockID(number: candidate.number, hash: candidate.hash)
+            var pending = PendingDiff(block: id, body: body, diff: diff)
+            if !movesHead { pending.writeNodeHistory(to: chain.store) }
             outcome.pendingDiff = pending
         }
         // A block that the store already had wasn't executed, so the state after it isn't cached. After a reorganization, the
         // cached one would read from tables of another state.
         if diff == nil || move.map({ !$0.dropped.isEmpty || $0.added.count > 1 }) ?? false { state = nil }
+        // So would one that reads through the history, because the tables were ahead of the old head.
+        if move != nil, state?.isReadFromTables == false { state = nil }
         (last, kept) = (candidate, nil)
         outcome.imported.append(candidate)
     }
@@ -300,6 +303,12 @@ struct ImportRun {
         to block: ChainHead, _ diff: StateDiff?, by move: Reorganization?, _ batch: inout WriteBatch
     ) throws(ImportError.Reason) {
         let id = BlockID(number: block.number, hash: block.hash)
+        // If the head moves to an earlier payload of a batch, the tables stay ahead.
+        if diff == nil, move != nil, importer.allowsLead,
+            try reading({ () throws(StorageError) in try StateLead(chain) })?.blocks.contains(id) == true
+        {
+            return
+        }
         do throws(StateError) {
             if let diff {
                 try chain.put(diff, after: id, parent: block.header.parentHash, isHead: move != nil, into: &batch)

@@ -37,7 +37,8 @@ struct StateRun {
     private mutating func proceed() throws(StateAdvance.End) {
         let (head, state) = try reading { () throws(StorageError) in (try chain.head(), try chain.stateHead()) }
         guard let head, let state else { throw .lost(.absent) }
-        advance.block = state.block
+        advance.block = try reading { () throws(StorageError) in try importer.executedBlock() }
+        guard advance.block?.hash != head.hash else { throw .atHead }
         var block = try returnToChain(state, head)
         advance.block = block
         for _ in 0..<Self.maxBlocks where work < Self.maxWork {
@@ -152,6 +153,7 @@ struct StateRun {
         }
         batch.put(receipts: execution.outcome.receipts, number: next.number, hash: next.hash)
         batch.put(senders: execution.senders, of: next)
+        if let list = execution.outcome.accessList { batch.put(accessList: list, number: next.number, hash: next.hash) }
         return execution.state
     }
 

@@ -67,7 +67,9 @@ extension DatabaseCommand {
         private func verifyState(of chain: ChainStore) throws {
             guard let head = try chain.stateHead() else { return print("there is no state") }
             // An unfinished state sync leaves the state at a hash that is no block's.
-            if try chain.number(of: head.block.hash) != nil, try !chain.isCanonical(head.block.hash) {
+            if try chain.number(of: head.block.hash) != nil, try !chain.isCanonical(head.block.hash),
+                try StateLead(chain) == nil
+            {
                 throw SetupError(
                     "the state belongs to block \(head.block.number), which a rewind or reorg has removed from the chain: "
                         + "start the node, which repairs the state or logs what it needs to do so")

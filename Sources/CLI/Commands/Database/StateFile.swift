@@ -18,7 +18,7 @@ struct StateFile {
 
     /// Makes this the state after the head, if it has the root that the head's header says.
     func load(into chain: ChainStore, after head: ChainHead) throws {
-        guard try chain.stateHead()?.block.hash != head.hash else {
+        guard try StateLead.executedBlock(of: chain)?.hash != head.hash else {
             return print("the state of the head is already stored")
         }
         if try chain.statesKept > StateHead.rowsKept && chain.stateHead()?.block.number ?? 0 > 0 {

@@ -13,6 +13,8 @@ public struct ChainStore: Sendable {
     /// The number of blocks before the head of the state whose accounts and slots stay when it moves; `.max` for all. At least
     /// `StateHead.rowsKept`.
     package var statesKept = StateHead.rowsKept
+    /// The highest block from which the state history is counted. Set it to the chain's head to move the tables above that.
+    package var pruningHeight: UInt64 = .max
 
     /// Creates a reader of this store.
     public init(_ store: any KeyValueStore) { self.store = store }

@@ -31,7 +31,7 @@ extension ChainStore {
         batch.put(historyOf: diff.rows, after: block)
         if !diff.omitsNodeHistory { batch.put(nodeHistoryOf: diff, after: block) }
         for row in [diff.rows, nodes].joined() { batch.set(row.key, to: row.new) }
-        head.move(to: block, over: head.block.number, keeping: statesKept, &batch)
+        head.move(to: block, over: head.block.number, keeping: statesKept, upTo: pruningHeight, &batch)
     }
 
     /// Moves the tables to the state after a block whose state is kept. Nothing is executed for that.
@@ -51,7 +51,7 @@ extension ChainStore {
         guard let head = try stateHead(), let number = try number(of: hash) else { return false }
         guard number < head.rowsFrom else { return try hasRecord(in: .states, number: number, hash: hash) }
         // After a deep reorganization the state is of another branch, and proves nothing about this one.
-        return try isCanonical(hash) ? try isCanonical(head.block.hash) : false
+        return try isCanonical(hash) ? try isCanonical(head.base(in: store).hash) : false
     }
 
     /// - Parameter last: a child of `target` that isn't stored yet.
@@ -72,7 +72,8 @@ extension ChainStore {
         }
         move.finish(&batch)
         var head = head
-        head.move(to: last?.block ?? target, over: path.ancestor.number, keeping: statesKept, &batch)
+        head.move(
+            to: last?.block ?? target, over: path.ancestor.number, keeping: statesKept, upTo: pruningHeight, &batch)
     }
 }
 

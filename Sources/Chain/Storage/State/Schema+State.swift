@@ -3,7 +3,7 @@ import KeyValue
 import Primitives
 
 /// The tables of the state. They hold the state after one block, the *state's head*: on a chain that is executed, that is
-/// the head of the chain.
+/// the head of the chain, except during a batch of payloads (`StateLead`).
 ///
 /// | table | key | value |
 /// |---|---|---|

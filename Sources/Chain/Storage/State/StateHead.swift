@@ -45,11 +45,20 @@ public struct StateHead: Hashable, Sendable {
     /// - Parameters:
     ///   - ancestor: the number of the last block that both branches have.
     ///   - rows: the number of blocks before the head whose accounts and slots are kept.
-    mutating func move(to block: BlockID, over ancestor: UInt64, keeping rows: UInt64, _ batch: inout WriteBatch) {
+    ///   - height: as `ChainStore.pruningHeight`.
+    mutating func move(
+        to block: BlockID, over ancestor: UInt64, keeping rows: UInt64, upTo height: UInt64 = .max,
+        _ batch: inout WriteBatch
+    ) {
         self.block = block
         triesFrom = min(triesFrom, ancestor)
-        prune(tries: Self.triesKept, rows: rows, &batch)
+        prune(tries: Self.triesKept, rows: rows, before: min(block.number, height), &batch)
         write(&batch)
+    }
+
+    /// Returns the canonical block that a lead builds on, and `block` if the tables aren't ahead of the chain.
+    func base(in store: any KeyValueReader) throws(StorageError) -> BlockID {
+        try StateLead(self, in: store)?.base ?? block
     }
 
     fileprivate func write(_ batch: inout WriteBatch) {
@@ -63,10 +72,10 @@ public struct StateHead: Hashable, Sendable {
         batch.put(.metadata, Schema.stateKey, writer.bytes)
     }
 
-    fileprivate mutating func prune(tries: UInt64, rows: UInt64, _ batch: inout WriteBatch) {
-        Self.prune([.nodes], &triesFrom, keeping: tries, before: block.number, &batch)
+    fileprivate mutating func prune(tries: UInt64, rows: UInt64, before head: UInt64, _ batch: inout WriteBatch) {
+        Self.prune([.nodes], &triesFrom, keeping: tries, before: head, &batch)
         let before = rowsFrom
-        Self.prune([.accounts, .slots], &rowsFrom, keeping: rows, before: block.number, &batch)
+        Self.prune([.accounts, .slots], &rowsFrom, keeping: rows, before: head, &batch)
         guard rowsFrom > before else { return }
         batch.delete(.states, from: Schema.numberKey(before), to: Schema.numberKey(rowsFrom))
     }
@@ -97,7 +106,7 @@ extension ChainStore {
     public func pruneStates(keeping count: UInt64) throws(StorageError) {
         guard var head = try stateHead() else { return }
         var batch = WriteBatch()
-        head.prune(tries: min(count, StateHead.triesKept), rows: count, &batch)
+        head.prune(tries: min(count, StateHead.triesKept), rows: count, before: try head.base(in: store).number, &batch)
         head.write(&batch)
         try store.write(batch, durable: true)
     }

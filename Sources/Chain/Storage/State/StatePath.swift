@@ -16,6 +16,8 @@ struct StatePath: Sendable {
     /// The number of the state's head if the other block is an ancestor of it so far below that the blocks between them aren't named here.
     /// There may be millions. Nil for a shorter way.
     private(set) var longFrom: UInt64?
+    /// The blocks of a long path that aren't canonical.
+    private var lead: StateLead?
 
     /// The longest way whose blocks are named. A chain that keeps more states than the rules need has longer ones.
     static let maxNamed = StateHead.rowsKept + Schema.historyWindow
@@ -40,7 +42,10 @@ struct StatePath: Sendable {
             return nil
         }
         guard distance <= maxNamed else {
-            for end in [head.block, block] {
+            lead = try StateLead(head, in: store)
+            let top = lead?.base ?? head.block
+            guard block.number <= top.number else { return nil }
+            for end in [top, block] {
                 guard try store.get(Schema.numberKey(end.number), in: .canonical) == end.hash.bytes else { return nil }
             }
             (ancestor, longFrom) = (block, head.block.number)
@@ -88,8 +93,11 @@ struct StatePath: Sendable {
     func ranks(in window: UInt64, of store: any KeyValueReader) throws(StorageError) -> [Hash32: Int] {
         guard let longFrom else { return ranks }
         let first = max(ancestor.number + 1, window * Schema.historyWindow)
-        let last = min(longFrom, (window + 1) * Schema.historyWindow - 1)
+        let last = min(lead?.base.number ?? longFrom, (window + 1) * Schema.historyWindow - 1)
         var ranks: [Hash32: Int] = [:]
+        for block in lead?.blocks ?? [] where block.number / Schema.historyWindow == window {
+            ranks[block.hash] = Int(block.number - ancestor.number)
+        }
         try store.scan(.canonical, from: Schema.numberKey(first), limit: Int(Schema.historyWindow)) { key, value in
             guard let number = Schema.number(key), number <= last, let hash = Hash32(value) else { return false }
             ranks[hash] = Int(number - ancestor.number)
@@ -103,7 +111,7 @@ struct StatePath: Sendable {
         for (rank, block) in (redone.reversed() + undone.reversed()).enumerated() { ranks[block.hash] = rank }
     }
 
-    private static func parent(of block: BlockID, in store: any KeyValueReader) throws(StorageError) -> BlockID? {
+    static func parent(of block: BlockID, in store: any KeyValueReader) throws(StorageError) -> BlockID? {
         let key = Schema.blockKey(block.number, block.hash)
         guard let record = try store.get(key, in: .states) else { return nil }
         guard record.count == 64, let parent = Hash32(record[..<32]) else {

@@ -71,6 +71,9 @@ public struct StateReader: Sendable {
     /// Whether this was the state that the tables hold when the reader was made.
     package var isAtHead: Bool { path.isEmpty }
 
+    /// The number of blocks that the tables would cross to reach this state; nil if it is archived.
+    package var distance: Int? { path.isLong ? nil : path.blocks.count }
+
     /// Whether the state is too far below the head for its tries to be rebuilt, so that no block can be executed on it.
     package var isArchived: Bool { path.isLong }
 

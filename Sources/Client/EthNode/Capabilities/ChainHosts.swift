@@ -13,7 +13,7 @@ import Topics
 struct ChainHosts: Sendable {
     /// The cases are in the order in which the capabilities are offered to peers.
     enum ID: UInt64, CaseIterable, Sendable {
-        case eth = 1, blocks, snap, consensus, legacyGossip, txids
+        case eth = 1, blocks, snap, consensus, legacyGossip, txids, validators
     }
 
     enum Event: Sendable {
@@ -23,6 +23,7 @@ struct ChainHosts: Sendable {
         case consensus(any Sendable)
         case legacyGossip(EarlierGossip.Event)
         case txids(TxIDsCapability.Event)
+        case validators(ValidatorRelay.Event)
     }
 
     var eth: CapabilityHost<EthSessions>
@@ -33,6 +34,7 @@ struct ChainHosts: Sendable {
     /// `gossip/1`, for peers that don't support `blocks/1`.
     var legacyGossip = CapabilityHost(EarlierGossip())
     var txids = CapabilityHost(TxIDsCapability())
+    var validators: CapabilityHost<ValidatorRelay>
     var roster = HostRoster<ID, Event>()
 
     /// The capabilities that don't depend on the consensus engine.
@@ -56,13 +58,14 @@ struct ChainHosts: Sendable {
         blocks = CapabilityHost(BlockGossip(mesh: TopicLimits().scaled(by: timeoutScale)))
         blocks.capability.headNumber = head.number
         // Each chain has the state of its genesis block. One that isn't executed may have that of its head from a file.
-        let hasState = head.number > 0 ? try store.stateHead()?.block.hash == head.hash : false
+        let hasState = head.number > 0 ? try StateLead.executedBlock(of: store)?.hash == head.hash : false
         let isServing = configuration.executor != nil || configuration.sync == .snap || hasState
         snap = CapabilityHost(
             SnapSessions(
                 isServing ? StateServer(store) : nil,
                 hasAccessLists: config.amsterdamTime.map { $0 <= unixTime } ?? false))
         consensus = try configuration.consensus.hosted(head, in: store)
+        validators = CapabilityHost(ValidatorRelay(configuration.consensus.validatorChannel))
         assignIndices(from: 0)
     }
 
@@ -77,6 +80,7 @@ struct ChainHosts: Sendable {
             case .consensus: consensus.join(&roster, as: host)
             case .legacyGossip: legacyGossip.join(&roster, as: host)
             case .txids: txids.join(&roster, as: host)
+            case .validators: validators.join(&roster, as: host)
             }
         }
     }
@@ -90,6 +94,7 @@ struct ChainHosts: Sendable {
         case .consensus: consensus
         case .legacyGossip: legacyGossip
         case .txids: txids
+        case .validators: validators
         }
     }
 
@@ -104,6 +109,7 @@ struct ChainHosts: Sendable {
         case .consensus: roster.enqueue(consensus.dispatch(call, &kernel), from: host, as: Event.consensus)
         case .legacyGossip: roster.enqueue(legacyGossip.call(call, &kernel), from: host, as: Event.legacyGossip)
         case .txids: roster.enqueue(txids.call(call, &kernel), from: host, as: Event.txids)
+        case .validators: roster.enqueue(validators.call(call, &kernel), from: host, as: Event.validators)
         }
     }
 
@@ -116,6 +122,7 @@ struct ChainHosts: Sendable {
         case .consensus: consensus.sent(message)
         case .legacyGossip: legacyGossip.sent(message)
         case .txids: txids.sent(message)
+        case .validators: validators.sent(message)
         }
     }
 }

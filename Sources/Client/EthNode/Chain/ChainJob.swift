@@ -59,7 +59,7 @@ struct ChainJob: Sendable {
                 result.missingBodies = (try? blocksWithoutBodies(after: block.number)) ?? []
             }
         }
-        result.state = (try? store.stateHead())?.block
+        result.state = try? importer.executedBlock()
         if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)

@@ -119,6 +119,38 @@ struct StateTests {
         #expect(throws: StateError.notKept(hashes[7])) { try StateTries(far, rebuilding: true) }
     }
 
+    @Test("archived states stay readable while the tables are ahead of the chain", arguments: [0, 2])
+    func archiveBelowLead(forkDepth: Int) throws {
+        var model = try StateModel(seed: 7)
+        var hashes = [model.head]
+        for _ in 1...60 { hashes.append(try model.grow(on: model.head, isHead: true, changes: 2)) }
+        var batch = WriteBatch()
+        for (number, hash) in hashes.enumerated() {
+            batch.put(.canonical, [0, 0, 0, 0, 0, 0, 0, UInt8(number)], hash.bytes)
+        }
+        try model.store.write(batch, durable: false)
+        #expect(try StateLead(model.chain) == nil)
+        try model.setHead(hashes[60 - forkDepth])
+        for _ in 0..<8 { try model.grow(on: model.head, isHead: true) }
+        #expect(try StateLead(model.chain)?.blocks.count == 8)
+        for number in [1, 40, 55] { try model.check(hashes[number], hasTries: false, naming: 10) }
+        try model.check(hashes[60])
+    }
+
+    @Test("tries that evict nodes between blocks write a consistent state", arguments: [40, 80])
+    func evictingTries(limit: Int) throws {
+        var model = try StateModel(seed: 8, accounts: 40)
+        var tries = try StateTries(try #require(try StateReader(after: model.head, in: model.store)))
+        for _ in 0..<30 {
+            try model.grow(on: model.head, isHead: true, changes: 12, with: &tries)
+            tries.evict(to: limit)
+            #expect(tries.nodeCount <= limit)
+        }
+        #expect(tries.nodeCount > limit / 2)
+        #expect(try model.chain.verifyState() != nil)
+        try model.check(model.head)
+    }
+
     @Test("a snapshot stays as it is while blocks are imported")
     func snapshots() throws {
         var model = try StateModel(seed: 3)
