@@ -4,7 +4,7 @@
     ./Tools/conformance eth|snap|snap2|discv4|discv5 --devp2p PATH
 
 The suites of eth and snap need a chain, which is imported first: a folder with the files of go-ethereum's
-cmd/devp2p/internal/ethtest/testdata. Examples/contracts executes its blocks. It ends with an error if a test fails.
+cmd/devp2p/internal/ethtest/testdata. The node uses its built-in EVM and blob verifier. Exits with an error if a test fails.
 """
 
 import argparse
@@ -61,19 +61,13 @@ class Conformance(Network):
             (chain / file.name.removesuffix(".gz")).write_bytes(content)
         genesis = chain / "genesis.json"
         if self.options.suite == "snap2":
-            # The program that executes blocks doesn't know Amsterdam yet. The suite needs no state but that of the head.
             self.schedule_forks(genesis)
-            import_options, options = ["--state", str(chain / "headstate.json")], []
-        else:
-            import_options = options = ["--executor", self.start_program("contracts/executor.py")]
         target = ["--genesis", str(genesis), "--datadir", os.path.join(self.folder, "node")]
-        imported = self.command("db", "import", str(chain / "chain.rlp"), *target, *import_options)
+        imported = self.command("db", "import", str(chain / "chain.rlp"), *target)
         if imported.returncode != 0:
             sys.exit(f"the chain can't be imported: {imported.stdout}{imported.stderr}")
         self.ok(f"chain imported, {imported.stdout.splitlines()[-1]}")
-        if self.options.suite == "eth":
-            options = [*options, "--blob-verifier", self.start_program("blob-verifier/verifier.py")]
-        return self.start_starling("node", str(genesis), "--nodiscover", *options, engine=True), chain
+        return self.start_starling("node", str(genesis), "--nodiscover", engine=True), chain
 
     def run(self):
         suite = self.options.suite
