@@ -8,6 +8,8 @@ package struct Environment: Sendable {
     package var chainID: UInt64
     /// Whether a store costs what EIP-1283 says: at Constantinople, until Petersburg removed it again.
     package var hasFirstNetStores = false
+    /// Whether Amsterdam's rules are those of the draft of August 2026.
+    package var isAmsterdamDraft: Bool = false
 
     /// The block number.
     package var number: UInt64 = 0

@@ -8,7 +8,8 @@ extension RecoveredTransaction {
         let fork = config.fork(number: context.number, time: context.timestamp)
         do throws(ChainError) {
             try transaction.check(
-                at: fork, chainID: config.chainID, sender: sender, initCodeSizeLimit: config.initCodeSizeLimit)
+                at: fork, chainID: config.chainID, sender: sender, initCodeSizeLimit: config.initCodeSizeLimit,
+                isDraft: config.isAmsterdamDraft(at: context.timestamp))
         } catch {
             throw .invalidTransaction(error)
         }

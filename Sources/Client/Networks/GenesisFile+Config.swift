@@ -58,6 +58,8 @@ extension GenesisFile {
             try field.member("terminalTotalDifficulty").optional { (total) throws(GenesisFileError) in
                 try total.uint256()
             }
+        config.amsterdamDraftUntil =
+            try field.member("amsterdamDraftUntil").optional { (time) throws(GenesisFileError) in try time.uint64() }
         config.contractSizeLimit =
             try field.member("contractSizeLimit").optional { (limit) throws(GenesisFileError) in
                 try limit.uint64(in: 1...UInt64(Int32.max), "a number of bytes, from 1 to 2^31 - 1")

@@ -8,6 +8,7 @@ extension GenesisFile {
         "chainid", "constantinoplefixblock", "daoforksupport", "terminaltotaldifficulty", "depositcontractaddress",
         "withdrawalrequestcontractaddress", "consolidationrequestcontractaddress", "zerobasefee", "fixedbasefee",
         "contractsizelimit", "ethash", "fixeddifficulty", "clique", "blobschedule", "transitions",
+        "amsterdamdraftuntil",
     ]
 
     /// Members that are no rules, or repeat what others say.

@@ -52,6 +52,7 @@ extension GenesisFile {
             if let at = config[keyPath: fork.path] { fields.append("\"\(fork.key)\": \(at)") }
             if fork.key == "daoForkBlock", config.daoForkSupport { fields.append("\"daoForkSupport\": true") }
         }
+        if let time = config.amsterdamDraftUntil { fields.append("\"amsterdamDraftUntil\": \(time)") }
         if let total = config.terminalTotalDifficulty { fields.append("\"terminalTotalDifficulty\": \(total)") }
         for (key, address) in [
             ("depositContractAddress", config.depositContractAddress),

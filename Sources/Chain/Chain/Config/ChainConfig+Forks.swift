@@ -49,6 +49,9 @@ extension ChainConfig {
         }
     }
 
+    /// Whether an Amsterdam block with this time follows the draft of August 2026.
+    package func isAmsterdamDraft(at time: UInt64) -> Bool { time < amsterdamDraftUntil ?? 0 }
+
     /// Whether the block with this number has a base fee (EIP-1559).
     public func isLondon(_ number: UInt64) -> Bool { isActive(.london, number: number, time: 0) }
 

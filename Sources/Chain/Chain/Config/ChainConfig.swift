@@ -33,6 +33,7 @@ public struct ChainConfig: Hashable, Sendable {
         var bpo4Time: UInt64?
         var bpo5Time: UInt64?
         var amsterdamTime: UInt64?
+        var amsterdamDraftUntil: UInt64?
         var bogotaTime: UInt64?
         var ubtTime: UInt64?
         var terminalTotalDifficulty: UInt256?
@@ -189,6 +190,11 @@ public struct ChainConfig: Hashable, Sendable {
     public var amsterdamTime: UInt64? {
         get { fields.amsterdamTime }
         set { fields.amsterdamTime = newValue }
+    }
+    /// Amsterdam blocks before this time follow the draft of August 2026. It isn't part of the fork id.
+    package var amsterdamDraftUntil: UInt64? {
+        get { fields.amsterdamDraftUntil }
+        set { fields.amsterdamDraftUntil = newValue }
     }
     /// Bogota.
     public var bogotaTime: UInt64? {

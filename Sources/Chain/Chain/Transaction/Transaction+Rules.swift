@@ -20,6 +20,8 @@ extension Transaction {
     package static let maxInitCodeBytesAmsterdam = 131_072
     /// The maximum gas limit of a transaction in Osaka (EIP-7825).
     public static let maxGasLimit: UInt64 = 1 << 24
+    /// The maximum gas limit of a transaction from Amsterdam on, for execution and state gas together (EIP-8037).
+    package static let maxTotalGasLimit: UInt64 = (1 << 32) - 1
     /// The maximum number of blobs of a transaction from Osaka on (EIP-7594).
     public static let maxBlobs = 6
 
@@ -34,8 +36,10 @@ extension Transaction {
     }
 
     /// Like `check(at:chainID:sender:)`, for a chain that may have its own `ChainConfig.initCodeSizeLimit`.
+    ///
+    /// - Parameter isDraft: as `ChainConfig.isAmsterdamDraft(at:)`.
     package func check(
-        at fork: Fork, chainID expected: UInt64, sender: Address?, initCodeSizeLimit: Int?
+        at fork: Fork, chainID expected: UInt64, sender: Address?, initCodeSizeLimit: Int?, isDraft: Bool = false
     ) throws(ChainError) {
         guard fork >= type.firstFork else { throw .notEnabled(transactionType: type.rawValue) }
         if let chainID {
@@ -46,6 +50,7 @@ extension Transaction {
         guard maxPriorityFeePerGas <= maxFeePerGas else { throw .tipAboveMaxFee }
         // The value isn't checked: whether the sender has it depends on the state.
         guard maxFeePerGas.multiplied(by: UInt256(gasLimit)) != nil else { throw .gasCostOverflow }
+        guard fork < .amsterdam || isDraft || gasLimit <= Self.maxTotalGasLimit else { throw .gasLimitAboveCap }
         try checkGas(at: fork, sender: sender, initCodeSizeLimit: initCodeSizeLimit)
         if type == .blob { try checkBlobHashes(at: fork) }
         guard type != .setCode || !authorizations.isEmpty else { throw .noAuthorizations }

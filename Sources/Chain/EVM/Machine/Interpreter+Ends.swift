@@ -56,6 +56,9 @@ extension Interpreter {
         let frame = frame
         frame.pointee.registers.gas &+= ended.gas
         frame.pointee.stateGas.absorb(ended.stateGas)
+        if hasSucceeded, !environment.isAmsterdamDraft {
+            frame.pointee.stateGas.repaySpill(to: &frame.pointee.registers.gas)
+        }
         if call.hasPaidForAccount, !hasSucceeded {
             frame.pointee.stateGas.refund(costs.state.account, to: &frame.pointee.registers.gas)
         }

@@ -45,4 +45,14 @@ package struct StateGas: Hashable, Sendable {
         used &+= call.used
         spilled &+= call.spilled
     }
+
+    /// Repays spilled gas from the reservoir after a successful call.
+    ///
+    /// A frame that clears a slot which another frame has paid for can only credit the reservoir.
+    mutating func repaySpill(to execution: inout UInt64) {
+        let repaid = min(left, spilled)
+        execution &+= repaid
+        left -= repaid
+        spilled -= repaid
+    }
 }

@@ -4,7 +4,7 @@ import RLP
 /// Reads an access list item by item, so that nothing is kept of what a rule forbids.
 struct AccessListDecoder {
     /// EIP-7928 (`ITEM_COST`).
-    private static let gasPerItem: UInt64 = 2_000
+    static let gasPerItem: UInt64 = 2_000
     /// The largest code from Amsterdam on (go-ethereum's `MaxCodeSizeAmsterdam`).
     private static let maxCodeSize = 65_536
 

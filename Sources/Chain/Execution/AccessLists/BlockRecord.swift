@@ -12,6 +12,12 @@ struct BlockRecord: Sendable {
     private(set) var executionGas: UInt64 = 0
     private(set) var stateGas: UInt64 = 0
     private var accounts: [Address: AccountRecord] = [:]
+    /// As `ChainConfig.isAmsterdamDraft(at:)`.
+    private let isDraft: Bool
+
+    init(isDraft: Bool) { self.isDraft = isDraft }
+
+    private var position: Position { Position(index: index, cancelsChanges: !isDraft) }
 
     /// The gas that counts for the block.
     var gasUsed: UInt64 { max(executionGas, stateGas) }
@@ -38,18 +44,24 @@ struct BlockRecord: Sendable {
 
     /// Adds what a message has read and changed.
     mutating func add(_ records: [Journal.Record]) {
-        for record in records { accounts[record.address, default: AccountRecord()].add(record, index) }
+        for record in records { accounts[record.address, default: AccountRecord()].add(record, position) }
     }
 
-    /// Adds a payment from outside of the EVM.
-    ///
-    /// - Parameter balance: the new balance; nil if it is the same.
-    mutating func add(_ address: Address, balance: UInt256?) {
-        if let balance {
-            accounts[address, default: AccountRecord()].balances.set(balance, index)
-        } else {
-            _ = accounts[address, default: AccountRecord()]
-        }
+    /// Adds a payment from outside of the EVM, with the new balance.
+    mutating func add(_ address: Address, paid amount: UInt256, balance: UInt256) {
+        guard !amount.isZero else { return add(read: address) }
+        accounts[address, default: AccountRecord()].balances.change(from: balance &- amount, to: balance, position)
+    }
+
+    /// Adds an account that was read outside of the EVM. Chains that follow the draft were built without these.
+    mutating func add(read address: Address) {
+        if accounts[address] == nil, !isDraft { accounts[address] = AccountRecord() }
+    }
+
+    /// Returns whether there are more addresses and slots than a block with this gas limit may access.
+    func isTooLarge(for gasLimit: UInt64) -> Bool {
+        let count = accounts.values.reduce(0) { $0 + 1 + $1.slots.count }
+        return !isDraft && count > gasLimit / AccessListDecoder.gasPerItem
     }
 
     /// The access list, as `AccessList` reads it.
@@ -67,69 +79,70 @@ struct BlockRecord: Sendable {
     }
 }
 
-/// The values that something has had after transactions that changed it.
-private typealias Changes<Value> = [(index: UInt32, value: Value)]
+/// The place of a change in its block.
+private struct Position {
+    let index: UInt32
+    /// Whether changes that share the index, as system calls and withdrawals do, are dropped if they cancel out.
+    let cancelsChanges: Bool
+}
 
-extension Array {
-    /// Sets the value after the present transaction. Only the last one counts.
-    fileprivate mutating func set<Value>(_ value: Value, _ index: UInt32)
-    where Element == (index: UInt32, value: Value) {
-        if last?.index == index { removeLast() }
-        append((index, value))
+/// The values that something has had after each index that changed it.
+private struct Changes<Value: Equatable & Sendable>: Sendable {
+    private(set) var entries: [(index: UInt32, before: Value, after: Value)] = []
+
+    mutating func change(from old: Value, to new: Value, _ position: Position) {
+        guard old != new else { return }
+        let before = entries.last?.index == position.index ? entries.removeLast().before : old
+        if before != new || !position.cancelsChanges { entries.append((position.index, before, new)) }
+    }
+
+    func encode(to fields: inout RLPWriter, _ write: (inout RLPWriter, Value) -> Void) {
+        fields.list { list in
+            for change in entries {
+                list.list { entry in
+                    entry.write(change.index)
+                    write(&entry, change.after)
+                }
+            }
+        }
     }
 }
 
 private struct AccountRecord: Sendable {
+    /// A slot without changes was only read.
     var slots: [UInt256: Changes<UInt256>] = [:]
-    var readSlots: Set<UInt256> = []
-    var balances: Changes<UInt256> = []
-    var nonces: Changes<UInt64> = []
-    var codes: Changes<[UInt8]> = []
+    var balances = Changes<UInt256>()
+    var nonces = Changes<UInt64>()
+    var codeHashes = Changes<Hash32>()
+    var codes: [Hash32: [UInt8]] = [:]
 
-    mutating func add(_ record: Journal.Record, _ index: UInt32) {
-        let (original, current) = (record.original, record.current)
-        if current?.balance ?? .zero != original?.balance ?? .zero { balances.set(current?.balance ?? .zero, index) }
-        if current?.nonce ?? 0 != original?.nonce ?? 0 { nonces.set(current?.nonce ?? 0, index) }
-        if current?.codeHash ?? .emptyCodeHash != original?.codeHash ?? .emptyCodeHash {
-            codes.set(record.code?.bytes ?? [], index)
-        }
-        // A contract that is gone with its transaction has never written.
-        let isGone = record.isStorageCleared
+    mutating func add(_ record: Journal.Record, _ position: Position) {
+        let original = record.original ?? Account()
+        let current = record.current ?? Account()
+        balances.change(from: original.balance, to: current.balance, position)
+        nonces.change(from: original.nonce, to: current.nonce, position)
+        codeHashes.change(from: original.codeHash, to: current.codeHash, position)
+        if let code = record.code { codes[current.codeHash] = code.bytes }
         for (slot, values) in record.slots {
-            if !isGone, values.current != values.original {
-                slots[slot, default: []].set(values.current, index)
-                readSlots.remove(slot)
-            } else if slots[slot] == nil {
-                readSlots.insert(slot)
-            }
+            // A contract that is gone with its transaction has never written.
+            let value = record.isStorageCleared ? values.original : values.current
+            slots[slot, default: Changes()].change(from: values.original, to: value, position)
         }
     }
 
     func encodeFields(to fields: inout RLPWriter) {
+        let sorted = slots.sorted { $0.key < $1.key }
         fields.list { list in
-            for (slot, changes) in slots.sorted(by: { $0.key < $1.key }) {
+            for (slot, changes) in sorted where !changes.entries.isEmpty {
                 list.list { entry in
                     entry.write(slot)
-                    Self.write(changes, to: &entry) { $0.write($1) }
+                    changes.encode(to: &entry) { $0.write($1) }
                 }
             }
         }
-        fields.list { list in for slot in readSlots.sorted() { list.write(slot) } }
-        Self.write(balances, to: &fields) { $0.write($1) }
-        Self.write(nonces, to: &fields) { $0.write($1) }
-        Self.write(codes, to: &fields) { $0.write($1) }
-    }
-
-    private static func write<Value>(
-        _ changes: Changes<Value>, to fields: inout RLPWriter, _ write: (inout RLPWriter, Value) -> Void
-    ) {
-        fields.list { list in
-            for change in changes {
-                list.list { entry in
-                    entry.write(change.index)
-                    write(&entry, change.value)
-                }
-            }
-        }
+        fields.list { list in for (slot, changes) in sorted where changes.entries.isEmpty { list.write(slot) } }
+        balances.encode(to: &fields) { $0.write($1) }
+        nonces.encode(to: &fields) { $0.write($1) }
+        codeHashes.encode(to: &fields) { $0.write(codes[$1] ?? []) }
     }
 }

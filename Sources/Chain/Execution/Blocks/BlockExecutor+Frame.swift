@@ -14,7 +14,7 @@ extension BlockExecutor {
         let fork = config.fork(number: context.number, time: context.timestamp)
         // Blocks have access lists from then on, which say what was read, too (EIP-7928). Programs outside the node don't.
         guard fork < .amsterdam || self is EVMExecutor else { throw .unsupportedFork(fork) }
-        state.record = fork < .amsterdam ? nil : BlockRecord()
+        state.record = fork < .amsterdam ? nil : BlockRecord(isDraft: config.isAmsterdamDraft(at: context.timestamp))
         defer { state.record?.beginTransactions() }
         guard config.hasSystemCalls else { return }
         // If a contract is missing or fails, the block is valid all the same.
@@ -41,8 +41,8 @@ extension BlockExecutor {
             // 64 bits of gwei always fit in 256 bits of wei.
             let wei = UInt256(withdrawal.amount) &* UInt256(1_000_000_000)
             try state.add(wei, to: withdrawal.address)
-            let balance = try state.account(withdrawal.address)?.balance
-            state.record?.add(withdrawal.address, balance: wei.isZero ? nil : balance)
+            let balance = try state.account(withdrawal.address)?.balance ?? .zero
+            state.record?.add(withdrawal.address, paid: wei, balance: balance)
         }
         try state.payRewards(in: context, config: config)
         state.finishTransaction(removingEmpty: config.removesEmptyAccounts(in: context))
@@ -53,6 +53,7 @@ extension BlockExecutor {
         guard let record = state.record else { return }
         outcome.gasUsed = record.gasUsed
         outcome.accessList = record.encoded
+        outcome.isAccessListTooLarge = record.isTooLarge(for: context.gasLimit)
         state.record = nil
     }
 
@@ -84,7 +85,7 @@ extension BlockExecutor {
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> [UInt8]? {
         guard try state.account(contract)?.hasCode ?? false else {
-            state.record?.add(contract, balance: nil)
+            state.record?.add(read: contract)
             return nil
         }
         if let machine = self as? EVMExecutor {

@@ -115,6 +115,8 @@ public struct ExecutionOutcome: Hashable, Sendable {
     public var requests: [[UInt8]]?
     /// The access list (EIP-7928), as `AccessList` reads it; nil before Amsterdam.
     package var accessList: [UInt8]?
+    /// Whether the access list has more addresses and slots than the block's gas limit allows (EIP-7928).
+    package var isAccessListTooLarge: Bool = false
 
     /// Creates the outcome of a block without transactions.
     public init() {}

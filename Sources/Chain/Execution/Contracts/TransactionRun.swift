@@ -176,6 +176,7 @@ extension Environment {
     init(_ context: BlockContext, _ config: ChainConfig) {
         self.init(config.fork(number: context.number, time: context.timestamp), chainID: config.chainID)
         hasFirstNetStores = fork == .constantinople && config.petersburgBlock.map { $0 > context.number } ?? false
+        isAmsterdamDraft = config.isAmsterdamDraft(at: context.timestamp)
         number = context.number
         timestamp = context.timestamp
         gasLimit = context.gasLimit

@@ -43,6 +43,7 @@ package struct GasEstimate {
     private mutating func maximum() throws(RPCError) -> UInt64 {
         var most = call.gas.flatMap { $0 >= Self.transferGas ? $0 : nil } ?? site.context.gasLimit
         if site.fork == .osaka { most = min(most, Transaction.maxGasLimit) }
+        if site.fork >= .amsterdam { most = min(most, Transaction.maxTotalGasLimit) }
         if !call.feeCap.isZero {
             let balance = try site.account(call.sender).balance
             guard var left = balance.subtracting(call.value), !left.isZero else {

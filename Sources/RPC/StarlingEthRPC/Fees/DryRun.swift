@@ -98,6 +98,7 @@ struct DryRun {
     private func limit(_ state: inout WorldState) throws(RPCError) -> UInt64 {
         var limit = min(request.gas ?? header.gasLimit, header.gasLimit)
         if fork == .osaka { limit = min(limit, Transaction.maxGasLimit) }
+        if fork >= .amsterdam { limit = min(limit, Transaction.maxTotalGasLimit) }
         let balance: UInt256
         do throws(ExecutionError) {
             balance = try state.account(request.from ?? .zero)?.balance ?? .zero
