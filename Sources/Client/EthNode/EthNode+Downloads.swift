@@ -84,7 +84,7 @@ extension EthNode {
         switch result {
         // The state may have waited for them.
         case .records(.bodies, _), .records(.accessLists, _), .backfill(.bodies, _): recordsStored()
-        case .records(.receipts, _), .backfill, .headers, .blocks, .state, .inquiry: break
+        case .records(.receipts, _), .backfill, .accessListsBackfilled, .headers, .blocks, .state, .inquiry: break
         }
     }
 
@@ -134,6 +134,7 @@ extension EthNode {
 
     /// Adopts a state that no chain job has written, such as a downloaded one. It advances to the head between imports.
     mutating func adoptState(after block: BlockID) {
+        downloads.oldAccessLists.restart()
         chain.state.replaced(block, isBusy: chain.running != nil)
         beginChainWork()
     }

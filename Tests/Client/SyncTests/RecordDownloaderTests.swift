@@ -258,6 +258,30 @@ struct RecordDownloaderTests {
         #expect(try records.bare.encodedAccessList(known.hash) == Records.accessList(70))
     }
 
+    @Test func accessListsAreBackfilledInTheWindowAndAgainAfterAStateDownload() throws {
+        let records = try Records((1...400).map { _ in [] })
+        var backfill = AccessListBackfill()
+        func stored(head: UInt64, floor: UInt64) throws -> [UInt64] {
+            _ = backfill.update(head: head, floor: floor, now: now)
+            #expect(settle(&backfill.downloader, records).isEmpty)
+            _ = backfill.finish()?.run(records.bare)
+            return try (1...400).filter { number in
+                try records.bare.canonicalHash(number).flatMap { try records.bare.encodedAccessList($0) } != nil
+            }
+        }
+        #expect(try stored(head: 350, floor: 290) == [])
+        #expect(try records.bare.firstMissing(in: .accessLists) == 1)
+        // The window moves on before the first peer joins.
+        #expect(try stored(head: 360, floor: 300) == [])
+        backfill.downloader.peerJoined(peer(1), now: now)
+        #expect(try stored(head: 360, floor: 300) == Array(300...350))
+        #expect(try records.bare.firstMissing(in: .accessLists) == 351)
+        #expect(try stored(head: 400, floor: 0) == Array(300...350))
+        // The next search ends 256 blocks below the recorded block.
+        backfill.restart()
+        #expect(try stored(head: 400, floor: 0) == Array(95...400))
+    }
+
     @Test func accessListsComeFromPeersThatHaveThem() throws {
         let records = try Records((1...100).map { _ in [] })
         var machine = RecordDownloader(.accessLists)

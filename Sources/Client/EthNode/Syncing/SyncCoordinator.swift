@@ -59,6 +59,11 @@ struct SyncCoordinator: Sendable {
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)
         var hasChanged = downloads.backfill.setRange(plan.backfill, now: node.now)
+        if chain.head.header.blockAccessListHash != nil, facts.isExecuting, facts.state == .atHead,
+            downloads.oldAccessLists.update(head: facts.head, floor: facts.historyFloor, now: node.now)
+        {
+            hasChanged = true
+        }
         if plan.skipsPrunedBodies, downloads.blocks.skipPrunedBodies(now: node.now) { hasChanged = true }
         guard plan.bodiesFrom > bodiesFrom else { return hasChanged }
         bodiesFrom = plan.bodiesFrom

@@ -12,6 +12,7 @@ extension Downloads {
         case .accessLists: accessLists.takeActions().map { action($0, .accessLists, of: source) }
         case .oldBodies: backfill.bodies.takeActions().map { action($0, .bodies, of: source) }
         case .oldReceipts: backfill.receipts.takeActions().map { action($0, .receipts, of: source) }
+        case .oldAccessLists: oldAccessLists.downloader.takeActions().map { action($0, .accessLists, of: source) }
         case .headers: headers.takeActions().map { action($0) }
         case .blocks:
             outbox.drain() + blocks.takeActions().compactMap { action($0) }
@@ -30,7 +31,11 @@ extension Downloads {
         case .records(.receipts, let result): receipts.taskCompleted(result, now: now)
         case .records(.accessLists, let result): accessLists.taskCompleted(result, now: now)
         case .backfill(.bodies, let result): backfill.bodies.taskCompleted(result, now: now)
-        case .backfill(_, let result): backfill.receipts.taskCompleted(result, now: now)
+        case .backfill(.receipts, let result): backfill.receipts.taskCompleted(result, now: now)
+        case .backfill(.accessLists, let result):
+            oldAccessLists.downloader.taskCompleted(result, now: now)
+            if let job = oldAccessLists.finish() { outbox.append(.run(job)) }
+        case .accessListsBackfilled: break
         case .headers(let result): headers.taskCompleted(result, now: now)
         case .blocks(let result): blocks.taskCompleted(result, now: now)
         case .state(let result): states.downloader.taskCompleted(result, now: now)
@@ -53,7 +58,7 @@ extension Downloads {
         switch action {
         case .send(let message, let peer): send(message, of: source, to: peer)
         case .ask(let message, let peer): ask(message, of: source, peer: peer)
-        case .run(let task) where source == .oldBodies || source == .oldReceipts:
+        case .run(let task) where source == .oldBodies || source == .oldReceipts || source == .oldAccessLists:
             .run(DownloadJob(name: "backfill history") { .backfill(kind, task.run(on: $0)) })
         case .run(let task): .run(DownloadJob(name: "check records") { .records(kind, task.run(on: $0)) })
         case .report(let offence, let peer): .report(offence, by: peer)

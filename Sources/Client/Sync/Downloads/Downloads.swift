@@ -14,7 +14,7 @@ import Storage
 package struct Downloads: Sendable {
     /// The downloaders, in the order in which their actions are carried out.
     package enum Source: CaseIterable, Sendable {
-        case bodies, receipts, accessLists, headers, blocks, state, inquiry, oldBodies, oldReceipts
+        case bodies, receipts, accessLists, headers, blocks, state, inquiry, oldBodies, oldReceipts, oldAccessLists
     }
 
     /// Whole blocks of the best chain that peers have.
@@ -27,6 +27,7 @@ package struct Downloads: Sendable {
     package var receipts = RecordDownloader(.receipts)
     package var accessLists = RecordDownloader(.accessLists)
     package var backfill: Backfill = Backfill()
+    package var oldAccessLists = AccessListBackfill()
     /// The state of a recent block, where the node doesn't execute all blocks.
     package var states: StateSync
 
@@ -46,6 +47,7 @@ package struct Downloads: Sendable {
         note(bodies.deadline)
         note(receipts.deadline)
         note(accessLists.deadline)
+        note(oldAccessLists.downloader.deadline)
         note(backfill.bodies.deadline)
         note(backfill.receipts.deadline)
         note(states.downloader.deadline)
@@ -83,6 +85,7 @@ package struct Downloads: Sendable {
         backfill.bodies.deadlineReached(now: now)
         backfill.receipts.deadlineReached(now: now)
         accessLists.deadlineReached(now: now)
+        oldAccessLists.downloader.deadlineReached(now: now)
         states.downloader.deadlineReached(now: now)
         states.inquiry.deadlineReached(now: now)
     }
@@ -101,6 +104,7 @@ package struct Downloads: Sendable {
         backfill.bodies.peerJoined(peer, range: range, now: now)
         backfill.receipts.peerJoined(peer, range: range, now: now)
         accessLists.peerJoined(peer, snap: snap, range: range, now: now)
+        oldAccessLists.downloader.peerJoined(peer, snap: snap, range: range, now: now)
         if let range { blocks.earliestChanged(of: peer, to: range.earliest) }
     }
 
@@ -112,6 +116,7 @@ package struct Downloads: Sendable {
         backfill.bodies.rangeChanged(of: peer, to: range, now: now)
         backfill.receipts.rangeChanged(of: peer, to: range, now: now)
         accessLists.rangeChanged(of: peer, to: range, now: now)
+        oldAccessLists.downloader.rangeChanged(of: peer, to: range, now: now)
         blocks.earliestChanged(of: peer, to: range.earliest)
         blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now)
     }
@@ -125,6 +130,7 @@ package struct Downloads: Sendable {
         backfill.bodies.peerLeft(peer, now: now)
         backfill.receipts.peerLeft(peer, now: now)
         accessLists.peerLeft(peer, now: now)
+        oldAccessLists.downloader.peerLeft(peer, now: now)
         requests.removeAll(of: peer)
     }
 
@@ -164,6 +170,8 @@ package struct Downloads: Sendable {
             backfill.receipts.received(.receipts(receipts), requestID: id, from: peer, now: now)
         case (.accessLists, .blockAccessLists(_, let lists)):
             accessLists.received(.accessLists(lists), requestID: id, from: peer, now: now)
+        case (.oldAccessLists, .blockAccessLists(_, let lists)):
+            oldAccessLists.downloader.received(.accessLists(lists), requestID: id, from: peer, now: now)
         default: return unexpected(number, from: peer)
         }
         requests.remove(number)
@@ -180,11 +188,15 @@ package struct Downloads: Sendable {
         switch (request?.source, kind) {
         case (.state, _): states.downloader.received(kind, requestID: id, items, from: peer, now: now)
         case (.inquiry, _): states.inquiry.received(kind, requestID: id, items, from: peer, now: now)
-        case (.accessLists, .blockAccessLists):
+        case (.accessLists, .blockAccessLists), (.oldAccessLists, .blockAccessLists):
             guard let lists = try? EncodedRecords(accessLists: items) else {
                 return outbox.append(.report(.protocolBreach, by: peer))
             }
-            accessLists.received(lists, requestID: id, from: peer, now: now)
+            if request?.source == .accessLists {
+                accessLists.received(lists, requestID: id, from: peer, now: now)
+            } else {
+                oldAccessLists.downloader.received(lists, requestID: id, from: peer, now: now)
+            }
         default: return unexpected(number, from: peer)
         }
         requests.remove(number)

@@ -44,6 +44,7 @@ package struct DownloadJob: Sendable {
     package enum Result: Sendable {
         case records(RecordKind, RecordTask.Result)
         case backfill(RecordKind, RecordTask.Result)
+        case accessListsBackfilled
         case headers(TrustedHeadersTask.Result)
         case blocks(DownloadTaskResult)
         case state(StateTask.Result)

@@ -106,7 +106,12 @@ public struct RecordTask: Sendable {
     private func lookDown(_ numbers: ClosedRange<UInt64>, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
         var (found, batch): ([BlockID], WriteBatch) = ([], WriteBatch())
         var next: UInt64 = numbers.upperBound
+        let complete = kind == .accessLists ? try chain.firstMissing(in: .accessLists) : 0
         for number in numbers.reversed().prefix(Self.maxLookUps) where found.count < Self.maxFound {
+            guard number + Self.overlap >= complete else {
+                next = numbers.lowerBound - 1
+                break
+            }
             if let hash = try chain.canonicalHash(number), try isMissing(number, hash, chain, &batch) {
                 found.append(BlockID(number: number, hash: hash))
             }
