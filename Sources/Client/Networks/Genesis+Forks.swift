@@ -65,7 +65,7 @@ extension Genesis {
     ]
 
     /// Mainnet's. go-ethereum wants an entry for Osaka too, which changes nothing (EIP-4844, EIP-7691).
-    private static let blobSchedule = [
+    static let blobSchedule = [
         (fork: Fork.cancun, blobs: BlobParameters(target: 3, max: 6, baseFeeUpdateFraction: 3_338_477)),
         (fork: Fork.prague, blobs: BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)),
         (fork: Fork.osaka, blobs: BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)),

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import Primitives
 
 extension NetworkDefinition {
@@ -14,10 +14,45 @@ extension NetworkDefinition {
             if key.hasPrefix("bpo"), genesis.config.blobSchedule[String(key.dropLast(4))] == nil {
                 return "its genesis file has no blobSchedule.\(key.dropLast(4))"
             }
+            if key == "shanghaiTime", genesis.config.londonBlock == nil { return "its genesis file has no londonBlock" }
+            for (fork, blobs) in Genesis.blobSchedule
+            where fork < .osaka && key == "\(fork.name)Time" && moved.config.blobSchedule[fork.name] == nil {
+                moved.config.blobSchedule[fork.name] = blobs
+                changes.append("the genesis file has no blobSchedule.\(fork.name), so mainnet's applies")
+            }
             let before = genesis.config[keyPath: fork.path].map { "has \(key) \($0)" } ?? "has no \(key)"
             changes.append("\(key) is overridden to \(time); the genesis file \(before)")
             moved.config[keyPath: fork.path] = time
         }
+        return replaceGenesis(with: moved, changes)
+    }
+
+    /// Takes the forks and blob parameters of a newer genesis file of this network, and adds a note for each changed fork.
+    /// Forks that the file omits are kept, because published files often lack some.
+    ///
+    /// - Returns: why this isn't possible, as a clause; nil if it is.
+    package mutating func adoptForks(of newer: Genesis) -> String? {
+        guard newer.config.chainID == genesis.config.chainID, newer.alloc == genesis.alloc,
+            newer.header(stateRoot: .zero) == genesis.header(stateRoot: .zero)
+        else { return "the file has another chain ID or genesis block" }
+        var moved = genesis
+        var changes: [String] = []
+        for fork in ChainConfig.blockForks + ChainConfig.timeForks {
+            // Files differ in which of the forks at genesis they list.
+            guard let at = newer.config[keyPath: fork.path], at > 0, at != moved.config[keyPath: fork.path] else {
+                continue
+            }
+            moved.config[keyPath: fork.path] = at
+            changes.append("\(fork.key) is overridden to \(at) by the newer genesis file")
+        }
+        moved.config.blobSchedule.merge(newer.config.blobSchedule) { $1 }
+        moved.config.depositContractAddress =
+            genesis.config.depositContractAddress ?? newer.config.depositContractAddress
+        moved.config.amsterdamDraftUntil = newer.config.amsterdamDraftUntil ?? genesis.config.amsterdamDraftUntil
+        return replaceGenesis(with: moved, changes)
+    }
+
+    private mutating func replaceGenesis(with moved: Genesis, _ changes: [String]) -> String? {
         if let (fork, earlier) = GenesisFile.misplacedFork(moved.config) {
             return "\(earlier.key) must also be set, and not be later than \(fork.key)"
         }

@@ -38,6 +38,29 @@ struct ForkMoveTests {
         #expect(why(("bpo5Time", 1_900_000_000)) == "its genesis file has no blobSchedule.bpo5")
     }
 
+    @Test func aLondonChainCanScheduleEveryLaterFork() {
+        var network = NetworkDefinition.devnet()
+        let keys = ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime", "amsterdamTime", "bogotaTime"]
+        #expect(network.moveForks(keys.map { ($0, 1_900_000_000) }) == nil)
+        #expect(BlobGas.parameters(at: 1_900_000_000, config: network.genesis.config)?.max == 9)
+    }
+
+    @Test func aNewerGenesisFileAddsItsForks() throws {
+        var network = try GenesisFolder.network("sepolia")
+        var wanted = network.genesis
+        wanted.config.bpo3Time = 1_800_000_000
+        wanted.config.blobSchedule["bpo3"] = BlobParameters(target: 21, max: 32, baseFeeUpdateFraction: 20_000_000)
+        wanted.config.amsterdamTime = 1_900_000_000
+        wanted.config.amsterdamDraftUntil = 1_900_000_012
+        var published = try GenesisFile.parse(Array(GenesisFile.json(wanted).utf8), file: "newer").genesis
+        published.config.bpo1Time = nil
+        #expect(network.adoptForks(of: published) == nil)
+        #expect(network.genesis == wanted && network.notes.count == 2 && !network.bootnodes.isEmpty)
+        #expect(network.expected?.forkIDs.last?.time == 1_900_000_000)
+        published.setAlloc([])
+        #expect(network.adoptForks(of: published) == "the file has another chain ID or genesis block")
+    }
+
     @Test func theGenesisBlockStays() throws {
         var network = NetworkDefinition(name: "own", genesis: try BesuForm.londonAndPrague.genesis())
         #expect(

@@ -38,7 +38,8 @@ enum ChainOpening {
     ) throws(StorageError) -> String? {
         let config = configuration.genesis.config
         let forks = try StoredForks(store.store)
-        if let conflict = forks?.conflict(with: config, head: head.header) { return conflict }
+        let compared = try forks?.omittingHarmlessForks(of: config, head: head.header, store) ?? config
+        if let conflict = forks?.conflict(with: compared, head: head.header) { return conflict }
         let stored = try StoredSettings(store.store)
         let settings = StoredSettings(config, rules: configuration.rules)
         let check = SettingsCheck(store: store, head: head.number, rules: configuration.rules, settings: settings)

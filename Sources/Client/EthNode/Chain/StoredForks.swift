@@ -1,5 +1,6 @@
 package import Chain
 package import KeyValue
+import Primitives
 import RLP
 import Storage
 
@@ -45,6 +46,29 @@ package struct StoredForks {
     /// Whether a config has the stored forks.
     package func matches(_ config: ChainConfig) -> Bool {
         (ChainConfig.blockForks + ChainConfig.timeForks).allSatisfy { forks[$0.key] == config[keyPath: $0.path] }
+    }
+
+    /// Returns the config without its new BPO forks if they change no stored block, and otherwise the config itself.
+    ///
+    /// A node that has missed such a fork follows the chain until the blob parameters first make a difference.
+    func omittingHarmlessForks(
+        of config: ChainConfig, head: Header, _ chain: ChainStore
+    ) throws(StorageError) -> ChainConfig {
+        let added = ChainConfig.timeForks.filter { $0.key.hasPrefix("bpo") && forks[$0.key] == nil }
+        guard let start = added.compactMap({ config[keyPath: $0.path] }).min() else { return config }
+        var old = config
+        for fork in added { old[keyPath: fork.path] = nil }
+        var header = head
+        while header.timestamp >= start {
+            guard let parent = try chain.header(header.parentHash),
+                let blobs = BlobGas.parameters(at: header.timestamp, config: config),
+                (header.blobGasUsed ?? 0) / GasRules.gasPerBlob <= blobs.max,
+                header.excessBlobGas == BlobGas.nextExcess(parent: parent, time: header.timestamp, config: config),
+                BlobGas.price(of: header, config: config) == BlobGas.price(of: header, config: old)
+            else { return config }
+            header = parent
+        }
+        return old
     }
 
     /// Returns an error message for the first changed fork that the chain has already passed; nil if there is none.
