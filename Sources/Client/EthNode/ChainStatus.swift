@@ -52,6 +52,8 @@ public struct ChainSnapshot: Sendable {
     public package(set) var arrivals: [BlockArrival] = []
     /// A fork of this chain that other nodes know and this node's configuration doesn't; nil if there is none.
     public package(set) var unknownFork: UnknownFork?
+    /// The warning about a consensus client that is on another fork. The RPC server adds it.
+    package var forkMismatch: String?
     /// The peers with an open session of one of the chain's capabilities.
     public package(set) var peers: [ConnectionID: ChainPeerStatus] = [:]
     /// The progress of history backfill; nil if it is complete, as far as peers offer the blocks.
@@ -60,6 +62,10 @@ public struct ChainSnapshot: Sendable {
     package var sync = SyncStatus()
     /// The estimated sync progress, even if no download is running; nil if the node appears synced. The target may be a peer's claim.
     package var behind: DownloadProgress?
+    /// Whether the node executes blocks, and so needs the head's state.
+    package var isExecuting: Bool = false
+    /// The number of the block that the state has reached; nil if there is no state.
+    package var stateBlock: UInt64?
     /// The running downloads, one for each kind of data.
     public package(set) var phases: [SyncPhase] = []
     /// The parked, deferred, stalled and dropped transactions.
@@ -105,6 +111,8 @@ extension EthNode {
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
         snapshot.finalized = chain.tip.finality.finalized
+        snapshot.isExecuting = configuration.executor != nil
+        snapshot.stateBlock = chain.state.block?.number
         snapshot.activity = chain.activity
         snapshot.arrivals = blockArrivals
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }

@@ -1,8 +1,9 @@
+import EthNode
 package import StarlingJSONRPC
 
 /// Warns if the consensus client is silent or its JWT is rejected, and repeats each warning every five minutes.
 package struct ConsensusClientWatch: Sendable {
-    private static let patience: Duration = .seconds(60)
+    private static let patience: Duration = HealthCheck.maxForkchoiceAge
     private static let pause: Duration = .seconds(300)
 
     private var nextSilenceWarning: Duration = .zero
@@ -13,6 +14,9 @@ package struct ConsensusClientWatch: Sendable {
         var watch: ConsensusClientWatch = ConsensusClientWatch()
         let start: ContinuousClock.Instant = .now
         while !Task.isCancelled, let silence = clients.forkchoiceAge {
+            if let line = clients.forkMismatch.takeLogLine() { warn(line) }
+            // A client whose payloads are refused isn't silent.
+            let silence = clients.forkMismatch.warning() == nil ? silence : .zero
             watch.warnings(silence: silence, rejection: clients.takeRejection(), uptime: .now - start).forEach(warn)
             try? await Task.sleep(for: .seconds(5))
         }

@@ -31,6 +31,11 @@ extension RPCMethod {
             let attributes: Result<PayloadAttributes, RPCError>? = arguments[1].map { json in
                 EngineVersions.attributes(json, version: version, config: context.node.profile.config)
             }
+            if case .failure? = attributes, let json = arguments[1], let refused = try? PayloadAttributes(json) {
+                VersionedCall(
+                    forkchoiceUpdated: version, time: refused.timestamp, hasWithdrawals: refused.withdrawals != nil
+                ).report(context)
+            }
             // From V3 on, attributes are rejected only after the forkchoice state is applied (cancun.md).
             if version < 3, case .failure(let error)? = attributes { throw error }
             if version >= 4, arguments[2] != nil, try arguments.bytes(2).count != 16 {
@@ -59,6 +64,9 @@ extension RPCMethod {
                     try json.list { (json) throws(ArgumentError) in try json.bytes() }
                 })
             let fork = context.node.profile.config.fork(number: .max, time: payload.header.timestamp)
+            VersionedCall(
+                newPayload: version, time: payload.header.timestamp, hasWithdrawals: payload.withdrawals != nil
+            ).report(context)
             try EngineVersions.check(payload, companions, version: version, fork: fork)
             let block: Block
             do throws(ExecutionPayload.Fault) {
@@ -85,6 +93,7 @@ extension RPCMethod {
             guard creators.contains(Int(id[0])) else { throw .unsupportedFork("the payload is of another version") }
             let payload = try await context.running().payloads.payload(id)
             let fork = context.node.profile.config.fork(number: .max, time: payload.built.block.header.timestamp)
+            VersionedCall(getPayload: version, time: payload.built.block.header.timestamp).report(context)
             try EngineVersions.checkBuilt(fork, version: version)
             return .payload(payload, version: version)
         }
@@ -95,7 +104,8 @@ extension RPCMethod {
 extension RPCMethod {
     private static func payloadBodiesByHash(_ version: Int) -> RPCMethod {
         RPCMethod(
-            "engine_getPayloadBodiesByHashV\(version)", ["hashes"], "The bodies of blocks; null for an unknown one.",
+            "engine_getPayloadBodiesByHashV\(version)", ["hashes"],
+            "The bodies of blocks; null for an unknown or pruned one.",
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
             let hashes = try arguments.value(0) { (json) throws(ArgumentError) in try json.hashes() }
@@ -171,7 +181,8 @@ extension ChainReader {
         var bodies: [JSON] = []
         var bytes = 0
         for index in 0..<count {
-            guard let hash = try hash(index), let block = try block(.hash(hash, mustBeCanonical: false)) else {
+            guard let hash = try hash(index), let block = try load({ () throws(StorageError) in try store.block(hash) })
+            else {
                 bodies.append(.null)
                 continue
             }

@@ -28,8 +28,7 @@ enum EngineVersions {
                 try require(header.slotNumber != nil, "nil slotnumber post-amsterdam")
                 try require(payload.accessList != nil, "nil block access list post-amsterdam")
             }
-            let forks: ClosedRange<Fork> =
-                version == 3 ? .cancun ... .cancun : version == 4 ? .prague ... .osaka : .amsterdam ... .amsterdam
+            let forks = forks(ofNewPayload: version)
             guard forks.contains(fork) else { throw .unsupportedFork("newPayloadV\(version) isn't for \(fork)") }
         }
         if version < 5 {
@@ -78,22 +77,35 @@ enum EngineVersions {
             try attribute(withdrawals != nil, "missing withdrawals")
             try attribute(root != nil, "missing beacon root")
             if version >= 4 { try attribute(attributes.slotNumber != nil, "missing slot number") }
-            let forks: ClosedRange<Fork> = version == 3 ? .cancun ... .osaka : .amsterdam ... .amsterdam
+            let forks = forks(ofForkchoice: version)
             guard forks.contains(fork) else { throw .unsupportedFork("forkchoiceUpdatedV\(version) isn't for \(fork)") }
         }
     }
 
     /// Checks the fork of a built payload against the version of engine_getPayload.
     static func checkBuilt(_ fork: Fork, version: Int) throws(RPCError) {
-        let forks: ClosedRange<Fork> =
-            switch version {
-            case 1, 2: .frontier ... .shanghai
-            case 3: .cancun ... .cancun
-            case 4: .prague ... .prague
-            case 5: .osaka ... .osaka
-            default: .amsterdam ... .amsterdam
-            }
+        let forks = forks(ofGetPayload: version)
         guard forks.contains(fork) else { throw .unsupportedFork("getPayloadV\(version) isn't for \(fork)") }
+    }
+
+    /// - Parameter version: 3 or later.
+    static func forks(ofNewPayload version: Int) -> ClosedRange<Fork> {
+        version == 3 ? .cancun ... .cancun : version == 4 ? .prague ... .osaka : .amsterdam ... .amsterdam
+    }
+
+    /// - Parameter version: 3 or later.
+    static func forks(ofForkchoice version: Int) -> ClosedRange<Fork> {
+        version == 3 ? .cancun ... .osaka : .amsterdam ... .amsterdam
+    }
+
+    static func forks(ofGetPayload version: Int) -> ClosedRange<Fork> {
+        switch version {
+        case 1, 2: .frontier ... .shanghai
+        case 3: .cancun ... .cancun
+        case 4: .prague ... .prague
+        case 5: .osaka ... .osaka
+        default: .amsterdam ... .amsterdam
+        }
     }
 
     private static func require(_ isRight: Bool, _ why: String) throws(RPCError) {

@@ -52,15 +52,54 @@ import Testing
         let forkID = complete.forkID(number: 100, time: Self.now)
         func record(_ forkID: ForkID, _ ip: UInt32) { watch.record(forkID, by: .v4(ip), view, unixTime: Self.now) }
         for host in 0..<9 as Range<UInt32> { record(forkID, 0x2000_0001 + host) }
-        #expect(watch.unknownFork == nil, "one range has one vote")
+        #expect(watch.unknownFork(head: 100, unixTime: Self.now) == nil, "one range has one vote")
         record(forkID, 0x2100_0001)
         record(forkID, 0x2200_0001)
         let expected = UnknownFork(forkID: "\(forkID)", activation: Self.next, isActive: true, ranges: 3)
-        #expect(watch.unknownFork == expected)
+        #expect(watch.unknownFork(head: 100, unixTime: Self.now) == expected)
         for range in 0..<4 as Range<UInt32> {
             record(known.forkID(number: 100, time: Self.now), 0x3000_0001 + range << 24)
         }
-        #expect(watch.unknownFork == nil, "most nodes have the same forks as this one")
+        #expect(watch.unknownFork(head: 100, unixTime: Self.now) == nil, "most nodes have the same forks as this one")
+    }
+
+    /// The view of a node that hasn't synced yet.
+    private func newNode() throws -> EthView {
+        var head = try #require(try Forge(Forge.genesis(), blocks: 1, from: 4).heads.first)
+        head.header.timestamp = 1
+        return EthView(networkID: 1, genesisHash: Hash32(), forks: known, head: head)
+    }
+
+    @Test func oneConfiguredPeerWarnsANewNodeOfAComingFork() throws {
+        let view = try newNode()
+        var watch = ForkWatch()
+        let before = Self.next - 1
+        let forkID = complete.forkID(number: 100, time: before)
+        // Other new nodes don't outvote it.
+        for range in 0..<4 as Range<UInt32> {
+            watch.record(view.forkID, by: .v4(0x3000_0001 + range << 24), view, unixTime: before)
+        }
+        watch.record(forkID, by: .loopback, from: .status, view, unixTime: before)
+        #expect(watch.unknownFork(head: 1, unixTime: before) == nil)
+        watch.record(forkID, by: .loopback, from: .configuredPeer, view, unixTime: before)
+        watch.record(forkID, by: .loopback, view, unixTime: before)
+        #expect(watch.unknownFork(head: 1, unixTime: before)?.isActive == false)
+        #expect(watch.unknownFork(head: 1, unixTime: Self.next)?.isActive == true)
+    }
+
+    @Test func aMovedForkIsReportedWithoutItsTime() throws {
+        var view = try newNode()
+        view.head.header.timestamp = Self.now
+        var watch = ForkWatch()
+        let forkID = Self.schedule([Self.london + 5, Self.next]).forkID(number: 100, time: Self.now)
+        for source in [ForkWatch.Source.record, .status] {
+            for range in 0..<3 as Range<UInt32> {
+                watch.record(forkID, by: .v4(0x3000_0001 + range << 24), from: source, view, unixTime: Self.now)
+            }
+            #expect(watch.unexplainedForkID == (source == .status ? forkID : nil))
+        }
+        watch.record(view.forkID, by: .loopback, view, unixTime: Self.now)
+        #expect(watch.unexplainedForkID == nil)
     }
 
     @Test(arguments: [

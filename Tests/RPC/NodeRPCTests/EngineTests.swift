@@ -22,9 +22,10 @@ import Trie
 /// A consensus client that talks to a node on sockets.
 @Suite("The Engine API")
 struct EngineTests {
-    private struct Client {
+    struct Client {
         let http: HTTPClient
         let secret: EngineSecret
+        let node: RunningNode
 
         func call(_ method: String, _ parameters: String) async throws -> JSON {
             try await send(#"{"jsonrpc":"2.0","id":1,"method":"\#(method)","params":[\#(parameters)]}"#)
@@ -53,7 +54,7 @@ struct EngineTests {
     }
 
     /// Runs a node that follows what a consensus client says.
-    private func withEngine(
+    func withEngine(
         _ genesis: Genesis, executor: (any BlockExecutor)?, blobVerifier: (any BlobVerifier)? = nil,
         _ body: (Client) async throws -> Void
     ) async throws {
@@ -71,10 +72,11 @@ struct EngineTests {
         let service = NodeService(configuration: configuration, store: MemoryStore(), hosts: [chain])
         try await service.start()
         let secret = EngineSecret.random()
-        let server = RPCServer(engineOf: try await RunningNode(service), secret: secret, port: 0)
+        let running = try await RunningNode(service)
+        let server = RPCServer(engineOf: running, secret: secret, port: 0)
         let port = try await server.start()
         do {
-            try await body(Client(http: HTTPClient(port: port), secret: secret))
+            try await body(Client(http: HTTPClient(port: port), secret: secret, node: running))
         } catch {
             await server.stop()
             await service.stop()
@@ -132,7 +134,7 @@ struct EngineTests {
         }
     }
 
-    private static var shanghai: Genesis {
+    static var shanghai: Genesis {
         var genesis = Genesis.devnet(timestamp: 1_700_000_000)
         genesis.config.clique = nil
         genesis.config.shanghaiTime = 0
@@ -162,6 +164,18 @@ struct EngineTests {
         let block = try payload.block(ExecutionPayload.Companions())
         #expect(try await client.status("engine_newPayloadV2", Self.payload(block)) == "VALID")
         return block
+    }
+
+    @Test(.timeLimit(.minutes(1))) func callsOfAnotherForkFailTheHealthCheck() async throws {
+        let first = try GenesisState.block(of: Self.shanghai)
+        try await withEngine(Self.shanghai, executor: EVMExecutor()) { client in
+            for (version, remedy) in [(3, "--override.cancun"), (6, "doesn't implement"), (2, nil)] {
+                _ = try await client.call("engine_newPayloadV\(version)", Self.payload(first))
+                let node = try await client.node.snapshot()
+                let reasons = HealthCheck(node, try #require(node.chain), now: node.unixTime).reasons.joined()
+                #expect(reasons.contains(remedy ?? "engine_newPayload") == (remedy != nil), "\(reasons)")
+            }
+        }
     }
 
     @Test(.timeLimit(.minutes(1))) func payloadsOfTransfers() async throws {

@@ -12,11 +12,11 @@ extension ForkSchedule {
     ///   - unixTime: the time of day in seconds.
     public func unknownFork(in remote: ForkID, number: UInt64, time: UInt64, unixTime: UInt64) -> UInt64? {
         let own = forkID(number: number, time: time)
-        if remote.hash == own.hash {
-            // The same chain so far, for which the node expects a fork.
-            return remote.next == 0 || remote.next == own.next || forks.contains(remote.next) ? nil : remote.next
-        }
         let sums = forkIDs.map(\.forkID.hash)
+        if sums.drop(while: { $0 != own.hash }).contains(remote.hash) {
+            // The same chain so far, which this node may still be syncing, and the other node expects a fork.
+            return remote.next == 0 || forks.contains(remote.next) ? nil : remote.next
+        }
         guard !sums.contains(remote.hash) else { return nil }
         let lastNumber = forks.last { $0 < Self.timestampThreshold } ?? 0
         let lastTime = max(Self.timestampThreshold, forks.last ?? 0)

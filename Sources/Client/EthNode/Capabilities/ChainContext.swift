@@ -125,7 +125,8 @@ struct ChainContext: Sendable {
     var head: ChainHead { hosts.eth.capability.chain.head }
 
     /// A fork that other nodes advertise and this node's configuration lacks.
-    var unknownFork: UnknownFork? { hosts.eth.capability.forkWatch.unknownFork }
+    var unknownFork: UnknownFork? { forkWatch.unknownFork(head: head.number, unixTime: unixTime.unixSeconds) }
+    var forkWatch: ForkWatch { hosts.eth.capability.forkWatch }
 
     /// The `eth` peers that have completed the Status exchange.
     var openEthPeers: [Peer] { hosts.eth.peers.filter(hosts.eth.capability.isOpen) }
@@ -183,9 +184,6 @@ struct ChainContext: Sendable {
     /// The arrivals of the latest blocks, the newest last.
     var blockArrivals: [BlockArrival] { hosts.blocks.capability.arrivals }
 
-    /// Whether a copy of the block has arrived over `blocks/1`.
-    func hasReceived(_ hash: Hash32) -> Bool { hosts.blocks.capability.arrival(of: hash)?.received != nil }
-
     /// Passes the kernel's upload capacity to `blocks/1`, which only announces blocks that exceed it.
     mutating func updateUploadCapacity() { hosts.blocks.capability.availableUploadBytes = kernel.availableUploadBytes }
 
@@ -212,17 +210,23 @@ struct ChainContext: Sendable {
     mutating func notifyConsensus(_ notification: ConsensusNotification, _ pool: TransactionPool) {
         updateConsensusView(of: pool)
         polling.recordEngineCall()
+        if case .topic(let event) = notification { hosts.updateLegacyPeers(after: event, &kernel) }
         let effects = kernel.lend { hosts.consensus.handle(notification, &$0) }
         hosts.roster.enqueue((effects, hosts.consensus.deadline), from: .consensus, as: ChainHosts.Event.consensus)
     }
 
     /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
     ///
-    /// - Returns: whether the chain has changed.
+    /// - Returns: whether the chain has changed, or the engine had messages for validators.
     mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, _ pool: TransactionPool) -> Bool {
         updateConsensusView(of: pool)
-        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing) else { return false }
+        // Messages that were postponed under the old view must be resumed under the new one.
+        let hadRequests = hosts.performValidatorRequests(&kernel)
+        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing) else { return hadRequests }
         notifyConsensus(.chainChanged, pool)
+        hosts.withValidators(&kernel) {
+            $0.chainChanged(head: tip.head.hash, finalized: tip.finality.finalized?.number ?? 0, &$1)
+        }
         return true
     }
 
@@ -236,6 +240,17 @@ struct ChainContext: Sendable {
     /// Removes and returns the engine's pending chain requests.
     mutating func takeConsensusRequests() -> [ChainRequest] { hosts.consensus.takeRequests() }
 
+    mutating func handle(_ event: ValidatorRelay.Event, _ pool: TransactionPool) {
+        switch event {
+        case .message(let message): call(.consensus, .topicMessage(message))
+        case .refused(let reason): emit(.sealingFailed(reason))
+        case .proposed(let bodies): hosts.blocks.capability.proposed = bodies
+        case .needsPool:
+            let (blocks, isSyncing) = (hosts.blocks.capability, hosts.consensus.chain.isSyncing)
+            hosts.withValidators(&kernel) { $0.advance(pool: pool, blocks: blocks, isSyncing: isSyncing, &$1) }
+        }
+    }
+
     // MARK: Jobs
 
     private static let jobOwnerCount = UInt64(ChainHosts.ID.allCases.count + 1)
@@ -248,6 +263,8 @@ struct ChainContext: Sendable {
         switch effect {
         case .run(let job): emit(.run(job.renamed(encode(job.ticket))))
         case .serve(let job): emit(.serve(job.renamed(encode(job.ticket))))
+        case .topic(.judge(let id, let verdict)) where host == .consensus:
+            hosts.withValidators(&kernel) { $0.judge(id, verdict, &$1) }
         default: emit(effect)
         }
     }

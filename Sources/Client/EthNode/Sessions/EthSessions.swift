@@ -186,7 +186,9 @@ struct EthSessions: Capability {
         _ status: EthStatus, sentHead: Hash32, of peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
         if status.networkID == chain.networkID, status.genesisHash == chain.genesisHash {
-            forkWatch.record(status.forkID, by: peer.endpoint.ip, chain, unixTime: node.unixTime.unixSeconds)
+            forkWatch.record(
+                status.forkID, by: peer.endpoint.ip, from: peer.traits.isConfigured ? .configuredPeer : .status, chain,
+                unixTime: node.unixTime.unixSeconds)
         }
         if let refusal = chain.refusal(of: status, version: EthVersion(of: peer)) {
             sessions[peer.connection] = nil

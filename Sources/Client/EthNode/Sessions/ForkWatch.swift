@@ -41,18 +41,46 @@ struct ForkWatch: Sendable {
         case host(IPAddress)
     }
 
+    /// Where a fork ID comes from.
+    enum Source: Sendable {
+        /// A node record, which may be of any chain.
+        case record
+        /// A Status with this chain's genesis hash.
+        case status
+        /// The same from a static or trusted peer, whose vote needs no others.
+        case configuredPeer
+    }
+
+    private enum Claim: Hashable, Sendable {
+        case sameForks
+        case fork(activation: UInt64)
+        /// Several unknown forks, or a moved one: a checksum doesn't reveal their times.
+        case otherForks
+    }
+
     private struct Vote: Sendable {
         let voter: Voter
+        let source: Source
         let forkID: ForkID
-        /// Nil for a node with the same forks.
-        let activation: UInt64?
-        let isActive: Bool
+        let claim: Claim
     }
 
     /// The oldest first.
     private var votes: [Vote] = []
-    /// The fork that most ranges know; nil if there are too few.
-    private(set) var unknownFork: UnknownFork?
+    /// The deviation that most ranges announce; nil if there are too few.
+    private var leader: (vote: Vote, ranges: Int)?
+
+    /// Returns the fork that most ranges know; nil if there are too few.
+    func unknownFork(head: UInt64, unixTime: UInt64) -> UnknownFork? {
+        guard let leader, case .fork(let activation) = leader.vote.claim else { return nil }
+        let isDue = activation <= (activation > UnknownFork.timeThreshold ? unixTime : head)
+        return UnknownFork(
+            forkID: leader.vote.forkID.description, activation: activation,
+            isActive: isDue || leader.vote.forkID.next != activation, ranges: leader.ranges)
+    }
+
+    /// The fork ID of this chain's nodes, if none has this node's schedule and no single fork explains the difference.
+    var unexplainedForkID: ForkID? { leader.flatMap { $0.vote.claim == .otherForks ? $0.vote.forkID : nil } }
 
     /// Records the fork ID in a node's ENR, if there is one.
     mutating func record(_ contact: NodeContact, _ chain: EthView, unixTime: UInt64) {
@@ -63,36 +91,42 @@ struct ForkWatch: Sendable {
     /// Records a node's fork ID.
     ///
     /// - Complexity: O(votes), some hundreds.
-    mutating func record(_ forkID: ForkID, by ip: IPAddress, _ chain: EthView, unixTime: UInt64) {
-        let head = chain.head
-        let activation = chain.forks.unknownFork(
-            in: forkID, number: head.number, time: head.timestamp, unixTime: unixTime)
-        let isCompatible =
-            chain.forks.validate(remote: forkID, number: head.number, time: head.timestamp) == .compatible
-        guard activation != nil || isCompatible else { return }
+    mutating func record(
+        _ forkID: ForkID, by ip: IPAddress, from source: Source = .record, _ chain: EthView, unixTime: UInt64
+    ) {
+        guard let claim = Self.claim(of: forkID, from: source, chain, unixTime: unixTime) else { return }
         let voter = ip.isLAN ? Voter.host(ip) : .range(NetworkGroup(ip))
-        votes.removeAll { $0.voter == voter }
+        let previous = votes.firstIndex { $0.voter == voter }.map { votes.remove(at: $0) }
+        let isConfirmed = previous?.claim == claim && previous?.source == .configuredPeer
         if votes.count == Self.maxVotes { votes.removeFirst() }
-        let isActive = forkID.hash != chain.forkID.hash || activation.map { $0 <= unixTime } ?? false
-        votes.append(Vote(voter: voter, forkID: forkID, activation: activation, isActive: isActive))
+        votes.append(Vote(voter: voter, source: isConfirmed ? .configuredPeer : source, forkID: forkID, claim: claim))
         tallyVotes()
     }
 
-    private mutating func tallyVotes() {
-        var ranges: [UInt64: Int] = [:]
-        var best: (vote: Vote, activation: UInt64, count: Int)?
-        for vote in votes {
-            guard let activation = vote.activation else { continue }
-            let count = ranges[activation, default: 0] + 1
-            ranges[activation] = count
-            if count > best?.count ?? 0 { best = (vote, activation, count) }
+    private static func claim(of forkID: ForkID, from source: Source, _ chain: EthView, unixTime: UInt64) -> Claim? {
+        let head = chain.head
+        let fork = chain.forks.unknownFork(in: forkID, number: head.number, time: head.timestamp, unixTime: unixTime)
+        if let fork { return .fork(activation: fork) }
+        switch chain.forks.validate(remote: forkID, number: head.number, time: head.timestamp) {
+        case .compatible:
+            // A node that is still syncing towards a past fork shows nothing about later ones.
+            let isSyncing = forkID.next > UnknownFork.timeThreshold && forkID.next <= unixTime
+            return isSyncing ? nil : .sameForks
+        case .localIncompatibleOrStale: return source == .record ? nil : .otherForks
+        case .remoteStale: return nil
         }
-        let agreeing = votes.count { $0.activation == nil }
-        unknownFork = best.flatMap { best in
-            guard best.count >= Self.minRanges, best.count >= agreeing else { return nil }
-            return UnknownFork(
-                forkID: best.vote.forkID.description, activation: best.activation, isActive: best.vote.isActive,
-                ranges: best.count)
+    }
+
+    private mutating func tallyVotes() {
+        leader = nil
+        var ranges: [Claim: Int] = [:]
+        for vote in votes where vote.claim != .sameForks { ranges[vote.claim, default: 0] += 1 }
+        let agreeing = votes.count { $0.claim == .sameForks }
+        for vote in votes {
+            guard let count = ranges[vote.claim], count >= Self.minRanges || vote.source == .configuredPeer,
+                vote.claim == .otherForks ? agreeing == 0 : count >= agreeing, count >= leader?.ranges ?? 0
+            else { continue }
+            leader = (vote, count)
         }
     }
 }

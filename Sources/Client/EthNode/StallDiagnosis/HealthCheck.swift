@@ -19,7 +19,12 @@ package struct HealthCheck: Sendable {
     /// The `maxHeadAge` of a chain that has blocks only on demand.
     private static let unlimited: Duration = .seconds(1_000_000_000)
 
+    /// The time without a fork choice update after which the consensus client counts as missing.
+    package static let maxForkchoiceAge: Duration = .seconds(60)
+
     package var thresholds: Thresholds
+    /// The time since the last `engine_forkchoiceUpdated`, or since the start; nil without the Engine API.
+    package var forkchoiceAge: Duration?
     package let node: NodeSnapshot
     package let chain: ChainSnapshot
     private let now: Instant
@@ -37,9 +42,25 @@ package struct HealthCheck: Sendable {
     /// The time since the head's timestamp.
     package var headAge: Duration { max(.zero, now - Instant(unixSeconds: chain.status.head.timestamp)) }
 
+    /// A lag of one block is tolerated, because a downloaded block may be stored just before it is executed.
+    private var missingState: String? {
+        guard chain.isExecuting else { return nil }
+        guard let block = chain.stateBlock else {
+            return "the node has no state yet, so it can't execute blocks or calls"
+        }
+        let head = chain.status.head.number
+        return block + 1 < head ? "the state is at block \(block), \(head - block) blocks behind the head" : nil
+    }
+
     /// The problems, a sentence each; empty if the node is healthy.
     package var reasons: [String] {
         var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
+        if let forkchoiceAge, forkchoiceAge >= Self.maxForkchoiceAge {
+            reasons.append(
+                "no consensus client has set the head for \(forkchoiceAge.components.seconds) s: "
+                    + "check that one is running, synced, and connected to the Engine API")
+        }
+        if let missingState { reasons.append(missingState) }
         let peerCount = node.status.peerCount
         if peerCount < thresholds.minPeers {
             reasons.append(
@@ -54,12 +75,20 @@ package struct HealthCheck: Sendable {
             let limit = Int(exactly: seconds).map { "\($0)" } ?? "\(seconds)"
             reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s allowed")
         }
-        if chain.transactions.stalledLocals.count > thresholds.maxStalled, let warning = chain.transactions.stallWarning
+        if chain.transactions.undeliveredLocals.count > thresholds.maxStalled,
+            let warning = chain.transactions.stallWarning
         {
             reasons.append(warning)
         }
         // A node without old history serves its clients all the same.
         if chain.sync.isHeadStalled, let warning = chain.sync.warning { reasons.append(warning) }
+        if let warning = chain.forkMismatch { reasons.append(warning) }
+        // Other nodes' claims can't take a working node out of service.
+        if !reasons.isEmpty || peerCount == 0, chain.stallFacts.hasMissedFork,
+            let warning = chain.stallFacts.forkWarning
+        {
+            reasons.append(warning)
+        }
         return reasons
     }
 }

@@ -1,3 +1,4 @@
+import Chain
 public import Consensus
 import Gossip
 import KeyValue
@@ -26,6 +27,8 @@ extension Standstill.Facts {
         self.unixTime = unixTime
         isSyncing = host.isSyncing
         unknownFork = host.node.unknownFork
+        likelyFork = unknownFork?.likelyFork(host.configuration.genesis.config, unixTime: unixTime)
+        unexplainedForkID = host.node.forkWatch.unexplainedForkID
         unknownBlock = host.downloads.headers.unknownBlock(now: host.node.now)
         period = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: true)
         let idle = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: false)

@@ -1,3 +1,4 @@
+import Chain
 import EthCrypto
 public import KeyValue
 public import Primitives
@@ -43,6 +44,10 @@ public struct Standstill: Sendable {
         public var signers: Signers?
         /// A fork that other nodes know and this node's configuration doesn't.
         public var unknownFork: UnknownFork?
+        /// The fork that `unknownFork` probably is; nil if this binary doesn't implement it.
+        var likelyFork: Fork?
+        /// As `ForkWatch.unexplainedForkID`.
+        var unexplainedForkID: ForkID?
         /// The sync target or one of its ancestors, if no peer has that block.
         package var unknownBlock: Hash32?
         /// The warning about local transactions that blocks keep leaving out; nil if there are none.
@@ -144,7 +149,7 @@ public struct Standstill: Sendable {
         switch cause {
         case .storeFailure:
             facts.storeFailure.map { "the chain has stalled because the database can't be written: \($0)" }
-        case .unknownFork: unknownFork(facts)
+        case .unknownFork: facts.forkWarning
         case .noPeers: noPeers(facts)
         case .unknownBlock: unknownBlock(facts)
         case .noSigner: noSigner(facts)
@@ -165,16 +170,6 @@ public struct Standstill: Sendable {
         else { return nil }
         return "this node's credential \(isExpired ? "expired" : "expires") on \(UnixDate(expiry)), and from then on "
             + "peers that require one refuse this node: get a new one, and restart with it as --credential"
-    }
-
-    private func unknownFork(_ facts: Facts) -> String? {
-        guard let fork = facts.unknownFork else { return nil }
-        let isTime = fork.activation > UnknownFork.timeThreshold
-        let moment = isTime ? UnixDate(fork.activation).description : "block \(fork.activation)"
-        return
-            "this binary or its genesis file \(fork.isActive ? "has been out of date since" : "will be out of date from") "
-            + "\(moment): nodes in \(fork.ranges) address ranges announce a fork at that point "
-            + "that isn't in this node's configuration; update Starling or the genesis file"
     }
 
     private func noPeers(_ facts: Facts) -> String? {
@@ -217,7 +212,8 @@ public struct Standstill: Sendable {
         }
         return
             "\(sealer.checksummed) is not one of the \(signers.count) validators of this chain, "
-            + "so this node seals nothing: pass a validator's key with --miner.key, or remove --mine"
+            + "so this node seals nothing until they vote it in; "
+            + "if it isn't a candidate, pass a validator's key with --miner.key, or remove --mine"
     }
 
     private func futureHead(_ facts: Facts) -> String? {

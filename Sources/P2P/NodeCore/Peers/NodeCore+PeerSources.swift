@@ -82,6 +82,8 @@ extension NodeCore {
         let refusal = addUnverified(contact, from: .nodeList(list.publicKey.nodeID), at: localIP)
         if refusal == .hearsayFull { dns.lists.pause(list, now: now) }
         if refusal == nil { seedDiscovery(with: [contact], from: localIP) }
+        // Such a node is never contacted, so its record is the only sign that this node has missed a fork.
+        if refusal == .wrongFork { callAll(.nodeFound(contact)) }
     }
 
     // MARK: The local network

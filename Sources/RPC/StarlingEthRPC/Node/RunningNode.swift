@@ -75,7 +75,10 @@ public struct RunningNode: Sendable {
 
 extension RunningNode: NodeAccess {
     package func snapshot() async throws(RPCError) -> NodeSnapshot {
-        do throws(NodeServiceError) { return try await service.snapshot } catch { throw .internalError("\(error)") }
+        var snapshot: NodeSnapshot
+        do throws(NodeServiceError) { snapshot = try await service.snapshot } catch { throw .internalError("\(error)") }
+        if let warning = clients.forkMismatch.warning() { snapshot.chain?.forkMismatch = warning }
+        return snapshot
     }
 
     package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {

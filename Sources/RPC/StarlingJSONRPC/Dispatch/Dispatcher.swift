@@ -145,6 +145,10 @@ package final class Dispatcher: Sendable {
             return response.append(.failure(error.error), id: error.id)
         }
         let (method, start): (RPCMethod?, ContinuousClock.Instant) = (methods[request.method], .now)
+        // Only the authenticated endpoint has the Engine API.
+        if method == nil, methods["engine_exchangeCapabilities"] != nil {
+            context.node.clients.forkMismatch.record(unknownMethod: request.method)
+        }
         let result: Result<[UInt8], RPCError>
         do throws(RPCError) {
             guard let method else { throw unavailable[request.method] ?? .unknownMethod(request.method) }

@@ -35,6 +35,7 @@ package final class ClientActivity: Sendable {
     /// Stands for all methods that the server doesn't have, so that clients can't make the metrics longer.
     static let unknownMethod = "unknown"
 
+    package let forkMismatch = ForkMismatch()
     private let state = Mutex(State())
 
     package init() {}

@@ -8,6 +8,7 @@ import Execution
 import Gossip
 import KeyValue
 import NodeCore
+import NodeLists
 import PeerBook
 import Primitives
 import RLP
@@ -42,6 +43,8 @@ struct Stage {
     /// Jobs that wait for `complete`.
     private(set) var held: [(id: JobID, job: Job)] = []
     var holdsJobs = false
+    /// DNS lookups that wait for a test to answer them.
+    var lookups: [TextLookup] = []
     /// Peers that answer requests for headers and bodies, from a chain; so many more answers.
     var servers: [Int: (chain: ChainStore, answers: Int)] = [:]
     private var places: [Int: [Int]] = [:]
@@ -276,7 +279,8 @@ struct Stage {
             case .resume(let id): paused.remove(id)
             case .reply(let reply): reply()
             case .event(let event): events.append(event)
-            case .demandAnswer, .sendDatagram, .resolve, .resolveTexts, .sendMulticast: break
+            case .resolveTexts(let lookup): lookups.append(lookup)
+            case .demandAnswer, .sendDatagram, .resolve, .sendMulticast: break
             }
         }
     }

@@ -1,0 +1,88 @@
+import Chain
+import DevP2P
+import EthCrypto
+import KeyValue
+import NodeCore
+import NodeLists
+import NodeRecord
+import Primitives
+import RLP
+import SansIO
+import Storage
+import Testing
+
+@testable import EthNode
+
+@Suite("A node that has missed a fork")
+struct MissedForkTests {
+    private static let activation: UInt64 = Stage.start.unixSeconds - 5
+
+    /// A DNS list of three nodes that have activated Shanghai.
+    private func list(for node: EthNode) throws -> NodeList {
+        var config = node.configuration.genesis.config
+        config.shanghaiTime = Self.activation
+        let forks = ForkSchedule(config: config, genesisHash: node.status.head.hash, genesisTime: 0)
+        var entry = RLPWriter()
+        entry.list { $0.write(forks.forkID(number: 1, time: Self.activation)) }
+        let records = try (1...3).map { number -> NodeRecord in
+            var draft = NodeRecordDraft()
+            draft.setAddress(.v4(0x2200_0001 + UInt32(number) << 16))
+            draft.set(NodeRecord.Key.tcp, integer: 30303)
+            draft.set(NodeRecord.Key.udp, integer: 30303)
+            draft.set("eth", rlp: entry.bytes)
+            return try draft.signed(seq: 1, by: try Stage.key(number))
+        }
+        return try NodeList(of: records, domain: "example.org", sequence: 1, signedBy: try Stage.key(9))
+    }
+
+    @Test func learnsItFromADNSListAndNamesTheRemedy() throws {
+        let list = try list(for: try Stage(Forge.genesis()).node.ethNode)
+        var stage = try Stage(Forge.genesis()) { $0.node.peerSources.nodeLists = [list.url] }
+        for _ in 0..<20 {
+            while let lookup = stage.lookups.popLast() {
+                stage.handle(.textsResolved(lookup, list.texts[lookup.name].map { [$0] } ?? []))
+            }
+            stage.run(for: .milliseconds(500))
+        }
+        func reasons(maxHeadAge: Duration) throws -> [String] {
+            let node = stage.node.snapshot(now: stage.now)
+            var health = HealthCheck(node, try #require(node.chain), now: node.unixTime)
+            health.thresholds.maxHeadAge = maxHeadAge
+            return health.reasons
+        }
+        let remedy = "--override.shanghai \(Self.activation)"
+        var watch = Standstill()
+        #expect(watch.warnings(stage.node.ethNode.snapshot.stallFacts, now: stage.now).contains { $0.contains(remedy) })
+        try stage.join(5, sharing: [Stage.eth68])
+        #expect(try reasons(maxHeadAge: .zero).contains { $0.contains(remedy) })
+        #expect(try reasons(maxHeadAge: .seconds(4_000_000_000)) == [], "claims alone don't fail the check")
+    }
+
+    /// The fork raises the target from 3 to 6 blobs, which changes the excess only after a block with more than 3.
+    @Test(arguments: [UInt64(3), 4]) func acceptsALateBPOForkIfNoBlockChanges(blobs: UInt64) throws {
+        var config = try Forge.genesis().config
+        config.cancunTime = 0
+        config.blobSchedule["cancun"] = BlobParameters(target: 3, max: 6, baseFeeUpdateFraction: 3_338_477)
+        let chain = ChainStore(MemoryStore())
+        try StoredForks.write(config, to: chain.store)
+        var head = Header()
+        head.baseFeePerGas = 1
+        head.withdrawalsRoot = .emptyTrieRoot
+        head.blobGasUsed = blobs * GasRules.gasPerBlob
+        head.excessBlobGas = 0
+        var batch = WriteBatch()
+        for number in 1...UInt64(3) {
+            batch.put(block: Block(header: head, body: BlockBody(withdrawals: [])), receipts: nil, totalDifficulty: 0)
+            head.parentHash = head.hash
+            head.excessBlobGas = BlobGas.nextExcess(parent: head, time: number, config: config)
+            head.number = number
+            head.timestamp = number
+        }
+        try chain.store.write(batch, durable: false)
+        config.bpo1Time = 2
+        config.blobSchedule["bpo1"] = BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)
+        let stored = try #require(try StoredForks(chain.store))
+        let compared = try stored.omittingHarmlessForks(of: config, head: head, chain)
+        #expect((stored.conflict(with: compared, head: head) == nil) == (blobs == 3))
+    }
+}
