@@ -26,7 +26,11 @@ package struct LogFilter: Sendable {
 
     init(_ json: JSON) throws(ArgumentError) {
         guard case .object = json else { throw .wrongKind("a filter object") }
-        func member(_ name: String) -> JSON? { json[name].flatMap { $0 == .null ? nil : $0 } }
+        func member(_ name: String) -> JSON? {
+            // Not a conditional expression: there, `nil` would be the JSON literal for null.
+            guard let value = json[name], value != .null else { return .none }
+            return value
+        }
         if let hash = member("blockHash") {
             guard member("fromBlock") == nil, member("toBlock") == nil else {
                 throw ArgumentError("cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other")

@@ -9,8 +9,9 @@ extension RPCArguments {
     /// A slot of storage: up to 64 hexadecimal digits, with or without `0x`.
     package func storageKey(_ index: Int) throws(RPCError) -> Hash32 { try StorageKey(text(index)).slot }
 
-    /// At most 1,024 slots of storage, as in go-ethereum.
+    /// At most 1,024 slots of storage, as in go-ethereum. Go clients send null for none.
     func storageKeys(_ index: Int) throws(RPCError) -> [StorageKey] {
+        guard self[index] != nil else { return [] }
         let texts = try value(index) { (value) throws(ArgumentError) in
             guard let elements = value.array else { throw .wrongKind("an array of strings") }
             var texts: [String] = []

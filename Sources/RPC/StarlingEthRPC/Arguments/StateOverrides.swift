@@ -32,7 +32,7 @@ package struct StateOverrides: Sendable {
         var accounts: [Address: Account] = [:]
         for name in object.names {
             let address: Address = try JSON.string(name).fixedBytes("common.Address")
-            accounts[address] = try object.member(name) { (value) throws(ArgumentError) in try Account(value) }
+            accounts[address] = try object.optional(name) { (value) throws(ArgumentError) in try Account(value) }
         }
         self.accounts = accounts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }

@@ -50,7 +50,7 @@ extension RPCMethod {
             }
         },
         RPCMethod(
-            "eth_getProof", ["address", "slots", "block?"],
+            "eth_getProof", ["address", "slots?", "block?"],
             "Returns an account and storage slots with their Merkle proofs (EIP-1186), for one of the last 128 blocks.",
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
