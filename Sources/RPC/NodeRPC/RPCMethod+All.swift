@@ -160,6 +160,8 @@ private let referenceHead: String = """
 
     - If a downloaded block is invalid, the node also responds to its descendants with `INVALID`, and sets `latestValidHash`. This applies to
       descendants up to 65,536 blocks above the invalid block.
+    - A client that catches up may send up to 1,000 payloads before one `forkchoiceUpdated`. Their state is written as they arrive, so that
+      call stays short. A JSON-RPC batch on this port may have 2,000 calls.
     - A `forkchoiceUpdated` call that fails with error -38002 has no effect.
     - Payload building starts with an empty payload, which is available immediately. The node keeps improving the payload for 12 seconds, or
       until the consensus client fetches it.
@@ -192,9 +194,10 @@ private let referenceHead: String = """
     `GET /metrics` serves Prometheus metrics if the node runs with `--metrics`. `/debug/metrics/prometheus` is an alias.
     [Monitoring](../guides/monitoring.md) describes the metrics and how to serve them on a separate port.
 
-    `GET /health` returns status 200 if the node has peers, a recent head, free disk space and no
+    `GET /health` returns status 200 if the node has peers, a recent head with its state, free disk space and no
     [stalled local transactions](../guides/transactions.md). Otherwise it returns 503 with a JSON list of `reasons`. Query parameters
-    set the thresholds, for example `/health?min_peers=3&max_head_age=30&max_stalled=10`.
+    set the thresholds, for example `/health?min_peers=3&max_head_age=30&max_stalled=10`. The response names the `network` and `chainId`.
+    With the Engine API, the check also fails after 60 seconds without a fork choice update from the consensus client.
 
     | Parameter | Default |
     |---|---|

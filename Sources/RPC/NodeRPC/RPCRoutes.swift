@@ -48,7 +48,9 @@ final class RPCRoutes: Sendable {
             }
             return .answerOnLoop { [client = request.client] in await self.call($0, for: client) }
         case "/" where WebSocketUpgrade.isWanted(by: request):
-            return (origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.respond)
+            // A web page can't add a token to the handshake, and some consensus clients send an origin.
+            let refusal = tokens == nil ? origins.refusal(of: request) : nil
+            return (refusal ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.respond)
                 ?? .upgrade
         case "/": return .view(request, allowed: "GET, HEAD, POST") { await self.page(request) }
         default:
@@ -75,7 +77,8 @@ final class RPCRoutes: Sendable {
         let context = dispatcher.context
         guard let (node, chain) = try? await context.snapshot() else { return Self.notRunning }
         let page = StatusPage(
-            profile: context.node.profile, node: node, chain: chain, authority: request.hosts.first ?? "localhost",
+            of: context.node, node: node, chain: chain,
+            authority: request.hosts.first ?? "localhost",
             methods: context.methods.map(\.name), servesMetrics: options.servesMetrics, now: context.now())
         return PageFiles.page(servedBy: "node", title: page.title, withoutScripts: page.html)
     }

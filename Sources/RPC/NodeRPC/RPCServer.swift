@@ -124,6 +124,9 @@ public actor RPCServer {
         // A payload in hexadecimal digits is twice as large as its block.
         options.maxBodyBytes = 64 << 20
         options.maxHeldBytes = 256 << 20
+        // Consensus clients size their batches for go-ethereum, which allows this many calls.
+        options.maxBatchCount = 2_000
+        options.maxResponseBytes = 128 << 20
         options.maxConnections = min(options.maxConnections, 64)
         self.init(
             node: node, host: host, port: port, options: options, table: RPCMethod.enginePort,

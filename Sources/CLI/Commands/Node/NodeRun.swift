@@ -214,6 +214,7 @@ struct NodeRun {
         var node: RunningNode = try await RunningNode(
             service, databaseFolder: setup.chainFolder,
             journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
+        node.profile.networkName = setup.network.name
         node.profile.allowsUnprotectedTransactions = http.allowsUnprotectedTransactions
         return node
     }

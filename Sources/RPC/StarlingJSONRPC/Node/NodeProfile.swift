@@ -9,6 +9,8 @@ package struct NodeProfile: Sendable {
     package var clientID: String
     package var config: ChainConfig
     package var networkID: UInt64
+    /// The name of the network, such as `sepolia`; nil if it has none.
+    package var networkName: String?
     package var genesisHash: Hash32
     /// Executes the transactions of eth_estimateGas and eth_call.
     package var executor: (any BlockExecutor)?

@@ -16,6 +16,7 @@ package struct StatusPage: Sendable {
     let profile: NodeProfile
     let node: NodeSnapshot
     let chain: ChainSnapshot
+    let health: HealthCheck
     /// The host and port that the browser has asked for.
     let authority: String
     /// The names of the enabled methods. The page shows nothing that they wouldn't answer.
@@ -28,14 +29,13 @@ package struct StatusPage: Sendable {
     private static let maxPeers = 200
 
     package init(
-        profile: NodeProfile, node: NodeSnapshot, chain: ChainSnapshot, authority: String, methods: [String],
+        of access: any NodeAccess, node: NodeSnapshot, chain: ChainSnapshot, authority: String, methods: [String],
         servesMetrics: Bool, now: Instant
     ) {
-        (self.profile, self.node, self.chain, self.authority) = (profile, node, chain, authority)
+        (self.profile, self.node, self.chain, self.authority) = (access.profile, node, chain, authority)
+        health = HealthCheck(node, chain, of: access, now: now)
         (self.methods, self.servesMetrics, self.now) = (methods, servesMetrics, now)
     }
-
-    private var health: HealthCheck { HealthCheck(node, chain, now: now) }
 
     package var title: String {
         let count = node.status.peerCount
@@ -66,7 +66,11 @@ package struct StatusPage: Sendable {
     private var facts: String {
         let status = chain.status
         var rows = [
-            ("network", "chain id \(profile.config.chainID), network id \(profile.networkID)"),
+            (
+                "network",
+                (profile.networkName.map { "\($0), " } ?? "")
+                    + "chain id \(profile.config.chainID), network id \(profile.networkID)"
+            ),
             ("genesis", profile.genesisHash.description),
             ("head", "block \(status.head.number), \(status.head.hash), \(Self.time(health.headAge)) old"),
         ]

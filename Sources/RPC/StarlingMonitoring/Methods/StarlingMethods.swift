@@ -19,7 +19,7 @@ extension RPCMethod {
     package static let starling: [RPCMethod] = [
         RPCMethod(
             "starling_status", [],
-            "Returns a node summary: name, head, peer count, pool size, sync state and uptime in seconds. "
+            "Returns a node summary: name, network, head, peer count, pool size, sync state and uptime in seconds. "
                 + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
                 + "`emptyBlockPeriod` is the longer block time of an idle chain, or null. "
                 + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
@@ -34,6 +34,7 @@ extension RPCMethod {
                 "totalDifficulty": .quantity(status.head.totalDifficulty),
                 "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
+                "network": .optional(profile.networkName) { .string($0) },
                 "sealing": .bool(profile.isSealing),
                 "period": .optional(profile.config.period(after: status.head.number, initial: profile.period)) {
                     .quantity($0)
@@ -42,7 +43,8 @@ extension RPCMethod {
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
                 "reach": .optional(node.reach) { .reach($0) },
-                "problems": .array(HealthCheck(node, chain, now: context.now()).reasons.map { .string($0) }),
+                "problems": .array(
+                    HealthCheck(node, chain, of: context.node, now: context.now()).reasons.map { .string($0) }),
             ]
         },
         RPCMethod(

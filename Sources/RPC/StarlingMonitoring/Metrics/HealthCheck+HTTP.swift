@@ -1,9 +1,9 @@
 import Chain
-import EthNode
-import NodeCore
+package import EthNode
+package import NodeCore
 import Reach
-import SansIO
-import StarlingJSONRPC
+package import SansIO
+package import StarlingJSONRPC
 import Storage
 import Sync
 
@@ -14,9 +14,16 @@ extension HealthCheck {
         let text: String
     }
 
-    var json: JSON {
+    /// Creates the check of a node that has RPC servers, which know whether a consensus client is calling.
+    package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, of access: any NodeAccess, now: Instant) {
+        self.init(node, chain, now: now)
+        forkchoiceAge = access.clients.forkchoiceAge
+    }
+
+    func json(_ profile: NodeProfile) -> JSON {
         [
             "healthy": .bool(reasons.isEmpty), "reasons": .array(reasons.map { .string($0) }),
+            "network": .optional(profile.networkName) { .string($0) }, "chainId": .number("\(profile.config.chainID)"),
             "peers": .number("\(node.status.peerCount)"), "minPeers": .number("\(thresholds.minPeers)"),
             "headNumber": .number("\(chain.status.head.number)"), "headAgeSeconds": .double(headAge.inSeconds),
             "maxHeadAgeSeconds": .double(thresholds.maxHeadAge.inSeconds), "syncing": .bool(chain.status.sync != nil),

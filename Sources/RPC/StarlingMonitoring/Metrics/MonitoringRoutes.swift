@@ -55,14 +55,16 @@ package struct MonitoringRoutes: Sendable {
     /// 200 or 503, and the reasons.
     private func health(_ request: HTTPRequest) async -> HTTPResponse {
         guard let node = try? await node.snapshot(), let chain = node.chain else { return Self.notRunning }
-        var health = HealthCheck(node, chain, now: now())
+        var health = HealthCheck(node, chain, of: self.node, now: now())
         do throws(HealthCheck.InvalidQuery) {
             try health.thresholds.apply(request.parameters)
         } catch {
             return HTTPResponse(.badRequest, text: error.text + "\n")
         }
-        return HTTPResponse(health.reasons.isEmpty ? .ok : .serviceUnavailable, json: health.json.encoded)
-            .adding(["Cache-Control": "no-store"])
+        return HTTPResponse(
+            health.reasons.isEmpty ? .ok : .serviceUnavailable, json: health.json(self.node.profile).encoded
+        )
+        .adding(["Cache-Control": "no-store"])
     }
 
     package static var notRunning: HTTPResponse {

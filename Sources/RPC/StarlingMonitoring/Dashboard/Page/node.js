@@ -33,7 +33,8 @@ function resources() {
 }
 
 /** The line below the height. */
-const summary = (name, { status }) => [name, status && `uptime ${duration(status.uptime)}`].filter(Boolean).join(" · ");
+const summary = (name, { status }) =>
+  [name || status?.network, status && `uptime ${duration(status.uptime)}`].filter(Boolean).join(" · ");
 
 /** Formats a node's message as a sentence. */
 const sentence = (words) => (words ? `${words[0].toUpperCase()}${words.slice(1)}.` : "");
@@ -46,6 +47,7 @@ async function identity(connection, status) {
     "Identity",
     facts([
       ["Client", info?.name ?? status?.name],
+      ["Network", status?.network],
       ["Chain ID", chain && number(Number(chain))],
       ["Genesis", eth && make("span", { class: "hex" }, eth.genesis)],
       ["Block producer", status && (status.sealing ? "yes" : "no")],
