@@ -36,6 +36,7 @@ struct Connection: Sendable {
         (traits.isInitiator, traits.timeoutScale) = (!isInbound || isIntroduced, node.timeoutScale)
         // A dial includes the TCP handshake.
         traits.roundTrip = (now - since) / (isInbound ? 1 : 2)
+        traits.offered = hello.capabilities
         var peer = Peer(
             connection: id, id: key.nodeID, publicKey: key, isInbound: isInbound, clientID: hello.clientID,
             endpoint: endpoint)

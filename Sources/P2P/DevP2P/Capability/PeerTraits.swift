@@ -12,6 +12,8 @@ package struct PeerTraits: Sendable {
     package var timeoutScale: Int = 1
     /// For how long a concurrent dial to the same node may replace this connection; zero if there is none.
     package var contestedFor: Duration = .zero
+    /// The capabilities in the peer's Hello, including those that this node doesn't share.
+    package var offered: [CapabilityName] = []
 
     package init() {}
 }

@@ -17,12 +17,15 @@ public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// name are equal, whatever their publishers.
     public private(set) var publishers: Set<NodeID> = []
 
-    /// The capability that a peer must share to take part in the topic; nil admits every peer.
-    package var scope: CapabilityName?
+    /// The capability that a peer must offer, in any version, to take part in the topic; nil admits every peer.
+    package var scope: String?
     /// Whether a `MessageProtocol` owns the topic. It gets the `TopicFlow` after each publication, and may `forwardUnvalidated`.
     package var isTyped: Bool = false
 
-    package func admits(_ peer: Peer) -> Bool { scope.map(peer.shared.contains) ?? true }
+    package func admits(_ peer: Peer) -> Bool {
+        guard let scope else { return true }
+        return peer.traits.offered.contains { $0.name.utf8.elementsEqual(scope.utf8) }
+    }
 
     /// Creates a topic from a name of at most 64 bytes of UTF-8.
     public init(_ name: String) {

@@ -70,7 +70,7 @@ package struct TopicPublication: Sendable {
     private func digest(on topic: Topic) -> Hash32 {
         var writer = RLPWriter(prefix: Array("topic publication".utf8))
         writer.list { list in
-            list.write((topic.scope?.description ?? "").utf8)
+            list.write((topic.scope ?? "").utf8)
             list.write(topic.bytes)
             list.write(nonce)
             list.write(value.values)

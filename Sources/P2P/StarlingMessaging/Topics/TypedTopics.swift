@@ -66,7 +66,7 @@ struct TypedTopics: Sendable {
                 return pending.fail(ticket, .subscriptionRefused("the node already subscribes to \(topic)"), &node)
             }
             topic.isTyped = true
-            if !topic.bytes.starts(with: Self.sharedPrefix.utf8) { topic.scope = application }
+            if !topic.bytes.starts(with: Self.sharedPrefix.utf8) { topic.scope = application.name }
             subscriptions[topic] = Subscription(topic: topic, options: options, subscriber: ticket)
             node.subscribe(to: topic)
         case .unsubscribe(let topic):
