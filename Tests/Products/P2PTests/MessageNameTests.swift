@@ -12,6 +12,9 @@ private enum Renamed {
     }
     struct Line: P2PMessage { static let messageName: String = "Line" }
 }
+private enum Server { struct Greet: P2PRequest { typealias Response = String } }
+private enum Other { struct Greet: P2PRequest { typealias Response = String } }
+private struct Greet: P2PRequest { typealias Response = String }
 private enum Generic<First, Second> { struct Inner: P2PMessage {} }
 extension Int { fileprivate struct Nested: P2PMessage {} }
 
@@ -48,6 +51,36 @@ struct MessageNameTests {
 
         let other = try simulation.connect(client, to: simulation.add(store(handlesGet: false)))
         #expect(throws: MessageError.unsupported("Get.Request")) { try other.request(Get.Request()) }
+    }
+
+    @Test func aTypeThatIsNestedDifferentlyReachesItsHandlerAndReader() throws {
+        var messages = MessageProtocol("tested")
+        messages.handle(Server.Greet.self) { _, _ in "hello" }
+        let server = try simulation.add(messages)
+        let peer = try simulation.connect(simulation.add(store()), to: server)
+        // The first message arrives before the type has a reader.
+        for _ in 0..<2 {
+            try peer.send(Greet())
+            #expect(try peer.request(Greet()) == "hello")
+            _ = try simulation.receive(Server.Greet.self, at: server)
+        }
+
+        let usesBoth = try simulation.connect(simulation.add(store()), to: server)
+        #expect(try usesBoth.request(Server.Greet()) == "hello")
+        #expect(throws: MessageError.unsupported("Greet")) { try usesBoth.request(Greet()) }
+        messages.handle(Other.Greet.self) { _, _ in "other" }
+        let handlesBoth = try simulation.connect(server, to: simulation.add(messages))
+        #expect(throws: MessageError.unsupported("Greet")) { try handlesBoth.request(Greet()) }
+    }
+
+    @Test(arguments: [
+        ("Greet", true, true), ("API.Server.Greet", true, true), ("Client.Greet", true, false),
+        ("API.Delete.Request", true, true), ("Request", true, false), ("Get.Request", false, false),
+    ])
+    func anAliasMatchesByNestingAndModule(name: String, fromOtherModule: Bool, fromSameModule: Bool) throws {
+        let local: MessageName = name.hasSuffix("Greet") ? .of(Server.Greet.self) : .of(Delete.Request.self)
+        #expect(MessageAlias(name: local.legacy, module: [0x61]).matches(local, qualified: name) == fromOtherModule)
+        #expect(local.alias?.matches(local, qualified: name) == fromSameModule)
     }
 
     @Test func conflictingHandlersAreRefusedAtStart() async {

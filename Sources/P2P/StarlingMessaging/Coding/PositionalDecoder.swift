@@ -14,6 +14,25 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         fileprivate(set) var failure: RLPError?
         /// A one-byte item can decode to a large struct, so bytes alone don't bound memory.
         private var values: Int = MessageCoding.maxValues
+        /// When to correct the order of keys; nil for never.
+        let evidence: KeyOrder.Evidence?
+        /// The keys of the innermost running `init(from:)`.
+        var order: KeyOrder = .init()
+        /// Whether that `init(from:)` finds each key at the position of its declaration.
+        var usesDeclaredOrder: Bool = false
+        var hasReordered: Bool = false
+        /// The bytes that may be processed again. Nested retries would otherwise take exponential time.
+        private var repeatableBytes: Int
+
+        init(_ evidence: KeyOrder.Evidence? = nil, byteCount: Int = 0) {
+            self.evidence = evidence
+            repeatableBytes = 65_536 + 8 * byteCount
+        }
+
+        func mayRepeat(_ item: RLPReader) -> Bool {
+            repeatableBytes -= item.remaining.count
+            return repeatableBytes >= 0 && failure == nil
+        }
 
         fileprivate func count(_ count: Int, atDepth depth: Int) throws(RLPError) {
             values -= count
@@ -24,7 +43,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
     }
 
     let session: Session
-    private let item: RLPReader
+    let item: RLPReader
     private let depth: Int
 
     var codingPath: [any CodingKey] { [] }
@@ -60,7 +79,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
             return value
         }
         if let type = type as? any RLPDecodable.Type, let value = try read(type) as? T { return value }
-        guard let data = FoundationData.matching(type) else { return try T(from: self) }
+        guard let data = FoundationData.matching(type) else { return try initialize(type) }
         var reader = item
         let bytes = try FoundationData.readList(from: &reader)
         let cost = session.isEarlierRelease ? bytes.count : bytes.count / ValueDecoder.Session.bytesPerStep
@@ -107,7 +126,8 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         fileprivate var list: RLPReader
         private let start: RLPReader
         private let depth: Int
-        private let session: Session
+        fileprivate let session: Session
+        private var nextKey: Int = 0
 
         let codingPath: [any CodingKey] = []
         let count: Int? = nil
@@ -134,6 +154,19 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
 
         func nestedContainer<Nested>(keyedBy type: Nested.Type) throws -> KeyedDecodingContainer<Nested> {
             try next().container(keyedBy: type)
+        }
+
+        fileprivate func record(_ key: some CodingKey, isNamed: Bool = false) {
+            session.order.record(key, isNamed: isNamed, next: &nextKey)
+        }
+
+        /// Also accepts a value that wasn't written as an optional, if `MessageCoding` has checked that no key was left out.
+        fileprivate func decodeOptional<T: Decodable>() throws -> T? {
+            let decoder = try next()
+            do { return try decoder.value(T?.self) } catch {
+                guard session.evidence == .irregular, session.mayRepeat(decoder.item) else { throw error }
+                return try decoder.value(T.self)
+            }
         }
 
         fileprivate func seek(to position: Int) throws(RLPError) {
@@ -163,12 +196,22 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         }
 
         func contains(_ key: Key) -> Bool { (try? cursor(key).isAtEnd) == false }
-        func decodeNil(forKey key: Key) throws -> Bool { try cursor(key).decodeNil() }
-        func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T { try cursor(key).decode(type) }
         func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? { try optional(key) }
         func superDecoder() throws -> any Decoder { try cursor(PathKey.superclass).superDecoder() }
 
+        func decodeNil(forKey key: Key) throws -> Bool {
+            guard try cursor(key).decodeNil() else { return false }
+            elements.record(key)
+            return true
+        }
+
+        func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T {
+            elements.record(key)
+            return try cursor(key).decode(type)
+        }
+
         func superDecoder(forKey key: Key) throws -> any Decoder {
+            elements.record(key, isNamed: true)
             guard try cursor(key).decode(String.self) == key.stringValue else { throw RLPError.invalidValue }
             return try elements.superDecoder()
         }
@@ -185,11 +228,13 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
 
         /// A missing property is nil, because the sender may have an earlier version of the type.
         private func optional<T: Decodable>(_ key: Key) throws -> T? {
-            try cursor(key).isAtEnd ? nil : elements.decode(T?.self)
+            elements.record(key)
+            return try cursor(key).isAtEnd ? nil : elements.decodeOptional()
         }
 
         private func cursor(_ key: some CodingKey) throws -> Elements {
-            if let position = positions?[key.stringValue] { try elements.seek(to: position) }
+            let position = elements.session.usesDeclaredOrder ? KeyOrder.index(of: key) : positions?[key.stringValue]
+            if let position { try elements.seek(to: position) }
             return elements
         }
     }

@@ -7,6 +7,8 @@ struct Envelope: Hashable, Sendable {
 
     let name: String
     let value: EncodedValue
+    /// Nil if only a type with exactly this name may receive the message.
+    var alias: MessageAlias?
 
     /// The size for flow control and queue limits.
     var cost: Int { value.byteCount + Self.overhead }
@@ -18,15 +20,20 @@ struct Envelope: Hashable, Sendable {
 extension Envelope {
     /// Reads the last elements of a frame's list.
     init(from list: inout RLPReader) throws(RLPError) {
-        guard let name = String(validating: try list.readBytes(limit: MessageName.maxBytes), as: UTF8.self) else {
-            throw .invalidValue
-        }
-        self.init(name: name, value: try Self.readValue(from: &list))
+        name = try String(wireText: list.readBytes(limit: MessageName.maxBytes))
+        value = try Self.readValue(from: &list)
+        guard !list.isAtEnd, !isLegacy else { return }
+        alias = MessageAlias(
+            name: try String(wireText: list.readBytes(limit: MessageAlias.maxBytes)),
+            module: Array(try list.readBytes(limit: MessageAlias.maxBytes)))
     }
 
     func write(to list: inout RLPWriter) {
         list.write(name.utf8)
         Self.write(value, to: &list)
+        guard let alias else { return }
+        list.write(alias.name.utf8)
+        list.write(alias.module)
     }
 
     static func readValue(from list: inout RLPReader) throws(RLPError) -> EncodedValue {

@@ -14,6 +14,7 @@ struct Inbox: Sendable {
     struct Entry: Sendable {
         let value: EncodedValue
         let peer: Peer
+        let alias: MessageAlias?
         var cost: Int { value.byteCount + Envelope.overhead }
     }
 
@@ -35,23 +36,28 @@ struct Inbox: Sendable {
     private var orphans: [ConnectionID: Int] = [:]
     private(set) var orphanedBytes: Int = 0
     private var queues: [Mailbox: Queue] = [:]
-    /// The mailboxes that the application reads, by their version 1 name.
-    private var aliases: [String: Set<Mailbox>] = [:]
+    /// The types that the application reads, by their unqualified name and their mailbox.
+    private var aliases: [String: [Mailbox: MessageName]] = [:]
     private(set) var droppedCount: UInt64 = 0
 
     /// Adds a message, and returns its mailbox. Drops it and returns nil if its name matches several types.
     mutating func append(_ envelope: Envelope, from peer: Peer) -> Mailbox? {
         var mailbox = Mailbox.qualified(envelope.name)
         if envelope.isLegacy {
-            let candidates = aliases[envelope.name] ?? []
+            let candidates = aliases[envelope.name] ?? [:]
             guard candidates.count <= 1 else {
-                for candidate in candidates { queues[candidate]?.dropped += 1 }
+                for candidate in candidates.keys { queues[candidate]?.dropped += 1 }
                 droppedCount += 1
                 return nil
             }
-            mailbox = candidates.first ?? .legacy(envelope.name)
+            mailbox = candidates.keys.first ?? .legacy(envelope.name)
+        } else if let alias = envelope.alias, queues[mailbox]?.isRead != true, aliases[alias.name]?.count == 1,
+            let (candidate, name) = aliases[alias.name]?.first, alias.matches(name, qualified: envelope.name)
+        {
+            mailbox = candidate
         }
-        queues[mailbox, default: Queue()].entries.append(Entry(value: envelope.value, peer: peer))
+        queues[mailbox, default: Queue()].entries.append(
+            Entry(value: envelope.value, peer: peer, alias: envelope.alias))
         return mailbox
     }
 
@@ -59,13 +65,27 @@ struct Inbox: Sendable {
     mutating func addReader(_ ticket: UInt64, of name: MessageName) -> Mailbox {
         let mailbox = Mailbox.qualified(name.qualified)
         queues[mailbox, default: Queue()].readers.append(ticket)
-        guard aliases[name.legacy, default: []].insert(mailbox).inserted else { return mailbox }
+        guard aliases[name.legacy, default: [:]].updateValue(name, forKey: mailbox) == nil else { return mailbox }
         queues[mailbox]?.isRead = true
         if let early = queues.removeValue(forKey: .legacy(name.legacy)) {
             queues[mailbox]?.entries += early.entries
             queues[mailbox]?.dropped += early.dropped
         }
+        if aliases[name.legacy]?.count == 1 { adoptAliases(of: name) }
         return mailbox
+    }
+
+    /// Moves the messages that arrived for a type under another nesting, before its first reader.
+    private mutating func adoptAliases(of name: MessageName) {
+        for case .qualified(let other) in queues.keys.sorted() {
+            guard var queue = queues[.qualified(other)], !queue.isRead else { continue }
+            let matching = Set(queue.entries.map(\.alias)).filter { $0?.matches(name, qualified: other) == true }
+            guard !matching.isEmpty else { continue }
+            queues[.qualified(name.qualified)]?.entries += queue.entries.filter { matching.contains($0.alias) }
+            queues[.qualified(name.qualified)]?.dropped += exchange(&queue.dropped, with: 0)
+            queue.entries.removeAll { matching.contains($0.alias) }
+            queues[.qualified(other)] = queue.entries.isEmpty ? nil : queue
+        }
     }
 
     mutating func removeReader(_ ticket: UInt64, of name: MessageName) {

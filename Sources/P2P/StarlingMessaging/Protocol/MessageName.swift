@@ -13,6 +13,8 @@ package struct MessageName: Hashable, Sendable {
     let isExplicit: Bool
     /// The Swift name with its module, which is unique within the program.
     let typeName: String
+    /// Nil if `legacy` is too long.
+    let alias: MessageAlias?
 
     private enum Form { case legacy, qualified, empty }
 
@@ -24,9 +26,13 @@ package struct MessageName: Hashable, Sendable {
     package static func of<Value: P2PMessage>(_ type: Value.Type) -> MessageName {
         let legacy = Value.messageName
         if let name = cache.withLock({ $0[ObjectIdentifier(type)] }), name.legacy == legacy { return name }
+        let isExplicit = form.withValue(.empty) { Value.messageName } == legacy
+        let typeName = String(reflecting: type)
+        let module = isExplicit ? [] : Array(typeName.prefix { $0 != "." }.utf8.prefix(MessageAlias.maxBytes))
         let name = MessageName(
             qualified: form.withValue(.qualified) { Value.messageName }, legacy: legacy,
-            isExplicit: form.withValue(.empty) { Value.messageName } == legacy, typeName: String(reflecting: type))
+            isExplicit: isExplicit, typeName: typeName,
+            alias: legacy.utf8.count <= MessageAlias.maxBytes ? MessageAlias(name: legacy, module: module) : nil)
         cache.withLock { $0[ObjectIdentifier(type)] = name }
         return name
     }

@@ -30,6 +30,8 @@ struct PeerSession: Sendable {
     var sentRequests: [UInt64: Int] = [:]
     /// The type that this node has sent under each default name.
     var sentNames: [String: MessageName] = [:]
+    /// The qualified name of the first type that this node has sent with each unqualified name. Only it has the alias.
+    var aliasOwners: [String: String] = [:]
 
     /// The bytes of the peer's messages in the inbox.
     var unreadBytes: Int = 0
@@ -45,12 +47,17 @@ struct PeerSession: Sendable {
     ///
     /// - Throws: `coding` if the peer couldn't distinguish it from another type, or would decode another value.
     mutating func envelope(for message: PreparedMessage) throws(MessageError) -> Envelope {
-        let envelope = try message.envelope(isLegacy: isLegacy)
+        var envelope = try message.envelope(isLegacy: isLegacy)
         guard !message.name.isExplicit else { return envelope }
         if let other = sentNames[envelope.name], other != message.name {
             throw .coding(message.name.conflict(with: other, over: envelope.name))
         }
         sentNames[envelope.name] = message.name
+        if let owner = aliasOwners[message.name.legacy] {
+            if owner != envelope.name { envelope.alias = nil }
+        } else {
+            aliasOwners[message.name.legacy] = envelope.name
+        }
         return envelope
     }
 

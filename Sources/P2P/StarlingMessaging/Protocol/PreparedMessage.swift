@@ -8,12 +8,12 @@ package struct PreparedMessage: Sendable {
         name = .of(Value.self)
         if let problem = MessageName.lengthProblem(of: name.qualified) { throw .coding(problem) }
         value = try EncodedValue(message)
-        checkPositional = { (value) throws(MessageError) in try value.checkPositional(as: Value.self) }
+        checkPositional = { (value) throws(MessageError) in try value.checkPositional(of: message) }
     }
 
     /// - Throws: `coding` if a version 1 peer wouldn't receive the same message.
     func envelope(isLegacy: Bool) throws(MessageError) -> Envelope {
-        guard isLegacy else { return Envelope(name: name.qualified, value: value) }
+        guard isLegacy else { return Envelope(name: name.qualified, value: value, alias: name.alias) }
         if let problem = MessageName.lengthProblem(of: name.legacy, limit: MessageName.maxLegacyBytes) {
             throw .coding(problem)
         }

@@ -15,9 +15,11 @@ struct HandlerTable: Sendable {
         problem = problem ?? conflict ?? MessageName.lengthProblem(of: name.qualified)
     }
 
-    /// The handlers with a request's name. More than one makes the request ambiguous.
+    /// The handlers with a request's name, or else its alias. More than one makes the request ambiguous.
     func matching(_ request: Envelope) -> [RequestHandler] {
-        (request.isLegacy ? byLegacyName : byName)[request.name] ?? []
+        if let named = (request.isLegacy ? byLegacyName : byName)[request.name] { return named }
+        guard let alias = request.alias, let handlers = byLegacyName[alias.name], handlers.count == 1 else { return [] }
+        return handlers.filter { alias.matches($0.name, qualified: request.name) }
     }
 
     func legacyConflict(over name: String) -> String? {
