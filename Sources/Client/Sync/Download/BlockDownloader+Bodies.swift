@@ -11,6 +11,7 @@ extension BlockDownloader {
     /// Requests the first bodies that aren't requested yet from every idle peer, as far as there is room.
     mutating func requestBodies(_ now: Instant) {
         guard let current = session, case .fetching = current.phase else { return }
+        if current.busyUntil > now, !peers.values.contains(where: \.isFetchingBodies) { session?.busyUntil = now }
         for peer in idlePeers(master: current.master) {
             guard let entry = peers[peer.connection],
                 peers.values.count(where: \.isFetchingBodies) < limits.maxBodyRequests
@@ -23,27 +24,16 @@ extension BlockDownloader {
                 limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
             guard !numbers.isEmpty else { continue }
             let request = Request.bodies(session: current.id, numbers: numbers)
-            let timeout: Duration = limits.bodiesTimeout + peer.latencyAllowance
+            let headers = queue.headers(numbers)
+            let transfer = DownloadLimits.transferTime(gas: headers.map(\.header.gasUsed), limit: local.header.gasLimit)
+            let start = max(session?.busyUntil ?? now, now + transfer)
+            let timeout: Duration = (start - now) + limits.bodiesTimeout + peer.latencyAllowance
             guard let id = requests.ask(request, of: peer, timeout: timeout, now: now) else { continue }
+            session?.busyUntil = start
             peers[peer.connection]?.fetching = numbers
             queue.markUnderway(numbers)
-            outbox.append(.send(.getBlockBodies(requestID: id, queue.headers(numbers).map(\.hash)), to: peer))
+            outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: peer))
         }
-    }
-
-    /// Records since when the queue has waited for the body of the first block.
-    mutating func noteFront(_ now: Instant) {
-        let isLacking = queue.isFirstMissing || queue.isFirstUnderway
-        if let number = queue.firstNumber, isLacking {
-            if session?.stall?.number != number { session?.stall = (number, now, now + limits.stallPatience) }
-        } else {
-            session?.stall = nil
-        }
-        guard queue.isFirstUnderway, let number = queue.firstNumber else {
-            session?.front = nil
-            return
-        }
-        if session?.front?.number != number { session?.front = (number, now) }
     }
 
     /// The first block's body is late. That is no offence, but other peers are asked for all pending bodies of the slow

@@ -8,17 +8,18 @@ import SansIO
 extension BlockDownloader {
     mutating func ask(_ request: HeadersRequest, _ now: Instant) {
         guard let current = session else { return }
+        let start = max(now, current.busyUntil)
         let id = requests.ask(
             .headers(session: current.id, request), of: current.master,
-            timeout: limits.headersTimeout + current.master.latencyAllowance, now: now)
+            timeout: (start - now) + limits.headersTimeout + current.master.latencyAllowance, now: now)
         guard let id else {
             // The peer still has pending requests of earlier sessions.
             stopHeaders(now)
             return
         }
         session?.isAwaitingHeaders = true
-        session?.askedAt = now
-        session?.patience = now + limits.headersPatience
+        session?.askedAt = start
+        session?.patience = start + limits.headersPatience
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.master))
     }
 

@@ -13,7 +13,7 @@ extension BlockDownloader {
             requestHeaders(now)
             requestBodies(now)
             importReady()
-            noteFront(now)
+            session?.noteFront(of: queue, patience: limits.stallPatience, now: now)
             endStalled(now)
             finishIfDone(now)
         }

@@ -109,6 +109,9 @@ public struct BlockDownloader: Sendable {
     /// The peer whose chain is being followed.
     public var followedPeer: Peer? { session?.master }
 
+    /// Whether blocks are being downloaded or imported.
+    package var isFetching: Bool { session?.hasQueuedBlocks ?? false }
+
     /// The number and size in bytes of the blocks in memory, queued or being imported.
     public var held: (blocks: Int, bytes: Int) {
         (queue.count + (importing?.count ?? 0), queue.bytes + (importing?.bytes ?? 0))

@@ -26,7 +26,7 @@ struct DownloadSession: Sendable {
     var frontier: BlockID
     /// Whether a request for headers is pending or its response is being decoded.
     var isAwaitingHeaders = false
-    /// When the last header request was sent.
+    /// When the wait for the last header request began.
     var askedAt: Instant
     /// When to check whether to follow another peer, while a request for headers is pending.
     var patience: Instant?
@@ -35,6 +35,8 @@ struct DownloadSession: Sendable {
     /// The first queued block, while its body is missing, and since when. At `alarm` the downloader checks whether to
     /// follow another peer.
     var stall: (number: UInt64, since: Instant, alarm: Instant?)?
+    /// Until when large requested bodies may occupy the link. Waits for responses count from then.
+    var busyUntil: Instant
     /// Whether no more headers are requested. The session ends after the queued blocks.
     var isExhausted = false
     /// Whether the search or the download has found any new block.
@@ -53,7 +55,20 @@ struct DownloadSession: Sendable {
         self.master = master
         self.isProbe = isProbe
         askedAt = now
+        busyUntil = now
         frontier = local.id
         target = head.number ?? local.number
+    }
+
+    /// Records since when the queue has waited for the body of the first block.
+    mutating func noteFront(of queue: BlockQueue, patience: Duration, now: Instant) {
+        let start = max(now, busyUntil)
+        if let number = queue.firstNumber, queue.isFirstMissing || queue.isFirstUnderway {
+            if stall?.number != number { stall = (number, start, start + patience) }
+        } else {
+            stall = nil
+        }
+        guard queue.isFirstUnderway, let number = queue.firstNumber else { return front = nil }
+        if front?.number != number { front = (number, start) }
     }
 }

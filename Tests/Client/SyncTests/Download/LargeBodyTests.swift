@@ -1,0 +1,46 @@
+import Chain
+import DevP2P
+import Primitives
+import Testing
+
+@testable import Sync
+
+@Suite("Downloads of large bodies") struct LargeBodyTests {
+    /// The first of two peers has been asked for a body with the gas of 7 MiB of call data.
+    private func waiting(gasLimit: UInt64) throws -> Bench {
+        var chain = TestChain(length: 0)
+        for number in 1...2 {
+            chain.extend(by: 1)
+            var header = chain.tip.header
+            header.gasLimit = gasLimit
+            header.gasUsed = 16 * (7 << 20)
+            chain.blocks[number] = Block(header: header, body: chain.tip.body)
+        }
+        let bench = try Bench(chain, upTo: 1)
+        _ = bench.join(.numbered(1), at: 2)
+        _ = bench.work()
+        _ = bench.answer()
+        try #require(bench.work() == ["bodies 1 #1"])
+        _ = bench.join(.numbered(2), at: 2)
+        return bench
+    }
+
+    @Test func aSlowTransferIsNeitherDuplicatedNorAbandoned() throws {
+        let bench = try waiting(gasLimit: 1_000_000_000)
+        #expect(bench.wait(.seconds(29)) == [])
+        try #require(bench.answer() == ["decode 1 bodies"])
+        #expect(bench.work() == ["import 2...2"])
+    }
+
+    @Test func smallerBodiesAddUpUntilTheResponseIsFull() {
+        let times = [2, 3, 100].map {
+            DownloadLimits.transferTime(gas: Array(repeating: 16 << 20, count: $0), limit: .max)
+        }
+        #expect(times == [.zero, .seconds(12), .seconds(12)])
+    }
+
+    @Test(arguments: [(1_000_000_000, 30), (30_000_000, 2)] as [(UInt64, Int)])
+    func theChainsGasLimitBoundsTheWait(gasLimit: UInt64, seconds: Int) throws {
+        #expect(try waiting(gasLimit: gasLimit).wait(.seconds(seconds)) == ["bodies 1 #2"])
+    }
+}
