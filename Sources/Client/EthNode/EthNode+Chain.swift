@@ -127,6 +127,7 @@ extension EthNode {
         node.advertise(head)
         if let validators = result.validators { pieces?.update(validators: validators, &node) }
         transactions.headMoved(result, &node)
+        for block in result.outcome.imported { blockClock.note(gasUsed: block.header.gasUsed, unixTime: node.unixTime) }
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))
         if undone > 0 { downloads.states.chainReturned(to: former - undone) }

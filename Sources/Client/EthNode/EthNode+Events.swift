@@ -119,6 +119,8 @@ extension EthNode {
         let isVotedOn = node.rules.isFinalAtOnce || chain.tip.finality.finalized != nil
         let isPrompt = !isVotedOn && node.rules.isInTurn(header)
         guard let difference = blockClock.sample(header, isPrompt: isPrompt, unixTime: node.unixTime) else { return }
+        // During a download, a new block may have waited behind large responses.
+        guard difference >= .zero || !downloads.blocks.isFetching else { return }
         node.emit(.clockDifference(peer.connection, difference))
     }
 

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import EthCrypto
+import EthWire
 import NodeCore
 import Primitives
 import SansIO
@@ -48,6 +49,25 @@ struct HealthCheckTests {
         #expect(late.warnings.count == 1)
     }
 
+    @Test(arguments: [false, true]) func aStalledTransactionFailsTheCheckUnlessItMayRunLong(mayRunLong: Bool) throws {
+        var genesis = try Forge.genesis()
+        genesis.gasLimit = 1_000_000_000
+        let forge = try Forge(genesis, blocks: 10, from: 20)
+        var stage = try Stage(genesis)
+        try stage.join(1, sharing: [Stage.eth68])
+        let transaction = LegacyTransaction(
+            nonce: 0, gasPrice: 2_000_000_000, gasLimit: mayRunLong ? 100_000_000 : 21_000, to: Address(), value: 1)
+        stage.submit(transaction.signed(by: try Forge.signer(), chainID: 7), ticket: 1)
+        for (block, head) in zip(forge.blocks, forge.heads) {
+            stage.run(for: .seconds(4))
+            stage.say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: 1)
+        }
+        var watch = Standstill()
+        let result = try check(&stage, &watch, after: 1, "left it out")
+        #expect(result.warnings.map { $0.contains("runs too long") } == [mayRunLong])
+        #expect(result.reasons == (mayRunLong ? [] : result.warnings))
+    }
+
     @Test func theEnginesMetricsAreExported() throws {
         var stage = try idleValidator()
         func margin() -> Double? {
@@ -90,6 +110,17 @@ struct HealthCheckTests {
         // A timestamp in milliseconds is still reported.
         facts.headTimestamp = 1_760_000_000_000
         #expect(watch.warnings(facts, now: Instant(unixSeconds: 2_000)).count == 1)
+    }
+
+    @Test func aLargeBlockExplainsDelaysForTwoMinutes() {
+        var clock = BlockClock()
+        clock.note(gasUsed: 30_000_000, unixTime: Instant(unixSeconds: 1_000))
+        var header = Header()
+        header.timestamp = 1_100
+        let samples = [1_090, 1_119, 1_120].map {
+            clock.sample(header, isPrompt: true, unixTime: Instant(unixSeconds: $0))
+        }
+        #expect(samples == [.seconds(10), nil, .seconds(-20)])
     }
 
     @Test func slowRoundsAndHeavyBlocksAreNoClockDifference() throws {

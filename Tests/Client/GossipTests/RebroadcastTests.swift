@@ -21,10 +21,10 @@ extension GossipRounds {
     let wallet = Wallet(1)
 
     /// A node with one peer, which has been sent the transactions.
-    private func rounds(_ transactions: [Transaction]) -> GossipRounds {
+    private func rounds(_ transactions: [Transaction], client: String = "test") -> GossipRounds {
         var rounds = GossipRounds()
         rounds.gossip.follow(.block(0), period: 1, now: rounds.now)
-        rounds.join([makePeer(1)])
+        rounds.join([makePeer(1, client: client)])
         rounds.add(wallet, transactions)
         rounds.wait(.milliseconds(500))
         _ = rounds.actions()
@@ -52,6 +52,14 @@ extension GossipRounds {
         #expect(sent.keys.sorted() == [3, 5, 9, 17, 33])
         #expect(sent[3]?.announced[1] == transactions.map(\.hash) && sent[5]?.transactions.isEmpty == true)
         #expect(sent[9]?.transactions[1] == transactions.map(\.hash) && sent[9]?.announced.isEmpty == true)
+    }
+
+    @Test func largeOnesAreOnlyAnnouncedToStarling() {
+        let transactions = [wallet.transfer(0), wallet.large(1)]
+        var rounds = rounds(transactions, client: "starling/v1")
+        let sent = run(&rounds, blocks: 1...9)[9]
+        #expect(sent?.transactions[1] == [transactions[0].hash])
+        #expect(sent?.announced[1] == [transactions[1].hash])
     }
 
     @Test func aMinedTransactionResetsTheBackOff() {
@@ -111,5 +119,35 @@ extension GossipRounds {
             _ = run(&rounds, blocks: 31...34, others)
             #expect(rounds.gossip.stalled.map(\.hash) == (isStalled ? [wallet.transfer(0).hash] : []))
         }
+    }
+
+    /// Whether a transfer is stalled after ten empty blocks, and then forty with spare gas and these transactions.
+    private func isStalled(by others: [Transaction], gasUsed: UInt64, areNewer: Bool) -> Bool {
+        var rounds = rounds([wallet.transfer(0)])
+        let start = rounds.now
+        _ = run(&rounds, blocks: 1...10)
+        var header = Header()
+        (header.gasLimit, header.gasUsed, header.baseFeePerGas) = (1_000_000_000, gasUsed, gwei)
+        var usage = BlockUsage(header, transactions: others, config: ChainConfig(chainID: Wallet.chainID))
+        for number: UInt64 in 11...50 {
+            usage.lastArrival = areNewer ? rounds.now : start
+            rounds.gossip.headChanged(to: .block(number), block: usage, pool: rounds.pool, now: rounds.now)
+            rounds.wait(.seconds(1))
+        }
+        return !rounds.gossip.stalled.isEmpty
+    }
+
+    @Test func aHeavyBlockStallsOnlyTheTransactionsThatItOvertakes() {
+        let equal = [Wallet(2).transfer(0)]
+        #expect(!isStalled(by: equal, gasUsed: 18_000_000, areNewer: false))
+        #expect(isStalled(by: equal, gasUsed: 18_000_000, areNewer: true))
+        #expect(isStalled(by: [Wallet(2).transfer(0, tip: 1)], gasUsed: 18_000_000, areNewer: false))
+        #expect(isStalled(by: equal, gasUsed: 21_000, areNewer: false))
+    }
+
+    @Test func aLargeBlockStallsNothing() {
+        let other = Wallet(2).transfer(0)
+        let many = Array(repeating: other, count: (512 << 10) / other.size + 1)
+        #expect(!isStalled(by: many, gasUsed: 100_000_000, areNewer: true))
     }
 }

@@ -17,13 +17,24 @@ struct BlockClock: Sendable {
     /// The gas above which transfer and execution may take seconds.
     private static let heavyGas: UInt64 = 1_000_000
 
+    /// The gas of half a megabyte of call data. The traffic around such a block can delay later ones on a slow link.
+    private static let congestingGas: UInt64 = 8_000_000
+    private static let congestionTime: Duration = .seconds(120)
+
+    private var congested: Range<Instant>?
     private var newest: Arrival?
     private var previous: Arrival?
+
+    /// Notes a block that has arrived by any route, including a download.
+    mutating func note(gasUsed: UInt64, unixTime: Instant) {
+        if gasUsed > Self.congestingGas { congested = unixTime..<unixTime + Self.congestionTime }
+    }
 
     /// Returns by how much the proposer's clock is ahead; nil if the block doesn't show that.
     ///
     /// - Parameter isPrompt: whether the consensus publishes this block at its timestamp.
     mutating func sample(_ header: Header, isPrompt: Bool, unixTime: Instant) -> Duration? {
+        note(gasUsed: header.gasUsed, unixTime: unixTime)
         let isHeavy = header.gasUsed > Self.heavyGas
         if newest?.number != header.number {
             previous = newest
@@ -31,7 +42,7 @@ struct BlockClock: Sendable {
         }
         let timestamp = Instant(unixSeconds: header.timestamp)
         guard unixTime - timestamp > Self.usualDelay else { return timestamp - unixTime }
-        guard !isHeavy, previous?.isHeavy != true else { return nil }
+        guard !isHeavy, previous?.isHeavy != true, congested?.contains(unixTime) != true else { return nil }
         if isPrompt { return timestamp - unixTime }
         // However long the voting takes, a block is proposed after its parent was published.
         guard let previous, previous.number &+ 1 == header.number else { return nil }

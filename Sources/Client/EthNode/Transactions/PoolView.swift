@@ -1,5 +1,6 @@
 package import Chain
 package import DevP2P
+import Execution
 package import Gossip
 package import Primitives
 import SansIO
@@ -45,6 +46,8 @@ package struct TransactionActivity: Sendable {
     package var stalledCount: Int = 0
     /// The local ones of those transactions.
     package var stalledLocals: [StalledTransaction] = []
+    /// Those of `stalledLocals` whose gas limit is so high that validators may have abandoned them after a timeout.
+    private var unbounded: Set<Hash32> = []
 
     package init() {}
 
@@ -53,15 +56,24 @@ package struct TransactionActivity: Sendable {
         (deferredCount, rebroadcastCount) = (transactions.gossip.deferredCount, transactions.gossip.rebroadcastCount)
         stalledCount = transactions.gossip.stalled.count
         stalledLocals = transactions.gossip.stalled.filter { transactions.local.isActive($0.hash) }
+        let entries = stalledLocals.compactMap { transactions.pool[$0.hash] }
+        unbounded = Set(
+            entries.filter { RecoveredTransaction($0.transaction, sender: $0.sender).mayRunLong }.map(\.hash))
     }
+
+    /// The stalled local transactions that can't be to blame themselves, and so indicate a problem of this node.
+    var undeliveredLocals: [StalledTransaction] { stalledLocals.filter { !unbounded.contains($0.hash) } }
 
     /// A warning about the stalled local transactions, with the remedy; nil if there are none.
     package var stallWarning: String? {
-        guard let first = stalledLocals.max(by: { $0.blocks < $1.blocks }) else { return nil }
+        let undelivered = undeliveredLocals
+        let candidates = undelivered.isEmpty ? stalledLocals : undelivered
+        guard let first = candidates.max(by: { $0.blocks < $1.blocks }) else { return nil }
+        let timeout = undelivered.isEmpty ? "if the validators log that it runs too long, replace it; otherwise " : ""
         let others = stalledLocals.count > 1 ? ", like those of \(stalledLocals.count - 1) other senders" : ""
         return
             "local transaction \(first.hash) is executable, but \(first.blocks) blocks with spare capacity have left it out"
-            + "\(others); check that peers connect this node to a validator, and that their pool settings accept it"
+            + "\(others); \(timeout)check that peers connect this node to a validator, and that their pool settings accept it"
     }
 }
 

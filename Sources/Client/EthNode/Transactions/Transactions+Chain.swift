@@ -26,11 +26,13 @@ extension Transactions {
         }
         recent.add(included.compactMap { hash in pool[hash].map { (hash, $0.sender) } })
         local.noteMined(outcome.addedTransactions, block: node.head.number, pool: pool)
+        let lastArrival = included.last.flatMap { pool[$0]?.added }
         updatePool(included: outcome.addedTransactions, accounts: result.accounts, &node)
         gossip.update(accounts: result.accounts, pool: pool, now: node.now)
         if let head = outcome.newHead {
-            let usage = BlockUsage(
+            var usage = BlockUsage(
                 head.header, transactions: outcome.addedTransactions, config: node.configuration.genesis.config)
+            usage.lastArrival = lastArrival
             gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
         }
         if result.state?.hash == node.head.hash, hasAccounts(node) { checkUnchecked(&node) }

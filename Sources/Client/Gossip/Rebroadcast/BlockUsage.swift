@@ -1,8 +1,20 @@
 package import Chain
 import Primitives
+package import SansIO
 
 /// How full a block was and what its transactions paid: enough to tell whether it left out a transaction needlessly.
 package struct BlockUsage: Sendable {
+    /// The gas that a validator executes well within its time limit for building a block.
+    private static let quickGas: UInt64 = 2_000_000
+    /// The lowest limit that a built-in consensus puts on the size of a block's transactions.
+    private static let smallestSizeLimit: Int = 256 << 10
+    /// Transactions that arrive here this far apart are expected to reach the validators in the same order.
+    private static let reorderingTime: Duration = .seconds(10)
+
+    /// When the block's last transaction entered this node's pool; nil if it never did.
+    package var lastArrival: Instant?
+    private let gasUsed: UInt64
+    private let bytes: Int
     private let baseFee: UInt256?
     private let blobBaseFee: UInt256?
     private let spareGas: UInt64
@@ -13,6 +25,8 @@ package struct BlockUsage: Sendable {
     package init(_ header: Header, transactions: [Transaction], config: ChainConfig) {
         let blobs: BlobParameters? = BlobGas.parameters(at: header.timestamp, config: config)
         let maxBlobGas: UInt64 = (blobs?.max ?? 0) &* GasRules.gasPerBlob
+        gasUsed = header.gasUsed
+        bytes = transactions.reduce(0) { $0 + $1.size }
         baseFee = header.baseFeePerGas
         blobBaseFee = BlobGas.price(of: header, config: config)
         spareGas = header.gasLimit - min(header.gasUsed, header.gasLimit)
@@ -37,4 +51,16 @@ package struct BlockUsage: Sendable {
     }
 
     func hasSpareGas(for transaction: Transaction) -> Bool { transaction.gasLimit <= spareGas }
+
+    /// Returns whether the proposer's limit on a block's size or build time can explain why a transaction was left out.
+    ///
+    /// Headers show neither limit. But proposers take transactions by tip and then by arrival, so there was time for this
+    /// one if the block ends with one that ranks lower.
+    func mayHaveEnded(before entry: PoolEntry, tip: UInt256) -> Bool {
+        guard let lastTip = transactions.last?.effectiveTip(baseFee: baseFee) else { return false }
+        if bytes + entry.transaction.size > Self.smallestSizeLimit { return true }
+        let isOlder = lastArrival.map { entry.added + Self.reorderingTime <= $0 } ?? false
+        let wasOvertaken = tip > lastTip || tip == lastTip && isOlder
+        return gasUsed > Self.quickGas && !wasOvertaken
+    }
 }

@@ -36,8 +36,8 @@ struct Rebroadcast: Sendable {
         /// The number of rebroadcasts since `first` became the first.
         var attempts: Int = 0
         var needsPush: Bool = false
-        /// Since when, and by how many blocks, `first` was left out although it paid the going rate.
-        var stall: (since: Instant, blocks: Int)?
+        /// From when to when, and by how many blocks, `first` was left out although it paid the going rate.
+        var stall: (since: Instant, until: Instant, blocks: Int)?
     }
 
     /// The maximum number of peers that get the transactions of a round in full.
@@ -99,12 +99,13 @@ struct Rebroadcast: Sendable {
             guard entry.added <= cutoff, let block, let tip = block.tip(of: entry.transaction) else { return nil }
             let fits: Bool = block.hasSpareGas(for: entry.transaction)
             guard fits || tips.map({ tip > $0.lowest }) ?? false else { return nil }
+            guard fits, !block.mayHaveEnded(before: entry, tip: tip) else { return false }
             // Validators may have a minimum tip, so a transaction that pays less than most others isn't stalled.
-            return fits && tips.map { tip >= $0.median } ?? true
+            return tips.map { tip >= $0.median } ?? true
         }
         stalled = senders.compactMap { address, sender in
-            guard let (since, blocks) = sender.stall, blocks >= Self.stallLimit.blocks,
-                now - since >= Self.stallLimit.time
+            guard let (since, until, blocks) = sender.stall, blocks >= Self.stallLimit.blocks,
+                until - since >= Self.stallLimit.time
             else { return nil }
             return StalledTransaction(
                 hash: sender.first.hash, sender: address, nonce: sender.first.nonce, blocks: blocks)
@@ -177,7 +178,7 @@ struct Rebroadcast: Sendable {
             }
             if let counts {
                 sender.lastLeftOut = now
-                if counts { sender.stall = (sender.stall?.since ?? now, (sender.stall?.blocks ?? 0) + 1) }
+                if counts { sender.stall = (sender.stall?.since ?? now, now, (sender.stall?.blocks ?? 0) + 1) }
                 leftOut.append(entry.sender)
             }
             if now - sender.lastLeftOut < .seconds(60) { kept[entry.sender] = sender }

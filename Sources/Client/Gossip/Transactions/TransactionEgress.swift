@@ -291,7 +291,9 @@ struct TransactionEgress: Sendable {
                 peer.window?.admits(entry, of: pool) ?? true
             else { continue }
             let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
-            guard availableUploadBytes > 0, isInOrder, item.isRebroadcast || Self.isPushed(entry) else {
+            // Starling fetches any announced transaction that it lacks, so pushing a large one would only congest the link.
+            let isForced = item.isRebroadcast && !peer.peer.clientID.hasPrefix("starling/")
+            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }

@@ -39,6 +39,21 @@ struct ClockRuleTests {
         #expect(changes(stage) == [.seconds(140)])
     }
 
+    @Test(arguments: [false, true]) func lateBlocksDuringADownloadSayNothingAboutTheClock(isDownloading: Bool) throws {
+        let forge = try Forge(Forge.genesis(), blocks: 3, from: 30, transfers: 1)
+        var stage = try Stage(forge.genesis)
+        // The peer sends the headers, but not the first block's body.
+        stage.servers = [4: (forge.store, 1)]
+        if isDownloading { try stage.join(4, sharing: [Stage.eth68], head: forge.heads[2]) }
+        #expect(stage.ids(to: 4).contains(.getBlockBodies) == isDownloading)
+        for peer in 1...3 {
+            try stage.join(peer, sharing: [Stage.eth68], from: .v4(0x2000_0001 + UInt32(peer) << 24))
+            stage.say(
+                .newBlock(forge.blocks[peer - 1], totalDifficulty: forge.heads[peer - 1].totalDifficulty), by: peer)
+        }
+        #expect(warnings(stage).isEmpty == isDownloading)
+    }
+
     @Test("timers don't see the clock: what is awaited isn't late when it jumps")
     func timers() throws {
         let forge = try Forge(Forge.genesis(), blocks: 20)
