@@ -102,6 +102,7 @@ struct StandstillTests {
         let lines = said(facts, until: 310)
         #expect(lines.map(\.second) == [0, 300])
         #expect(lines.allSatisfy { $0.text.hasPrefix("\(own.checksummed) is not one of the 4 validators") })
+        #expect(lines.allSatisfy { $0.text.contains("until they vote it in; if it isn't a candidate, ") })
         facts.signers?.includesSealer = true
         #expect(said(facts, until: 310).isEmpty)
     }

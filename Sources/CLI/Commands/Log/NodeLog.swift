@@ -222,7 +222,8 @@ struct NodeLog {
                 "sealed \(head.number) \(head.hash.hex.prefix(8)) \(inTurn ? "in" : "out of") turn, "
                     + "\(transactions) \(transactions == 1 ? "transaction" : "transactions")")
         case .sealingFailed(let why):
-            .limited(.warning, "no block was sealed", isOfChain: true, "no block was sealed: \(why)")
+            // Engines also report problems that prevent no block, such as a key on two machines.
+            .limited(.warning, "block production", isOfChain: true, "block production problem: \(why)")
         case .blockArrived(let hash, let number, _, let sealedHere):
             sealedHere
                 ? nil
