@@ -42,7 +42,8 @@ public struct Keccak256: Sendable {
 
     /// The hash of `bytes`.
     public static func hash(_ bytes: UnsafeRawBufferPointer) -> Hash32 {
-        Hash32(writtenBy: { starling_keccak256(bytes.baseAddress, bytes.count, $0) })
+        if bytes.count >= SharedHashes.minBytes, let hash = SharedHashes.hash(bytes) { return hash }
+        return Hash32(writtenBy: { starling_keccak256(bytes.baseAddress, bytes.count, $0) })
     }
 
     /// The hash of `bytes`, without a copy if they are contiguous in memory.

@@ -54,10 +54,7 @@ public struct NodeSnapshot: Sendable {
     fileprivate init(of core: NodeCore, now: Instant) {
         self.init(core.status, takenAt: now, unixTime: core.time.wall.unixTime(at: now))
         peers = core.peerStatuses
-        capabilities = core.capabilityStatuses
-        metrics = core.hosts.all.flatMap(\.namedMetrics)
         bans = core.peers.bans(now: now)
-        sources = core.peers.sources(of: peers.map(\.peer.id))
         upload = core.uploadStatus
         journal = core.journal
         staticCount = core.peers.staticContacts.count
@@ -127,5 +124,14 @@ extension NodeCore {
     ///
     /// - Complexity: O(peers log peers + candidates + scored nodes), and the parts of the hosts: well below a
     ///   millisecond with 50 peers.
-    public func snapshot(now: Instant) -> NodeSnapshot { NodeSnapshot(of: self, now: now) }
+    public func snapshot(now: Instant) -> NodeSnapshot {
+        var snapshot = snapshotWithoutStatistics(now: now)
+        snapshot.capabilities = capabilityStatuses
+        snapshot.metrics = hosts.all.flatMap(\.namedMetrics)
+        snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
+        return snapshot
+    }
+
+    /// Returns a snapshot without `capabilities`, `metrics` and `sources`, in less than half the time.
+    package func snapshotWithoutStatistics(now: Instant) -> NodeSnapshot { NodeSnapshot(of: self, now: now) }
 }

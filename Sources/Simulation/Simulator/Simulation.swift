@@ -46,6 +46,8 @@ public final class Simulation {
     /// Called with each event of a node. Unlike `observer` and `inputObserver`, it allows parallel runs, so the node may already
     /// have handled later inputs. `now` is the time of the event.
     package var eventObserver: ((SimulatedNode, NodeEvent) -> Void)?
+    /// Whether `trace` covers the bytes of connections. A run that never reads it can save hashing them.
+    package var tracesBytes: Bool = true
     /// The virtual time, readable from inside a job.
     package static let jobTime = TaskLocal<Instant?>(wrappedValue: nil)
 

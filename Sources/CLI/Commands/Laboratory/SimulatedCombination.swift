@@ -43,12 +43,17 @@ final class SimulatedCombination {
             seed: combination.seed, crypto: .plain, links: combination.features.contains(.slowLinks) ? slow : fast)
         network = try CombinationNetwork(combination, start: simulation.now.unixSeconds)
         self.printsLogs = printsLogs
+        simulation.tracesBytes = false
         simulation.eventObserver = { [unowned self] node, event in monitor(of: node).report(event, now: simulation.now)
         }
         simulation.lifeObserver = { [unowned self] node in monitors[node.index] = nil }
     }
 
     func run() throws -> [CombinationViolation] {
+        try SharedHashes.current.withValue(SharedHashes()) { try runToEnd() }
+    }
+
+    private func runToEnd() throws -> [CombinationViolation] {
         var run = CombinationRun(network, onProcesses: false)
         var second = 0
         while !run.isOver {

@@ -36,6 +36,7 @@ final class SimulatedMonitor {
     }
 
     private let node: SimulatedNode
+    private let rules: any ConsensusRules
     private let buffer: Buffer = .init()
     private var log: NodeLog
     private var limit: LogRateLimiter
@@ -43,6 +44,7 @@ final class SimulatedMonitor {
 
     init(_ node: SimulatedNode, isVerbose: Bool) {
         self.node = node
+        rules = node.chain.configuration.rules
         var log = NodeLog(verbosity: isVerbose ? 3 : 2, format: .text)
         log.handler = Capture(buffer: buffer)
         self.log = log
@@ -56,18 +58,17 @@ final class SimulatedMonitor {
 
     /// Returns the node's state, and logs the warnings of its periodic checks.
     func read(now: Instant) -> CombinationSample.Reading? {
-        let snapshot = node.core.snapshot(now: now)
+        let snapshot = node.core.snapshotWithoutStatistics(now: now)
         guard let chain = snapshot.chain else { return nil }
         for warning in watch.warnings(snapshot, NodeServiceConfiguration(node: node.configuration), now: now) {
             log.logger.warning("\(warning)")
         }
-        let configuration = node.chain.configuration
         let store = ChainStore(node.store)
         let head = chain.status.head
         var reading = CombinationSample.Reading(height: head.number, hash: head.hash)
         reading.parentHash = head.header.parentHash
         reading.round = head.header.bft?.round ?? 0
-        reading.validators = (try? configuration.rules.producers(after: head, chain: store))?.all ?? []
+        reading.validators = (try? rules.producers(after: head, chain: store))?.all ?? []
         reading.hasPendingTransactions = chain.status.pendingCount > 0
         reading.healthProblems = HealthCheck(snapshot, chain, now: snapshot.unixTime).reasons
         if var world = try? WorldState(after: head.hash, in: store) {

@@ -49,7 +49,19 @@ extension Transaction {
     }
 
     private var dataCounts: (zeros: UInt64, others: UInt64) {
-        let zeros = data.reduce(0) { $0 + ($1 == 0 ? 1 : 0) }
+        let zeros = data.withUnsafeBytes { bytes in
+            let lowBits: UInt64 = 0x7f7f_7f7f_7f7f_7f7f
+            var count = 0
+            var offset = 0
+            while offset + 8 <= bytes.count {
+                let word = bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+                // A 1 in each byte that was zero. The multiplication sums them in the highest byte.
+                let flags = ~(((word & lowBits) &+ lowBits) | word | lowBits) >> 7
+                count &+= Int(truncatingIfNeeded: (flags &* 0x0101_0101_0101_0101) >> 56)
+                offset += 8
+            }
+            return count + bytes[offset...].count { $0 == 0 }
+        }
         return (UInt64(zeros), UInt64(data.count - zeros))
     }
 }

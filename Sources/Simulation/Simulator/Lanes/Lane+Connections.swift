@@ -78,7 +78,7 @@ extension Lane {
         {
             return schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
         }
-        enqueue(.trace(Trace.Event(.bytes, bytes)), node)
+        if simulation.tracesBytes { enqueue(.trace(Trace.Event(.bytes, bytes)), node) }
         node.traffic.bytesReceived &+= UInt64(bytes.count)
         guard let connection = node.connections[id] else {
             // The connection no longer exists here, which the far end may not know.
