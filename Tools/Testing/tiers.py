@@ -150,6 +150,7 @@ def integration_scripts(kills: int) -> list[Part]:
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
         mistakes("mistakes", "", 1),
+        RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         RELEASE.script("package", "Tests/Package/run {starling}"),
     ]
@@ -169,6 +170,7 @@ def long_scripts() -> list[Part]:
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
+        "configurations on processes": "{starling} chaos --profile configurations --seeds 21..40 --processes --no-shrink",
     }
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
     parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]

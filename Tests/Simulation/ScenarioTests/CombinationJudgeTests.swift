@@ -71,6 +71,14 @@ struct CombinationJudgeTests {
         #expect(try violated("qbft,empty-block-period") { $1.height = 10 } == [])
     }
 
+    @Test func aReorganizationAtTheSameHeightIsANewBlock() throws {
+        let violations = try violated("clique", faults: [Disruption("crash", .crash, [[0, 1]])]) { node, reading in
+            if reading.height < 180 { halt(node, &reading) } else { reading.hash = UInt256.one.bigEndian }
+            reading.height = 10
+        }
+        #expect(violations == [])
+    }
+
     @Test func warningsCountWithoutFaultsAndPenaltiesAlways() throws {
         let faults = [Disruption("crash", .crash, [[1]])]
         #expect(try violated(warning: (0, "no peers")) == [.warnings])

@@ -42,4 +42,17 @@ struct CombinationTests {
         }
         #expect("\(least)" == "qbft,snap-sync,pruning,newcomers" && least.seed == 3)
     }
+
+    @Test func otherSeedsOvertakeThoseWithSlowExecution() throws {
+        let all = try (UInt64(1)...4).map {
+            try Combination(seed: $0, features: $0 <= 2 ? "qbft,slow-execution" : "qbft", onProcesses: true)
+        }
+        var queue = CombinationQueue(all.makeIterator(), jobs: 2, slowJobs: 1)
+        var started = [queue.start(), queue.start(), queue.start()]
+        for index in [0, 1, 2] {
+            queue.finish(all[index])
+            started.append(queue.start())
+        }
+        #expect(started == [all[0], all[2], nil, all[1], all[3], nil])
+    }
 }

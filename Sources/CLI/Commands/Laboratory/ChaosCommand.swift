@@ -69,7 +69,7 @@ struct ChaosCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Number of playbooks that run in parallel. Default: one per core, or with --processes four per core (profile faults) or one per two cores.",
+            "Number of playbooks that run in parallel. Default: one per core, or with --processes four per core (profile faults) or two per core.",
             valueName: "count"))
     var jobs: Int?
 
@@ -155,7 +155,7 @@ struct ChaosCommand: AsyncParsableCommand {
         let cores = ProcessInfo.processInfo.activeProcessorCount
         if profile == .configurations {
             let campaign = CombinationCampaign(executable: cluster?.executable, shrinks: shrink, printsLogs: logs)
-            throw await campaign.run(combinations, jobs: logs ? 1 : jobs ?? (processes ? max(1, cores / 2) : cores))
+            throw await campaign.run(combinations, jobs: logs ? 1 : jobs ?? (processes ? 2 * cores : cores))
         }
         let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
         throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1))

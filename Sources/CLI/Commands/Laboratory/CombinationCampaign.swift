@@ -34,17 +34,17 @@ struct CombinationCampaign: Sendable {
         var passed = 0
         var total = 0
         await withTaskGroup(of: Outcome?.self) { group in
-            var pending = combinations.makeIterator()
-            for _ in 0..<jobs {
-                if let next = pending.next() { group.addTask { await judge(next) } }
-            }
+            let slowJobs = executable == nil ? jobs : max(1, ProcessInfo.processInfo.activeProcessorCount / 2)
+            var queue = CombinationQueue(combinations.makeIterator(), jobs: jobs, slowJobs: slowJobs)
+            while let next = queue.start() { group.addTask { await judge(next) } }
             for await case let outcome? in group {
                 coverage.add(outcome.combination.features)
                 total += 1
                 if outcome.violations.isEmpty { passed += 1 }
                 for violation in outcome.violations { counts[violation.invariant, default: 0] += 1 }
                 report(outcome)
-                if !isStopped, let next = pending.next() { group.addTask { await judge(next) } }
+                queue.finish(outcome.combination)
+                while !isStopped, let next = queue.start() { group.addTask { await judge(next) } }
             }
         }
         say("\(passed) of \(total) configurations pass \(executable == nil ? "in the simulator" : "on processes")")

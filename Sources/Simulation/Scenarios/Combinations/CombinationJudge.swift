@@ -24,7 +24,7 @@ struct CombinationJudge {
 
     private enum Timer: Hashable {
         case chain, vote
-        case sender(Int), silent(Int), behind(Int), syncing(Int), stalled(Int), working(Int)
+        case sender(Int), silent(Int), behind(Int), syncing(Int), stalled(Int), sameHead(Int), working(Int)
     }
 
     /// The seconds without progress that are tolerated: one minute to reconnect, and one for QBFT's longest round.
@@ -40,6 +40,7 @@ struct CombinationJudge {
     private var evidence: [Invariant: String] = [:]
     private var timers: [Timer: (value: UInt64, since: Int)] = [:]
     private var now: Int = 0
+    private var heads: [Int: Hash32] = [:]
     private var finalHashes: [UInt64: Hash32] = [:]
     private var backlogRounds: [UInt64: UInt64] = [:]
     /// The state of the chain when the newcomers started.
@@ -182,10 +183,13 @@ struct CombinationJudge {
         let expectsBlock = !network.has(.emptyBlockPeriod) || reading?.hasPendingTransactions == true
         let stalled = age(.stalled(node), of: reading?.height, while: expectsBlock)
         let working = age(.working(node), while: isWorking && reading != nil && stalled < Self.recoverySeconds)
+        // A reorganization brings a new block, even if the height stays the same.
+        if exchange(&heads[node], with: reading?.hash) != reading?.hash { timers[.sameHead(node)] = nil }
+        let waited = age(.sameHead(node), of: reading?.height, while: expectsBlock)
         if let problem = reading?.healthProblems.first {
             if working > Self.recoverySeconds { fail(.falseAlarm, "\(Roster.name(node)) reports: \(problem)") }
-        } else if stalled > Self.alarmSeconds {
-            fail(.missedAlarm, "\(Roster.name(node)) is healthy after \(stalled) s without a block")
+        } else if waited > Self.alarmSeconds {
+            fail(.missedAlarm, "\(Roster.name(node)) is healthy after \(waited) s without a block")
         }
     }
 
