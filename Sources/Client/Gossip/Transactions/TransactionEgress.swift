@@ -293,7 +293,7 @@ struct TransactionEgress: Sendable {
             let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
             // Starling fetches any announced transaction that it lacks, so pushing a large one would only congest the link.
             let isForced = item.isRebroadcast && !peer.peer.clientID.hasPrefix("starling/")
-            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed else {
+            guard availableUploadBytes > 0, isInOrder, isForced || Self.isPushed(entry) else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }
