@@ -12,11 +12,17 @@ package struct VirtualNetwork: Sendable {
         /// The side in partitions; see `setBlocked`.
         var side = 0
         var link: AccessLink
+        /// A copy of `link.download`, which the threads of other nodes may read.
+        var download: Double
         var nat: NATTable?
         /// The queues of links whose bandwidth a disruption limits, by receiver.
         var bottlenecks: [Int: Bottleneck] = [:]
 
-        init(region: Int, link: AccessLink) { (self.region, self.link) = (region, link) }
+        init(region: Int, link: AccessLink) {
+            self.region = region
+            self.link = link
+            download = link.download
+        }
     }
 
     /// The number of sides in partitions.
@@ -78,6 +84,7 @@ package struct VirtualNetwork: Sendable {
     package mutating func setLink(of node: Int, upload: Double, download: Double) {
         places[node].link.upload = upload
         places[node].link.download = download
+        places[node].download = download
     }
 
     package mutating func setSide(_ side: Int, of node: Int) { places[node].side = side }
@@ -110,6 +117,11 @@ package struct VirtualNetwork: Sendable {
     /// When the bottleneck of a link takes packets again; nil if it does now.
     package func linkFree(from: Int, to: Int, now: Instant) -> Instant? {
         places[from].bottlenecks[to]?.fullUntil(fault(from, to), now: now)
+    }
+
+    /// The bytes per second of the slower access link between two nodes.
+    package func accessBandwidth(from: Int, to: Int) -> Double {
+        min(places[from].link.upload, places[to].download)
     }
 
     // MARK: Delays

@@ -88,8 +88,7 @@ struct SimulatedStreamTests {
             if sent - start > .seconds(1) { slowest = max(slowest, simulation.now - sent) }
         }
         #expect(slowest < .milliseconds(rate < 100_000 ? 400 : 150))
-        // The simulator delivers each socket write whole, so a window is acknowledged at once and the link idles half the time.
-        #expect(simulation.now - start < .seconds(12))
+        #expect(simulation.now - start < .seconds(6.5))
     }
 
     @Test func anUploadLimitAppliesToStreamsAndLetsResponsesPass() throws {

@@ -88,6 +88,30 @@ extension Lane {
         flush(id, connection, of: node)
     }
 
+    /// 20 Mbit/s, in bytes per second. On faster links a batch of messages is one write, which saves events.
+    private static let slowBandwidth: Double = 2_500_000
+    /// The time on a slow link after which a write ends with its current message.
+    private static let writeSeconds: Double = 0.005
+
+    /// Sends a batch of messages. A write arrives whole, so on a slow link the batch takes several. Otherwise its first
+    /// message would wait for its last, and a sliding window would degrade to stop-and-wait.
+    func send(
+        messages: [OutboundMessage], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode
+    ) {
+        defer { flush(id, connection, of: node) }
+        let local = node.clock.local(now)
+        let bandwidth = simulation.network.accessBandwidth(from: node.index, to: Int(connection.remote.node))
+        guard bandwidth < Self.slowBandwidth else { return connection.machine.send(messages, now: local) }
+        var bytes = 0
+        for message in messages {
+            connection.machine.send([message], now: local)
+            bytes += message.frameBytes
+            guard Double(bytes) >= bandwidth * Self.writeSeconds else { continue }
+            write(id, connection, of: node)
+            bytes = 0
+        }
+    }
+
     /// Sends a connection's output, passes its events to the node, and schedules its deadline.
     func flush(_ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
         while true {

@@ -72,8 +72,7 @@ extension Lane {
             case .dial(let id, let to, let key): enqueue(.dial(id, to: to, key), node)
             case .send(let id, let messages):
                 guard let connection = node.connections[id] else { continue }
-                connection.machine.send(outgoing(messages, on: id, by: node), now: node.clock.local(now))
-                flush(id, connection, of: node)
+                send(messages: outgoing(messages, on: id, by: node), on: id, connection, of: node)
             case .disconnect(let id, let reason):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.disconnect(reason, now: node.clock.local(now))
