@@ -58,7 +58,7 @@ struct SimulatedTopicTests {
         for number in 0..<100 { try topics[0].publish(Note(number: number, bytes: content)) }
         simulation.run(for: .seconds(1))
         #expect(unread(topics[1]) == Array(0..<100) && simulation.now - start < .seconds(5))
-        simulation.run(for: .seconds(80))
+        simulation.run(for: .seconds(60))
         #expect(lag(topics[1]) == 0 && offences.isEmpty)
         for topic in topics[2...] {
             let count = unread(topic).count
@@ -158,7 +158,17 @@ struct SimulatedTopicTests {
         #expect(unread(topics[1]) == [0, 1] && lag(topics[1]) == 1)
     }
 
-    @Test(arguments: [MessageProtocol("other"), MessageProtocol("app", version: 2)])
+    @Test(arguments: [false, true]) func versionsOfOneApplicationShareATopic(signed: Bool) throws {
+        let nodes = try [1, 2].map { try simulation.add(MessageProtocol("app", version: $0)) }
+        _ = try? simulation.connect(nodes[0], to: nodes[1], timeout: .seconds(2))
+        let topics = try nodes.map { try simulation.subscribe($0, to: "news", of: Note.self, signed: signed) }
+        simulation.run(for: .seconds(1))
+        for number in 0..<2 { try topics[number].publish(Note(number: number)) }
+        simulation.run(for: .seconds(1))
+        #expect(topics.map(unread) == [[1], [0]])
+    }
+
+    @Test(arguments: [MessageProtocol("other"), MessageProtocol("app2", version: 2)])
     func anotherApplicationNeitherReadsNorWrites(other: MessageProtocol) throws {
         let nodes = try network(2) { _ in 0 } + [simulation.add(other)]
         _ = try? simulation.connect(nodes[2], to: nodes[0], timeout: .seconds(2))

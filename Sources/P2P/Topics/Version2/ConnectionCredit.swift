@@ -22,18 +22,21 @@ struct ConnectionCredit: Sendable {
     /// Returned credit is also the receipt for pushed messages.
     private(set) var totalReturned: Int = 0
     private var inFlight: Int { totalSent - totalReturned }
-    /// A measurement of how long a full window takes to be returned.
-    private var probe: (start: Instant, bytes: Int, remaining: Int)?
+    /// A measurement of how long the credit in flight takes to be returned.
+    private var probe: (start: Instant, bytes: Int, remaining: Int, isFull: Bool)?
 
     /// The credit that the peer has used, and that this node hasn't returned.
     private var owed: Int = 0
     private var receiptTime: Instant?
     /// When the peer's wasted bytes are paid off.
     private var debtEnd: Instant
+    /// Until when the peer counts as filling the downlink, because a request took longer than `targetDelay`.
+    var lateUntil: Instant
 
     init(_ peer: Peer, now: Instant) {
         targetDelay = peer.scaled(.milliseconds(500)) + min(peer.traits.roundTrip, .seconds(1)) * 2
         debtEnd = now
+        lateUntil = now
     }
 
     // MARK: Sending
@@ -43,15 +46,27 @@ struct ConnectionCredit: Sendable {
 
     mutating func sent(_ cost: Int, now: Instant) {
         totalSent += cost
-        if available <= 0, probe == nil { probe = (now, inFlight, inFlight) }
+        let isFull = available <= 0
+        guard isFull ? probe?.isFull != true : probe == nil && inFlight >= Self.minWindow else { return }
+        probe = (now, inFlight, inFlight, isFull)
     }
 
-    mutating func returned(_ amount: Int, now: Instant) {
+    /// Whether the measured credit has been in flight for long enough that the link may be slow.
+    func isSlow(now: Instant) -> Bool { probe.map { now - $0.start > targetDelay / 4 } ?? false }
+
+    /// - Parameter downlinkDelay: how long the credit may have waited behind other peers' data. A smaller window wouldn't shorten that.
+    mutating func returned(_ amount: Int, downlinkDelay: Duration, now: Instant) {
         totalReturned = min(totalSent, totalReturned + amount)
         probe?.remaining -= amount
         guard let probe, probe.remaining < FlowLimits.creditBatch else { return }
         self.probe = nil
-        let fitting = Double(probe.bytes) * min(4, targetDelay / max(now - probe.start, .milliseconds(1)))
+        let target = targetDelay + downlinkDelay
+        let fitting = Double(probe.bytes) * min(4, target / max(now - probe.start, .milliseconds(1)))
+        guard probe.isFull else {
+            // A window that is too large for the link may never fill, because the peer's requests limit the flight first.
+            if now - probe.start > target { window = max(Self.minWindow, Int(fitting), window / 2) }
+            return
+        }
         window = min(FlowLimits.credit, max(Self.minWindow, Int(fitting)))
     }
 

@@ -125,9 +125,13 @@ struct MessageFetcher: Sendable {
     }
 
     /// Handles each copy of a message, and returns whether it was requested.
-    mutating func delivered(_ id: TopicMessageID, by connection: ConnectionID, _ context: RouterContext) -> Bool {
+    mutating func delivered(_ id: TopicMessageID, by connection: ConnectionID, _ context: inout RouterContext) -> Bool {
         guard let sample = sources[connection]?.responded(id, context) else { return false }
         changed.insert(connection)
+        if sample > context.targetDelay(of: connection) {
+            let end = context.now + min(sample, Self.retryDelays.upperBound)
+            context.credits[connection]?.lateUntil = end
+        }
         // A response that another neighbour has overtaken says nothing about this node's link.
         if missing.keys.contains(id) { latency += (min(sample, Self.retryDelays.upperBound) - latency) / 4 }
         return true

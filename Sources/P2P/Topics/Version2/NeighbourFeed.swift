@@ -97,7 +97,7 @@ struct NeighbourFeed: Sendable {
         while sendReports(upTo: FlowLimits.maxItems, &context) {}
     }
 
-    /// A message that exceeds the connection's window travels in parts. As one frame, it would block a slow link for longer than
+    /// A message that exceeds the free window travels in parts. As one frame, it would block a slow link for longer than
     /// requests and the connection itself wait.
     private mutating func sendRequested(_ context: inout RouterContext) {
         let window = context.window(of: neighbour.connection)
@@ -107,7 +107,7 @@ struct NeighbourFeed: Sendable {
         while context.credit(of: neighbour.connection) > 0, let entry = requested.first {
             if sentOffset == 0, context.now - entry.time > maxAge {
                 gone.append(entry.id)
-            } else if sentOffset == 0, entry.cost <= window {
+            } else if sentOffset == 0, entry.cost <= max(window / 4, context.credit(of: neighbour.connection)) {
                 context.send(.publish(entry.bytes, isValidated: entry.isValidated), to: neighbour)
             } else {
                 let bytes = entry.bytes[sentOffset...].prefix(window / 4)

@@ -30,6 +30,14 @@ struct RouterContext: Sendable {
 
     func targetDelay(of connection: ConnectionID) -> Duration { credits[connection]?.targetDelay ?? .zero }
 
+    /// Estimates the queue that other connections cause on this node's downlink. A sender that fills the link aims at its target delay.
+    func downlinkDelay(for connection: ConnectionID) -> Duration {
+        guard credits[connection]?.isSlow(now: now) == true else { return .zero }
+        return credits.reduce(.zero) {
+            $1.key != connection && $1.value.lateUntil > now ? max($0, $1.value.targetDelay) : $0
+        }
+    }
+
     mutating func send(_ message: Topics2Message, to connection: ConnectionID) {
         credits[connection]?.sent(message.cost, now: now)
         outgoing.append((message, connection))

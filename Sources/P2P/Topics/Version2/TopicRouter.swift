@@ -170,7 +170,7 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func receive(_ entry: MessageLog.Entry, from peer: Peer, _ context: inout RouterContext) {
-        let wasRequested = fetcher.delivered(entry.id, by: peer.connection, context)
+        let wasRequested = fetcher.delivered(entry.id, by: peer.connection, &context)
         if context.seen.insert(entry.id, now: context.now) {
             let holders = fetcher.resolve(entry.id) + [peer.connection]
             deliver(

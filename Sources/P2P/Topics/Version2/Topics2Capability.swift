@@ -215,7 +215,8 @@ package struct Topics2Capability: Capability {
             sessions[connection]?.subscriptions[topic] = nil
             if let index = index(of: topic) { routers[index].remove(connection, lost: lost, &context) }
         case .credit(let amount):
-            context.credits[connection]?.returned(amount, now: node.now)
+            let delay = context.downlinkDelay(for: connection)
+            context.credits[connection]?.returned(amount, downlinkDelay: delay, now: node.now)
             let turn = sessions[connection]?.turn ?? 0
             sessions[connection]?.turn += 1
             for offset in routers.indices { routers[(turn + offset) % routers.count].resume(connection, &context) }
