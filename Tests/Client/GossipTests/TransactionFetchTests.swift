@@ -98,7 +98,7 @@ import Testing
         let transactions = (0..<9).map { wallet.transfer($0, gas: 1_000_000, data: data) }
         rounds.receive(announcement(transactions), from: peers[0])
         rounds.wait(.milliseconds(500))
-        #expect(rounds.actions().requests.map(\.hashes.count) == [3])
+        #expect(rounds.actions().requests.map(\.hashes.count) == [2])
     }
 
     @Test func afterFiveSecondsAnotherAnnouncerIsAsked() throws {

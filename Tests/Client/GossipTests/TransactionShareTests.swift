@@ -129,6 +129,33 @@ import Testing
         #expect(rounds.actions().answers.map(\.hashes) == [[transactions[0].hash]])
     }
 
+    @Test(arguments: [true, false]) func aRequestForALargeTransactionWaitsForUploadCapacity(capacityReturns: Bool) {
+        var rounds = rounds()
+        let large = wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: 10_000))
+        rounds.add(wallet, [large])
+        rounds.gossip.availableUploadBytes = 0
+        rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: peers[0])
+        rounds.wait(.seconds(1))
+        #expect(rounds.actions().answers.isEmpty)
+        if capacityReturns { rounds.gossip.availableUploadBytes = 1 }
+        rounds.wait(.seconds(3))
+        #expect(rounds.actions().answers.map(\.hashes) == [capacityReturns ? [large.hash] : []])
+    }
+
+    @Test func aSentryServesLargeTransactionsToItsValidatorFirst() {
+        var rounds = rounds()
+        var hidden = makePeer(99)
+        hidden.traits.isPrivate = true
+        rounds.gossip.peerJoined(hidden, pool: rounds.pool, now: rounds.now)
+        let large = wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: 10_000))
+        rounds.add(wallet, [large])
+        rounds.wait(.milliseconds(200))
+        rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: peers[0])
+        #expect(rounds.actions().answers.isEmpty)
+        rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: hidden)
+        #expect(rounds.actions().answers.count == 2)
+    }
+
     // MARK: Checking
 
     @Test func eachPeerHasItsShareOfTheChecking() {

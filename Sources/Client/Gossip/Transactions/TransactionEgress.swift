@@ -36,6 +36,7 @@ struct TransactionEgress: Sendable {
     /// The node's own head; nil if the heads of peers don't matter.
     var head: ChainPosition?
     var isSyncing: Bool = false
+    private var waiting = WaitingRequests()
     private var broadcastDue: Instant?
     private var announceDue: Instant?
     /// When to continue passes over the pool, and to look at held peers again.
@@ -46,12 +47,15 @@ struct TransactionEgress: Sendable {
 
     init(limits: TransactionGossipLimits, choice: PushChoice) { (self.limits, self.choice) = (limits, choice) }
 
-    var deadline: Instant? { .earliest(.earliest(stem?.deadline, pollDue), broadcastDue, announceDue) }
+    var deadline: Instant? {
+        .earliest(.earliest(stem?.deadline, pollDue, waiting.deadline), broadcastDue, announceDue)
+    }
 
     mutating func deadlineReached(
         _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
     ) {
         if let due = stem?.deadline, due <= now { advanceStem(&peers, pool, now: now) }
+        if waiting.deadline != nil { serveWaiting(&peers, pool, &out, now: now) }
         if let due = pollDue, due <= now {
             pollDue = nil
             for index in peers.states.indices { continueSync(&peers.states[index], pool, now: now) }
@@ -152,9 +156,45 @@ struct TransactionEgress: Sendable {
         }
     }
 
+    /// Responds to a request: at once, unless it begins with a large transaction.
+    mutating func respond(
+        to request: WaitingRequests.Request, _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions
+    ) {
+        let now = request.arrivedAt
+        let first = request.hashes.first { pool.contains($0) && stem?.hides($0, from: request.peer) != true }
+        let bytes = first.flatMap { pool[$0]?.pooled.size } ?? 0
+        if bytes > EthLimits.maxBroadcastTransactionBytes, waiting.append(request) {
+            serveWaiting(&peers, pool, &out, now: now)
+        } else {
+            serve(request, &peers, pool, &out, now: now)
+        }
+        flush(&peers, pool, &out, now: now)
+    }
+
+    private mutating func serveWaiting(
+        _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
+    ) {
+        while let request = waiting.popFirst(
+            now: now, where: { [availableUploadBytes] in availableUploadBytes > 0 && !$0.yields(to: peers, now: now) })
+        {
+            serve(request, &peers, pool, &out, now: now)
+        }
+    }
+
+    private mutating func serve(
+        _ request: WaitingRequests.Request, _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions,
+        now: Instant
+    ) {
+        guard let index = peers.index(of: request.peer) else { return }
+        let list = response(to: request.hashes, of: index, &peers, pool, now: now)
+        if availableUploadBytes < .max { availableUploadBytes = max(0, availableUploadBytes - list.payload.count) }
+        out.append(.send(.pooledTransactions(requestID: request.id, list), to: [request.peer]))
+    }
+
     /// Returns the response to a request, in its order, with up to 2 MiB. Transactions that aren't in the pool are left out.
-    mutating func response(
-        to hashes: [Hash32], of index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant
+    private func response(
+        to hashes: [Hash32], of index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool,
+        now: Instant
     ) -> EncodedList<PooledTransaction> {
         let peer: Peer = peers.states[index].peer
         let version: EthVersion = EthVersion(of: peer)
@@ -175,7 +215,7 @@ struct TransactionEgress: Sendable {
             peers.record(hash, at: index)
         }
         // After a full request the peer has more to request, and pushes would duplicate that.
-        if hashes.count < limits.hashesPerRequest, bytes < limits.bytesPerRequest {
+        if hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, items.count) <= limits.bytesPerRequest {
             resumePushing(after: served, to: index, &peers, pool)
         }
         return EncodedList(encoded: items)
@@ -227,7 +267,7 @@ struct TransactionEgress: Sendable {
         for last in served.reversed() where seen.insert(last.sender).inserted {
             let next: ArraySlice<PoolEntry> = (pool.queue(of: last.sender)?.ready(from: last.nonce &+ 1) ?? [])
                 .prefix(limits.hashesPerRequest)
-                .prefix { Self.isPushed($0) && peers.knowledge(of: $0.hash, at: index) == .announced }
+                .prefix { $0.isPushed && peers.knowledge(of: $0.hash, at: index) == .announced }
             guard !next.isEmpty, choose(among: peers, topic: last.sender.bytes)[index] else { continue }
             for entry in next {
                 peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
@@ -242,12 +282,6 @@ struct TransactionEgress: Sendable {
             peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
         }
         enqueue(released, &peers, pool, now: now)
-    }
-
-    /// Whether a transaction may be sent without a request.
-    private static func isPushed(_ entry: PoolEntry) -> Bool {
-        entry.isPayable && entry.transaction.type != .blob
-            && entry.transaction.size <= EthLimits.maxBroadcastTransactionBytes
     }
 
     private static func isDue(_ moment: Instant?, after interval: Duration = .zero, now: Instant) -> Bool {
@@ -293,7 +327,7 @@ struct TransactionEgress: Sendable {
             let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
             // Starling fetches any announced transaction that it lacks, so pushing a large one would only congest the link.
             let isForced = item.isRebroadcast && !peer.peer.clientID.hasPrefix("starling/")
-            guard availableUploadBytes > 0, isInOrder, isForced || Self.isPushed(entry) else {
+            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }
@@ -321,7 +355,7 @@ struct TransactionEgress: Sendable {
                 largest = max(largest, hashes.count)
                 // A short ID saves bytes only if the transaction will probably arrive without a request.
                 let rest: [Hash32] = peers.shortIDs.announce(hashes, to: peer) {
-                    areNew && pool[$0].map(Self.isPushed) == true
+                    areNew && pool[$0]?.isPushed == true
                 }
                 packets.add(rest, to: peer)
             }
@@ -373,5 +407,12 @@ struct TransactionEgress: Sendable {
             areNew = areNew && item.isNew
         }
         return (hashes, areNew)
+    }
+}
+
+extension PoolEntry {
+    /// Whether the transaction may be sent without a request.
+    fileprivate var isPushed: Bool {
+        isPayable && transaction.type != .blob && transaction.size <= EthLimits.maxBroadcastTransactionBytes
     }
 }

@@ -292,7 +292,8 @@ struct TransactionFetcher: Sendable {
     private mutating func claim(_ connection: ConnectionID) -> [Hash32] {
         var hashes: [Hash32] = []
         var bytes = 0
-        while hashes.count < limits.hashesPerRequest, bytes < limits.bytesPerRequest,
+        // Stop if another transaction of average size wouldn't fit: votes and blocks wait behind the response.
+        while hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, hashes.count) <= limits.bytesPerRequest,
             let hash = sources[connection]?.line.popFirst()
         {
             guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == connection }) else {

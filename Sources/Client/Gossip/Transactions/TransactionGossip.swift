@@ -190,9 +190,7 @@ public struct TransactionGossip: Sendable {
         case .newPooledTransactionHashes(let announcements):
             receivedAnnouncements(announcements, from: peer, pool: pool, now: now)
         case .getPooledTransactions(let id, let hashes):
-            let list: EncodedList<PooledTransaction> = egress.response(to: hashes, of: index, &peers, pool, now: now)
-            actions.append(.send(.pooledTransactions(requestID: id, list), to: [peer]))
-            egress.flush(&peers, pool, &actions, now: now)
+            egress.respond(to: .init(id: id, hashes: hashes, peer: peer, arrivedAt: now), &peers, pool, &actions)
         case .pooledTransactions(let id, let list):
             receivedAnswer(id, list, from: peer, pool: pool, now: now)
         case .getCells(let id, let request):
