@@ -170,7 +170,9 @@ let consensus = layer(
         module("BlockImport", "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution ConsensusPort"),
         module(
             "Clique", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", publicOnly: true),
-        module("QBFT", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", publicOnly: true),
+        module(
+            "QBFT", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort BlockImport",
+            publicOnly: true),
         module(
             "Consensus",
             """
@@ -184,7 +186,7 @@ let client = layer(
     "Client",
     [
         module("EthWire", "Primitives RLP EthCrypto Chain DevP2P"),
-        module("Gossip", "Primitives SansIO RLP Chain Execution DevP2P EthWire Topics DequeModule"),
+        module("Gossip", "Primitives SansIO RLP EthCrypto Chain Execution DevP2P EthWire Topics DequeModule"),
         module(
             "Sync",
             """

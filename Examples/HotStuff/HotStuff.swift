@@ -8,10 +8,10 @@ import Starling
 /// certificate at most. Let b of round r be final by its child c. A later block has the certificate of the round before it, or
 /// timeouts of round r + 1 or later. One of these is by an honest voter of c, who knew the certificate of b. So in both cases the
 /// block's parent is certified in round r or later, and by induction descends from b.
-struct HotStuff: ConsensusPlugin {
+struct HotStuff: ConsensusPlugin, ValidatorMessaging {
     typealias Message = PlainMessage
     typealias Event = TwoVotes
-    static let name = CapabilityName("hotstuff", version: 1), topic = Topic("hotstuff")
+    static let name = CapabilityName("hotstuff", version: 1), validatorTopic = Topic("hotstuff")
     static let usesNodeKey = true  // So that validators find the next leader among their peers.
 
     /// What is on disk before a vote or a timeout is sent: its round, and the highest certificate.
@@ -37,7 +37,6 @@ struct HotStuff: ConsensusPlugin {
     var producer: Address? { key?.publicKey.address }
 
     mutating func started(_ node: inout CapabilityContext<Self>) {
-        node.subscribe(to: Self.topic)
         state.proof.certificate = Certificate(rules.vote(for: chain.genesis))
         do { state = try node.records.get(record) ?? state } catch {
             key = nil
@@ -107,7 +106,7 @@ struct HotStuff: ConsensusPlugin {
         guard let (message, leader) = saved else { return chain.reportFailure("its vote can't be saved") }
         let peers = node.peers.filter { $0.publicKey.address == leader }
         node.broadcast(message, to: peers)
-        if peers.isEmpty, leader != producer { node.publish(message.bytes, on: Self.topic) }
+        if peers.isEmpty, leader != producer { sendToValidators(message.bytes) }
         _ = count(message.bytes, &node)
     }
 
@@ -120,7 +119,8 @@ struct HotStuff: ConsensusPlugin {
     }
 
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
-        count(message.bytes, &node)
+        let verdict = count(message.bytes, &node)
+        return verdict == .later ? postpone(message) : verdict
     }
 
     private mutating func count(_ bytes: [UInt8], _ node: inout CapabilityContext<Self>) -> TopicVerdict {
@@ -138,7 +138,7 @@ struct HotStuff: ConsensusPlugin {
         }
         guard let timeout = try? SignedVote<Timeout>(rlp: bytes) else { return .reject }
         guard timeout.content.round >= state.proof.round else { return .ignore }
-        guard timeout.content.certified <= state.proof.certified else { return .ignore }  // Nobody could build on it.
+        guard timeout.content.certified <= state.proof.certified else { return .later }  // Nobody can build on it yet.
         guard timeouts.add(timeout) != .stranger else { return .reject }
         if let all = timeouts.quorum(inRound: timeout.content.round) { state.proof.merge(Proof(timeouts: all)) }
         return .accept

@@ -10,11 +10,11 @@ import Starling
 /// **Why no height gets two final blocks.** A validator votes once in a slot, and never for a lower block than before. Let b be
 /// final, between a and c, and x another block as high as b. With each of a, b and c, x shares an honest voter. So x isn't
 /// of their slots. It isn't of an earlier one, since a is lower and came later, nor of a later one, since c is higher.
-struct Rotation: ConsensusPlugin {
+struct Rotation: ConsensusPlugin, ValidatorMessaging {
     typealias Message = NoMessages  // Validators speak by a topic: blocks are proposals, headers are votes.
     static let name = CapabilityName("rotation", version: 1)
     static let versions: [UInt64] = []
-    static let topic = Topic("rotation")
+    static let validatorTopic = Topic("rotation")
     static let lastVote = Record<Header>("vote")
 
     let rules: RotationRules
@@ -37,7 +37,6 @@ struct Rotation: ConsensusPlugin {
     var producer: Address? { key?.publicKey.address }
 
     mutating func started(_ node: inout CapabilityContext<Self>) {
-        node.subscribe(to: Self.topic)
         do { last = try node.records.get(Self.lastVote) ?? chain.head.header } catch { chain.reportFailure("\(error)") }
         deadlineReached(&node)
     }
@@ -69,13 +68,14 @@ struct Rotation: ConsensusPlugin {
         guard vote.isSaved, let key else { return chain.reportFailure("its vote can't be saved") }
         let own = vote.block.sealed(by: key)
         let isProposal = own.header.beneficiary == producer
-        node.publish(isProposal ? own.rlp : own.header.rlp, on: Self.topic)
+        isProposal ? sendToValidators(own.rlp, carrying: own) : sendToValidators(own.header.rlp)
         _ = isProposal ? take(own, &node) : count(own.header)
     }
 
     mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         if let vote = try? Header(rlp: message.bytes) { return count(vote) }
-        return (try? Block(rlp: message.bytes)).map { take($0, &node) } ?? .reject
+        guard let block = try? Block(rlp: message.bytes) else { return .reject }
+        return block.number == chain.head.number + 2 ? postpone(message) : take(block, &node)
     }
 
     private mutating func take(_ block: Block, _ node: inout CapabilityContext<Self>) -> TopicVerdict {

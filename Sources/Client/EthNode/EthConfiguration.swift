@@ -76,7 +76,7 @@ public struct EthConfiguration: HostConfiguration {
 
     public var capabilities: [CapabilityName] {
         EthVersion.offered(withCells: blobVerifier != nil).map(\.name) + ChainHosts.names
-            + [type(of: consensus).name]
+            + [type(of: consensus).name] + (consensus.validatorChannel == nil ? [] : [ValidatorRelay.name])
     }
 
     public var columns: [Column] { Self.columns }

@@ -17,10 +17,11 @@ extension EthNode {
         switch event {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
-        case .snap(let event): handle(event)
+        case .snap(let event): downloads.handle(event, now: node.now)
         case .legacyGossip(let event): handle(event)
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
+        case .validators(let event): node.handle(event, transactions.pool)
         // Engine events go to the application.
         case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
@@ -80,8 +81,7 @@ extension EthNode {
             node.emit(.heard(named, from: peer.connection))
         case .assemble(let hash):
             intake.checkHeaders(of: hash, &node)
-            let pool = transactions.pool
-            node.withBlocks { $0.assemble(hash, from: pool, &$1) }
+            node.withBlocks { [pool = transactions.pool] in $0.assemble(hash, from: pool, &$1) }
         case .announced(let hash, let number, let peer):
             headChanged(of: peer, to: PeerHead(hash: hash, number: number))
         case .block(let block, let totalDifficulty, let peer):
@@ -124,15 +124,6 @@ extension EthNode {
         node.emit(.clockDifference(peer.connection, difference))
     }
 
-    private mutating func handle(_ event: SnapSessions.Event) {
-        switch event {
-        case .joined(let peer): downloads.snapJoined(peer, now: node.now)
-        case .left(let peer): downloads.snapLeft(peer, now: node.now)
-        case .response(let kind, let id, let items, let peer):
-            downloads.received(kind, requestID: id, items, from: peer, now: node.now)
-        }
-    }
-
     private mutating func handle(_ event: EarlierGossip.Event) {
         switch event {
         case .announced(let block, let totalDifficulty, let peer):
@@ -140,11 +131,22 @@ extension EthNode {
             let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
             headChanged(of: peer, to: head, isOnlyHash: true)
             guard BlockIntake.isNear(block.number, head: chain.head.number), block.hash != chain.head.hash,
-                !node.hasReceived(block.hash)
+                node.hosts.blocks.capability.arrival(of: block.hash)?.received == nil
             else { return }
             node.withLegacyGossip { $0.request(block.hash, from: peer, &$1) }
         case .block(let whole, let peer):
             handle(.newBlock(whole.block, totalDifficulty: whole.totalDifficulty), from: peer)
+        }
+    }
+}
+
+extension Downloads {
+    fileprivate mutating func handle(_ event: SnapSessions.Event, now: Instant) {
+        switch event {
+        case .joined(let peer): snapJoined(peer, now: now)
+        case .left(let peer): snapLeft(peer, now: now)
+        case .response(let kind, let id, let items, let peer):
+            received(kind, requestID: id, items, from: peer, now: now)
         }
     }
 }

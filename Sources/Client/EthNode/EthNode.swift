@@ -11,7 +11,7 @@ public import SansIO
 import Storage
 import Sync
 
-/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip` and `st.txids`, and the consensus engine.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip`, `st.txids` and `st.bft`, and the consensus engine.
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
@@ -82,7 +82,7 @@ public struct EthNode: CapabilityHosting {
     // MARK: As a host
 
     /// All versions of `eth`, then `blocks`, then the versions of `snap` and of the consensus, if there are any; then
-    /// `gossip` and `st.txids`.
+    /// `gossip`, `st.txids`, and `st.bft` if the consensus uses it.
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
@@ -150,8 +150,8 @@ public struct EthNode: CapabilityHosting {
         case .sessionOpened: node.call(.eth, call)
         case .deadlineReached: deadlineReached()
         case .jobCompleted(let ticket): if let result = node.takeResult(of: ticket) { jobCompleted(result) }
-        // The other capabilities open no topics.
-        case .topicMessage, .talkRequested, .talkEnded: node.call(.consensus, call)
+        case .topicMessage(let message): node.call(node.hosts.owner(of: message.topic), call)
+        case .talkRequested, .talkEnded: node.call(.consensus, call)
         case .nodeFound: break
         case .commandReceived(let payload): handle(HostCommand(payload))
         case .clockSet:
@@ -168,7 +168,7 @@ public struct EthNode: CapabilityHosting {
     private mutating func nodeFound(_ contact: NodeContact) {
         node.checkForkID(of: contact)
         node.call(.consensus, .nodeFound(contact))
-        let hasWork = !node.hosts.roster.effects.isEmpty || !node.hosts.consensus.chain.requests.isEmpty
+        let hasWork = !node.hosts.roster.effects.isEmpty || node.hosts.consensus.chain.hasRequests
         deadline = hasWork ? node.now : .earliest(deadline, node.hosts.roster.deadline)
     }
 

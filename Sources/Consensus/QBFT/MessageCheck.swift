@@ -1,3 +1,4 @@
+import BlockImport
 import Chain
 import ConsensusPort
 import EthCrypto
@@ -131,7 +132,9 @@ struct MessageCheck: Sendable {
         if let prepared = content.prepared {
             guard let proof = change.prepared,
                 (try? rules.check(proof.block.header, parent: parent, validators: validators)) != nil,
-                isPrepared(proof.block, prepared, before: content.round, by: proof.prepares)
+                isPrepared(proof.block, prepared, before: content.round, by: proof.prepares),
+                // No signature covers the body, and the next proposer would propose it.
+                BodyRules.brokenRule(of: proof.block.body, header: proof.block.header) == nil
             else { return .offence(.noProof, by: author) }
         }
         return .valid(.roundChange(change), by: author)

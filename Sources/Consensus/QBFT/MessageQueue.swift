@@ -22,7 +22,7 @@ struct MessageQueue: Sendable {
     struct Entry: Hashable, Sendable {
         let message: QBFTMessage
         let source: Source
-        /// The step of a message of a topic (`QBFT.topic`).
+        /// The step of a message of a topic (`QBFT.validatorTopic`).
         var step: UInt8 = 0
     }
 
@@ -54,18 +54,23 @@ struct MessageQueue: Sendable {
 
     /// Whether the same message was found to be valid before, byte for byte. A message with unsigned parts is never known: they may
     /// differ.
-    func isKnown(_ message: QBFTMessage) -> Bool { votes.contains(message.payload) }
+    func isKnown(_ message: QBFTMessage) -> Bool { message.kind?.isWrapped == false && votes.contains(message.payload) }
 
     /// Whether the nodes of the topic have a valid copy of this message, for this step.
     func isRelayed(_ message: QBFTMessage, step: UInt8) -> Bool {
         message.signature.map { relayed.contains(Relayed(signature: $0, step: step)) } ?? false
     }
 
+    /// Whether a message is for one of the next heights.
+    func isEarly(_ message: QBFTMessage, at height: UInt64) -> Bool {
+        message.height > height && message.height - height <= Self.maxLead
+    }
+
     /// - Parameter height: the number of the block that is being decided.
     /// - Returns: false if the message isn't needed.
     mutating func append(_ entry: Entry, at height: UInt64) -> Bool {
         let message = entry.message
-        guard let signature = message.signature, message.height >= height, message.height - height <= Self.maxLead,
+        guard let signature = message.signature, message.height == height || isEarly(message, at: height),
             !known.contains(signature) || entry.source.needsVerdict
         else { return false }
         let owner = entry.source.peer.connection

@@ -3,21 +3,16 @@ public import DevP2P
 import SansIO
 import Storage
 
-// Messages of validators that aren't connected with all others, or whose first round has failed. All nodes of the chain relay
-// them.
+// The messages of `sendToValidators`, which all nodes of the chain relay.
 //
 //     step | id | payload
 //
 // Nodes relay the same bytes only once. So the step is 0 at first, and later the time, for those who have missed it.
 extension QBFT {
-    static let topic = Topic("istanbul/votes")
-
-    mutating func publish(_ message: QBFTMessage, isRepeated: Bool = false, _ node: inout CapabilityContext<Self>) {
-        node.publish([isRepeated ? step(at: node.unixTime) : 0, message.id] + message.payload, on: Self.topic)
-    }
+    public static let validatorTopic = Topic("istanbul/votes")
 
     /// The time in units of the request timeout, from 1 to 255.
-    private func step(at time: Instant) -> UInt8 {
+    func step(at time: Instant) -> UInt8 {
         UInt8(truncatingIfNeeded: 1 + time.unixSeconds / settings.requestTimeout % 255)
     }
 
@@ -40,10 +35,9 @@ extension QBFT {
         else { return .ignore }
         // This node may have it from its author. Others wait for it.
         if queue.isKnown(decoded) { return .accept }
+        if queue.isEarly(decoded, at: chain.head.number + 1) { return postpone(message) }
         let entry = MessageQueue.Entry(message: decoded, source: .topic(message.id, message.peer), step: step)
-        guard queue.append(entry, at: chain.head.number + 1), decoded.height == agreement?.height else {
-            return .ignore
-        }
+        guard queue.append(entry, at: chain.head.number + 1) else { return .ignore }
         check(&node)
         return .later
     }

@@ -15,10 +15,8 @@ import Storage
 ///     chainChanged -> opening (a job reads validators and record) -> agreement, until its block is in the chain
 ///     messages -> queue -> check (a job) -> agreement -> actions
 ///
-/// Validators send their messages to each other directly, and know each other by their node keys. If a validator isn't
-/// connected to all others, or if the first round has failed, its messages also travel by a topic, which other nodes relay.
-/// Other programs have no such topic; they are passed on each valid message (`passOn`), as Besu does.
-public struct QBFT: ManifestSigner, ConsensusPlugin {
+/// `MessageRoutes` decides which messages go directly to peers, and which through `sendToValidators`.
+public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     public typealias Message = QBFTMessage
 
     /// A request by the program that runs the node.
@@ -69,6 +67,7 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
     private var isChecking = false
     private var timer = Timer.open
     private var roundTimer: RoundTimer
+    private var proposalLimit = ProposalLimit()
     /// The votes and locks on disk, and the messages that wait for them.
     var journal = VotingJournal()
     /// The block that is being built.
@@ -111,10 +110,7 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
 
     // MARK: Heights
 
-    public mutating func started(_ node: inout CapabilityContext<Self>) {
-        node.subscribe(to: Self.topic)
-        open(&node)
-    }
+    public mutating func started(_ node: inout CapabilityContext<Self>) { open(&node) }
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
         // While blocks are downloaded, the head moves. An agreement that has begun goes on until then.
@@ -128,6 +124,7 @@ public struct QBFT: ManifestSigner, ConsensusPlugin {
 
     /// Ends the agreement, and starts the job that prepares the next one.
     private mutating func open(_ node: inout CapabilityContext<Self>) {
+        proposalLimit.decided(isPrompt: !roundTimer.isPastHalf(now: node.now))
         agreement = nil
         draft = nil
         node.deadline = nil
@@ -301,16 +298,20 @@ extension QBFT {
             draft = nil
             node.deadline = nil
             guard round > 0 else { break }
+            proposalLimit.roundFailed()
             node.emit(history.entered(agreement))
             awaitAnswers(&node)
         case .startTimer: roundTimer.start(now: node.now)
         case .build: build(&node)
-        case .judge(let block): chain.judge(block)
+        case .judge(let block):
+            roundTimer.proposed(block)
+            chain.judge(block)
         case .save(let lock): journal.lock(lock)
         case .send(let message): if journal.submit(message) { send(message, &node) }
         case .inform(let validator):
             repeatAll(to: node.peers.filter { $0.publicKey.address == validator }, &node)
         case .commit(let block):
+            proposalLimit.decided(isPrompt: !roundTimer.isPastHalf(now: node.now))
             roundTimer.stop(now: node.now)
             node.deadline = nil
             chain.commit(block)
@@ -327,8 +328,10 @@ extension QBFT {
         var extra = BFTExtraData(validators: agreement.validators.all)
         extra.vote = vote(at: agreement.height)
         draft.extraData = extra.rlp
-        // A block that has to travel by the topic must fit into one message.
-        if usesTopic(agreement, node.peers) { draft.maxTransactionBytes = 512 << 10 }
+        if MessageRoutes(agreement, own: producer, peers: node.peers).needsRelays {
+            draft.maxTransactionBytes = maxProposalBytes(isRetry: agreement.round > 0)
+        }
+        draft.maxTransactionBytes = min(draft.maxTransactionBytes, proposalLimit.bytes)
         self.draft = draft
         chain.build(draft)
     }
@@ -337,6 +340,8 @@ extension QBFT {
         switch response {
         case .built(let built, let draft) where draft == self.draft:
             history.attendance.built(built.block.hash)
+            proposalLimit.proposed(built.block)
+            roundTimer.proposed(built.block)
             agreement?.built(built.block)
         case .judged(let block, nil): agreement?.judged(block.hash, isValid: true)
         case .judged(let block, let error?):
@@ -360,26 +365,29 @@ extension QBFT {
 
     // MARK: Sending
 
-    /// Whether messages travel by the topic too: if a validator isn't a peer, and in each round after the first one. Then
-    /// something has kept the validators from agreeing, and a peer may be gone without this node's knowing.
-    private func usesTopic(_ agreement: HeightAgreement, _ peers: [Peer]) -> Bool {
-        let known = Set(peers.map(\.publicKey.address))
-        return agreement.round > 0 || !agreement.validators.all.allSatisfy { $0 == producer || known.contains($0) }
-    }
-
-    private mutating func send(_ message: QBFTMessage, _ node: inout CapabilityContext<Self>) {
+    private mutating func send(_ message: QBFTMessage, isRepeated: Bool = false, _ node: inout CapabilityContext<Self>)
+    {
         guard let agreement else { return }
-        send([message], to: node.peers.filter { agreement.validators.contains($0.publicKey.address) }, &node)
-        if usesTopic(agreement, node.peers) { publish(message, &node) }
+        let route = MessageRoutes(agreement, own: producer, peers: node.peers).route(ofOwn: message)
+        send(message, by: route, step: isRepeated ? step(at: node.unixTime) : 0, &node)
     }
 
-    func send(_ messages: [QBFTMessage], to peers: [Peer], _ node: inout CapabilityContext<Self>) {
-        let newer = peers.filter(\.expectsAccessLists)
-        let others = newer.isEmpty ? peers : peers.filter { !$0.expectsAccessLists }
-        for message in messages {
-            if !others.isEmpty { node.broadcast(message.withoutAccessList, to: others) }
-            if !newer.isEmpty { node.broadcast(message.withAccessList, to: newer) }
-        }
+    private mutating func passOn(_ entry: MessageQueue.Entry, by author: Address, _ node: inout CapabilityContext<Self>)
+    {
+        guard let agreement, entry.message.height == agreement.height else { return }
+        send(
+            entry.message, by: MessageRoutes(agreement, own: producer, peers: node.peers).route(of: entry, by: author),
+            &node)
+    }
+
+    private mutating func send(
+        _ message: QBFTMessage, by route: MessageRoutes.Route, step: UInt8 = 0, _ node: inout CapabilityContext<Self>
+    ) {
+        let (newer, others) = (route.peers.filter(\.expectsAccessLists), route.peers.filter { !$0.expectsAccessLists })
+        if !others.isEmpty { node.broadcast(message.withoutAccessList, to: others) }
+        if !newer.isEmpty { node.broadcast(message.withAccessList, to: newer) }
+        guard route.isRelayed else { return }
+        sendToValidators([step, message.id] + message.payload, carrying: message.isLarge ? message.block : nil)
     }
 
     private mutating func awaitAnswers(_ node: inout CapabilityContext<Self>) {
@@ -389,16 +397,15 @@ extension QBFT {
     /// Says again what this validator has said. Whoever relays it may have been away, and without it nobody might ever go on.
     private mutating func repeatVotes(_ node: inout CapabilityContext<Self>) {
         guard let agreement, !agreement.said.isEmpty else { return }
-        repeatAll(to: node.peers.filter { agreement.validators.contains($0.publicKey.address) }, &node)
-        if usesTopic(agreement, node.peers) {
-            for message in agreement.said where !journal.holds(message) { publish(message, isRepeated: true, &node) }
-        }
+        for message in agreement.said where !journal.holds(message) { send(message, isRepeated: true, &node) }
         awaitAnswers(&node)
     }
 
     /// Sends what this validator has said in the current round.
-    private func repeatAll(to peers: [Peer], _ node: inout CapabilityContext<Self>) {
-        send((agreement?.said ?? []).filter { !journal.holds($0) }, to: peers, &node)
+    private mutating func repeatAll(to peers: [Peer], _ node: inout CapabilityContext<Self>) {
+        for message in agreement?.said ?? [] where !journal.holds(message) {
+            send(message, by: MessageRoutes.Route(peers: peers.filter { !$0.fetches(message) }), &node)
+        }
     }
 
     // MARK: The record

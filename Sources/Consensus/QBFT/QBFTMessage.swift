@@ -1,3 +1,4 @@
+import Chain
 public import ConsensusPort
 public import DevP2P
 import EthCrypto
@@ -40,6 +41,15 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
     private(set) var payload: [UInt8]
 
     var kind: Kind? { Kind(rawValue: id) }
+
+    /// Decodes the proposed or prepared block, if there is one.
+    var block: Block? {
+        var reader = RLPReader(payload)
+        guard kind?.isWrapped == true, var list = try? reader.readList(), var signed = try? list.readList() else {
+            return nil
+        }
+        return kind == .proposal ? try? signed.read(Proposal.self).block : try? list.read(Block.self)
+    }
 
     public var description: String { "\(kind.map { "\($0)" } ?? "older") of block \(height), round \(round)" }
 

@@ -1,3 +1,4 @@
+import Chain
 import SansIO
 
 /// The round timeout of one height, with exponential back-off.
@@ -15,20 +16,29 @@ struct RoundTimer: Sendable {
     /// The obstacle of the current round, and the end of the shorter timeout.
     private var early: (obstacle: RoundObstacle, deadline: Instant)?
 
+    /// Whether the round has a large proposal. It gets twice the time, because others may have to download its transactions.
+    private var hasLargeProposal: Bool = false
+
     init(_ config: QBFTConfig) { self.config = config }
 
     private var timeout: Duration { .seconds(Int64(config.timeout(afterFailures: failedRounds))) }
 
     /// When the current round expires; nil while the timer is stopped.
-    var deadline: Instant? { startedAt.map { min($0 + timeout, early?.deadline ?? .distantFuture) } }
+    var deadline: Instant? {
+        startedAt.map { min($0 + timeout * (hasLargeProposal ? 2 : 1), early?.deadline ?? .distantFuture) }
+    }
+
+    func isPastHalf(now: Instant) -> Bool { startedAt.map { now - $0 >= timeout / 2 } ?? false }
+
+    mutating func proposed(_ block: Block) { hasLargeProposal = block.transactionBytes > ProposalLimit.minBytes }
 
     mutating func start(now: Instant) { startedAt = now }
 
     /// Called when the round is left or decided. Validators mostly follow the first ones whose timers expire, so half of the timeout
     /// counts as a failure; otherwise only those few would back off.
     mutating func stop(now: Instant) {
-        if let startedAt, now - startedAt >= timeout / 2 { failedRounds += 1 }
-        (startedAt, early) = (nil, nil)
+        if isPastHalf(now: now) { failedRounds += 1 }
+        (startedAt, early, hasLargeProposal) = (nil, nil, false)
     }
 
     /// Starts, keeps or cancels the shorter timeout.

@@ -162,12 +162,12 @@ final class Desk {
         for effect in context.effects {
             switch effect {
             case .run(let job): jobs.append(job)
-            case .topic(.publish(_, let bytes)): published.append(bytes)
             case .topic(.judge(_, let verdict)): self.verdict = verdict
             case .event(let event): faults.append("\(event)")
             default: break
             }
         }
+        for case .send(let bytes, _) in host.takeValidatorRequests() { published.append(bytes) }
         for request in host.takeRequests() {
             guard let response = response(to: request) else { continue }
             with { $0.handle(.chainChanged, &$1) }

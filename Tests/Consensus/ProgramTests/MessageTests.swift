@@ -7,6 +7,7 @@ import RLP
 import SansIO
 import Storage
 import Testing
+import Trie
 
 @testable import Consensus
 
@@ -121,6 +122,21 @@ struct MessageTests {
         other.config.chainID += 1
         #expect(desk.receive(try Desk(1, genesis: other).send([:])) == .reject, "another chain")
         #expect(desk.receive(valid.bytes(desk.rules)) == .accept)
+    }
+
+    @Test(arguments: [(500_000, true), (5_000_000, false)])
+    func aLargeBodyIsAcceptedButKeptFromEarlierReleases(bytes: Int, suitsThem: Bool) throws {
+        let desk = try Desk()
+        let transaction = LegacyTransaction(
+            nonce: 0, gasPrice: 1, gasLimit: 1, to: Address(), value: 1, data: [UInt8](repeating: 0, count: bytes)
+        ).signed(by: Committee.keys[1], chainID: 1)
+        var message = Forgery(desk)
+        message.body = try desk.chain.body(desk.head.hash)
+        message.body?.transactions = [transaction]
+        message.statement.header?.transactionsRoot = OrderedTrie.root(of: [transaction.encoded])
+        let encoded = message.bytes(desk.rules)
+        #expect(try desk.message(encoded)["body"] as? Bool == true)
+        #expect(ProgramConsensus<QuorumSealing>.suitsLegacyPeers(encoded) == suitsThem)
     }
 
     @Test func aProgramCannotGetItsNodeBlamed() throws {

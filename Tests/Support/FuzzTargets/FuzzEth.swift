@@ -94,6 +94,21 @@ public func fuzzTopics(_ bytes: [UInt8]) throws(BrokenProperty) {
     }
 }
 
+/// The messages of st.bft/1.
+public func fuzzBFT(_ bytes: [UInt8]) throws(BrokenProperty) {
+    for payload in RLPMender.variants(bytes) {
+        for id in 0...BFTMessage.reservedIDs {
+            let name = "st.bft/1 message \(id)"
+            let message = try HeldMemory.bounded(name, wireBytes: payload.count, factor: 2) {
+                try? BFTMessage(id: id, payload: payload[...])
+            }
+            guard let message else { continue }
+            try require(message.id == id, "\(name) becomes message \(message.id)")
+            try checkEncoding(message, version: 1, of: payload, name)
+        }
+    }
+}
+
 /// The messages of st.txids/1.
 public func fuzzTxIDs(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {

@@ -114,6 +114,17 @@ extension Seeds {
         return messages.map(encoded)
     }
 
+    @Sendable static func bft() -> [[UInt8]] {
+        guard let block = FixedChain.shared?.blocks[2],
+            let outline = MessageOutline(of: block.rlp, carrying: block)
+        else { return [] }
+        let bodies: [BFTMessage.Body] = [
+            .have, .outline(outline), .getTransactions(TransactionIndices([0, 2])),
+            .transactions(EncodedList(block.transactions)),
+        ]
+        return bodies.map { encoded(BFTMessage($0, about: TopicMessageID(1, 2))) }
+    }
+
     @Sendable static func txids() -> [[UInt8]] {
         let messages: [TxIDsMessage] = [
             .salt(ShortIDSalt(key0: 1, key1: .max)), .newIDs(first: 300, ack: 7, [0, 0xffff_ffff_ffff, 5]),

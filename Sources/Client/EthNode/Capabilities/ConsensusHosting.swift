@@ -1,5 +1,6 @@
 package import Consensus
 package import DevP2P
+import Gossip
 package import KeyValue
 package import Storage
 
@@ -22,6 +23,8 @@ package protocol ConsensusHosting: CapabilityHosting {
 
     /// Removes and returns the engine's pending requests.
     mutating func takeRequests() -> [ChainRequest]
+
+    mutating func takeValidatorRequests() -> [ValidatorRequest]
 
     mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>)
 }
@@ -57,6 +60,10 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
         return requests
     }
 
+    package mutating func takeValidatorRequests() -> [ValidatorRequest] {
+        exchange(&capability.chain.validatorRequests, with: [])
+    }
+
     package mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>) {
         let effects = node.lend { (context: inout HostContext<C.Event>) in
             withContext(&context) { engine, node in
@@ -74,6 +81,9 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
 }
 
 extension ConsensusDriver {
+    /// Nil unless the engine conforms to `ValidatorMessaging`.
+    var validatorChannel: ValidatorRelay.Channel? { (self as? any ValidatorMessaging)?.channel }
+
     /// Creates a host for this engine, with a view of the chain in `store`.
     package func hosted(_ head: ChainHead, in store: ChainStore) throws(StorageError) -> any ConsensusHosting {
         var engine = self
@@ -84,5 +94,13 @@ extension ConsensusDriver {
         engine.chain.safe = try store.newest(.safe)
         engine.chain.finalized = try store.newest(.finalized)
         return CapabilityHost(engine)
+    }
+}
+
+extension ValidatorMessaging {
+    fileprivate var channel: ValidatorRelay.Channel {
+        ValidatorRelay.Channel(Self.validatorTopic, maxSmallBytes: Self.maxSmallMessageBytes) {
+            Self.suitsLegacyPeers($0)
+        }
     }
 }

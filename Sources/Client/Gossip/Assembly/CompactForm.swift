@@ -11,6 +11,8 @@ struct CompactForm: AssemblyForm {
         let pool: TransactionPool
         /// Blocks of the same height or above: the pool has already removed the transactions that they include.
         let rivals: [Block]
+        /// The transactions of recent proposals.
+        var proposed: [[Transaction]] = []
     }
 
     let compact: CompactBlock
@@ -115,10 +117,7 @@ struct CompactForm: AssemblyForm {
         let lookup = ShortIDIndex(ids)
         for index in lookup.ambiguous { slots[index] = Self.ambiguous }
         if !ids.isEmpty {
-            source.pool.visit { offer($0, lookup, isOwn: false) }
-            for rival in source.rivals {
-                for transaction in rival.transactions { offer(transaction, lookup, isOwn: false) }
-            }
+            source.visit { offer($0, lookup, isOwn: false) }
         }
         lacking = missing.map { UInt16(truncatingIfNeeded: $0) }
         repair()
@@ -209,5 +208,17 @@ struct CompactForm: AssemblyForm {
         guard isGuessed, state != .new, block.transactions.count == compact.transactionCount else { return nil }
         let parts = lacking.reduce(0) { $0 + BlockRepair.partCount(block.transactions[Int($1)].size) }
         return RepairSize(transactions: lacking.count, parts: parts)
+    }
+}
+
+extension CompactForm.Source {
+    /// The source for a block with this number.
+    init(_ pool: TransactionPool, _ gossip: BlockGossip, number: UInt64) {
+        self.init(pool: pool, rivals: gossip.held.blocks(from: number), proposed: gossip.proposed)
+    }
+
+    func visit(_ body: (Transaction) -> Void) {
+        pool.visit(body)
+        for transaction in (rivals.map(\.transactions) + proposed).joined() { body(transaction) }
     }
 }

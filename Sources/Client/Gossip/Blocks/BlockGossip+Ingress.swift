@@ -89,7 +89,7 @@ extension BlockGossip {
         // An owner that doesn't check headers first wants the block all the same.
         for entry in unchecked.take(hash, where: { !$0.isUnderway }) { begin(entry, &node) }
         guard let number = assembly.number(of: hash) else { return }
-        assembly.match(hash, CompactForm.Source(pool: pool, rivals: held.blocks(from: number)), now: node.now)
+        assembly.match(hash, CompactForm.Source(pool, self, number: number), now: node.now)
         carryOut(&node)
     }
 

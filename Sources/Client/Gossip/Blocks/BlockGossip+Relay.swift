@@ -143,7 +143,7 @@ extension BlockGossip {
         let prefilled: [Int] = limits.prefilled(in: block, brought: Set(held.brought), fresh: fresh)
         let compact = CompactBlock(
             block, totalDifficulty: held.block.totalDifficulty, nonce: node.random.next(), prefilled: prefilled,
-            demand: demand)
+            demand: block.isAmong(proposed) ? nil : demand)
         self.held.setCompact(compact, block.hash)
         return compact
     }

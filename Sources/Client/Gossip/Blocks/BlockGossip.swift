@@ -68,6 +68,8 @@ public struct BlockGossip: Capability {
     var demand: RepairDemand
     /// Transactions that have just entered the pool.
     var fresh: RecentSet<Hash32>
+    /// The transactions of recent proposals, some of which the pool may lack.
+    package var proposed: [[Transaction]] = []
 
     /// The ingress rates of one peer, and the measurement of its distance.
     struct PeerState: Sendable {

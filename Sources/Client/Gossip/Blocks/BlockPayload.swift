@@ -18,9 +18,10 @@ package struct BlockPayload: Sendable {
     /// The transactions that the pool lacked.
     package let lack: RepairSize?
 
-    /// Encodes an own block. Returns nil if repair symbols can't cover what pools usually lack.
+    /// Encodes an own block. Returns nil if repair symbols can't cover what pools usually lack, or aren't needed.
     package static func encode(_ own: GossipBlock, nonce: UInt64, gossip: BlockGossip) -> [UInt8]? {
         let block: Block = own.block
+        guard !block.isAmong(gossip.proposed) else { return nil }
         let parts: Int = block.transactions.reduce(0) { $0 + BlockRepair.partCount($1.size) }
         guard let demand = gossip.demand.forPieces(transactions: block.transactions.count, parts: parts) else {
             return nil
@@ -44,7 +45,7 @@ package struct BlockPayload: Sendable {
             gossip.limits.isNear(number, head: gossip.headNumber),
             var form = try? CompactForm(compact, hash: hash, from: peer, isPulled: false)
         else { return nil }
-        form.match(CompactForm.Source(pool: pool, rivals: gossip.held.blocks(from: number)))
+        form.match(CompactForm.Source(pool, gossip, number: number))
         guard let block = form.block else { return nil }
         (self.block, lack) = (block, form.lack(of: block))
     }

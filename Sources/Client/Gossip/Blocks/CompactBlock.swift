@@ -34,9 +34,6 @@ public struct CompactBlock: Sendable {
         header = block.header
         self.totalDifficulty = totalDifficulty
         self.nonce = nonce
-        let hash = ShortIDHash(block: block.hash, nonce: nonce)
-        var ids: [UInt8] = []
-        ids.reserveCapacity(ShortIDHash.byteCount * block.transactions.count)
         var named: [Transaction] = []
         var next = prefilled[...]
         for (index, transaction) in block.transactions.enumerated() {
@@ -45,10 +42,8 @@ public struct CompactBlock: Sendable {
                 continue
             }
             named.append(transaction)
-            let id = hash.id(of: transaction.hash)
-            for byte in 0..<ShortIDHash.byteCount { ids.append(UInt8(truncatingIfNeeded: id >> UInt64(40 - 8 * byte))) }
         }
-        self.ids = ids[...]
+        ids = ShortIDHash(block: block.hash, nonce: nonce).packedIDs(of: named)[...]
         let placed = prefilled.filter { block.transactions.indices.contains($0) }
             .map { PrefilledTransaction(index: UInt16(truncatingIfNeeded: $0), transaction: block.transactions[$0]) }
         self.prefilled = EncodedList(placed)
@@ -67,10 +62,7 @@ public struct CompactBlock: Sendable {
     var idCount: Int { ids.count / ShortIDHash.byteCount }
 
     /// A short id, by its position among `ids`.
-    func shortID(_ index: Int) -> UInt64 {
-        let start = ids.startIndex + ShortIDHash.byteCount * index
-        return ids[start..<start + ShortIDHash.byteCount].reduce(0) { $0 << 8 | UInt64($1) }
-    }
+    func shortID(_ index: Int) -> UInt64 { ShortIDHash.id(at: index, in: ids) }
 
     /// The approximate size on the wire, in bytes.
     var byteCount: Int {

@@ -1,3 +1,4 @@
+import Chain
 import Primitives
 
 /// Computes short transaction ids: SipHash-2-4 with a key made of the block's hash and the sender's nonce, truncated to
@@ -22,4 +23,21 @@ struct ShortIDHash: Sendable {
     }
 
     func id(of transaction: Hash32) -> UInt64 { hash.hash(transaction) & 0xffff_ffff_ffff }
+
+    /// Returns the concatenated ids, big-endian.
+    func packedIDs(of transactions: [Transaction]) -> [UInt8] {
+        var ids: [UInt8] = []
+        ids.reserveCapacity(Self.byteCount * transactions.count)
+        for transaction in transactions {
+            let id = id(of: transaction.hash)
+            for byte in 0..<Self.byteCount { ids.append(UInt8(truncatingIfNeeded: id >> UInt64(40 - 8 * byte))) }
+        }
+        return ids
+    }
+
+    /// Reads one of `packedIDs`.
+    static func id(at index: Int, in ids: ArraySlice<UInt8>) -> UInt64 {
+        let start = ids.startIndex + byteCount * index
+        return ids[start..<start + byteCount].reduce(0) { $0 << 8 | UInt64($1) }
+    }
 }

@@ -6,6 +6,7 @@ import Primitives
 /// Each validator has a share, so a faulty one displaces only what it has sent itself.
 struct ProgramBlocks: Sendable {
     static let share = 8
+    private static let shareBytes: Int = 24 << 20
 
     /// Those of the program's record.
     var saved: [Block] = []
@@ -29,7 +30,10 @@ struct ProgramBlocks: Sendable {
 
     private mutating func keep(_ block: Block, in owner: Address?, dropping choice: ([Block]) -> Int?) {
         var blocks = shares[owner, default: []].filter { $0.hash != block.hash }
-        if blocks.count == Self.share, let index = choice(blocks) { blocks.remove(at: index) }
+        var bytes: Int { (blocks + [block]).lazy.flatMap(\.transactions).reduce(0) { $0 + $1.size } }
+        while blocks.count == Self.share || bytes > Self.shareBytes, let index = choice(blocks) {
+            blocks.remove(at: index)
+        }
         shares[owner] = blocks + [block]
     }
 

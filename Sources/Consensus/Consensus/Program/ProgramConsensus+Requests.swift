@@ -104,7 +104,7 @@ extension ProgramConsensus {
             var draft = rules.draft(
                 on: parent, timestamp: timestamp, author: try ownKey.publicKey.address, content: content)
             draft.allowsEmptyBlock = allowsEmptyBlock
-            draft.maxTransactionBytes = ProgramMessage.maxTransactionBytes
+            draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == parent)
             request { $0.build(draft) }
         case .judge: judge(named[0], &node)
         case .send(let sending): try send(sending, named.first, &node)
@@ -171,6 +171,6 @@ extension ProgramConsensus {
         stamp = max(stamp + 1, UInt64(max(0, node.unixTime.nanoseconds / 1000)))
         let bytes = try ProgramMessage.encoded(sending, block, stamp: stamp, by: ownKey, rules)
         guard try take(bytes, now: node.now) else { throw ProgramFault("this validator exceeds its message limit") }
-        node.publish(bytes, on: Self.topic)
+        sendToValidators(bytes, carrying: sending.hasBody ? block : nil)
     }
 }

@@ -34,7 +34,7 @@ package protocol ProgramPlugin: ConsensusPlugin {
 /// for the program, and carries out the requests of the answers. Keys, signatures, encodings and the disk stay here.
 ///
 /// Without a program it still checks and relays the validators' messages.
-package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
+package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, ValidatorMessaging {
     package typealias Message = NoMessages
     package typealias JobResult = ProgramJobResult
     /// Why the driver has given up on a linked program.
@@ -44,7 +44,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     package static var title: String { Sealing.title }
     package static var usesWeights: Bool { true }
     package static var versions: [UInt64] { [] }
-    static var topic: Topic { Topic("program/messages") }
+    package static var validatorTopic: Topic { Topic("program/messages") }
 
     /// The maximum number of events for a linked program in one call. More come only from one that answers each failure with
     /// the request that has failed.
@@ -60,6 +60,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     var blocks = ProgramBlocks()
     /// The stamp of this node's last message.
     var stamp: UInt64 = 0
+    /// The parent of the last block that a validator has sent.
+    private(set) var proposedOn: Hash32?
     /// Whether a job runs. Requests and events wait for it.
     var isWorking = false
     /// The number of requests to the chain that have no response yet.
@@ -86,12 +88,13 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
             ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
     }
 
+    package static func suitsLegacyPeers(_ message: [UInt8]) -> Bool { ProgramMessage.suitsLegacyPeers(message) }
+
     package var producer: Address? { key?.publicKey.address }
 
     // MARK: What happens
 
     package mutating func started(_ node: inout CapabilityContext<Self>) {
-        node.subscribe(to: Self.topic)
         if let link {
             // The simulator restarts a node with a copy of the same driver.
             link.close()
@@ -144,12 +147,16 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin {
     mutating func take(_ bytes: [UInt8], now: Instant) throws(ProgramFault) -> Bool {
         let envelope = try ProgramMessage.Envelope(bytes, rules)
         let (author, stamp) = (envelope.main.author, envelope.main.statement.stamp)
-        guard rates.admits(stamp: stamp, bytes: bytes.count, quotes: envelope.quoteCount, by: author, now: now) else {
+        let cost = envelope.inlineBytes + (bytes.count - envelope.inlineBytes) / 8
+        guard rates.admits(stamp: stamp, bytes: cost, quotes: envelope.quoteCount, by: author, now: now) else {
             return false
         }
         let message = try envelope.opened(rules)
-        if let block = message.block { blocks.keep(block, from: author) }
-        life?.append(message, bytes: bytes.count)
+        if let block = message.block {
+            blocks.keep(block, from: author)
+            proposedOn = block.header.parentHash
+        }
+        life?.append(message, bytes: envelope.inlineBytes)
         return true
     }
 

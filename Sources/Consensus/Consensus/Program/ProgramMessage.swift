@@ -13,11 +13,12 @@ struct ProgramMessage: Sendable {
     struct Envelope {
         let main: ProgramStatement.Checked
         let quoteCount: Int
+        /// The size without the block body.
+        let inlineBytes: Int
         private let quotes: [ArraySlice<UInt8>]
         private let body: ArraySlice<UInt8>?
 
         init(_ bytes: [UInt8], _ rules: ProgramRules) throws(ProgramFault) {
-            guard bytes.count <= maxBytes else { throw ProgramFault("a message has more than \(maxBytes) bytes") }
             let (statement, signature, attachments): (ArraySlice<UInt8>, ArraySlice<UInt8>, ArraySlice<UInt8>)
             let limit = 2 * rules.validators.accounts.count
             do throws(RLPError) {
@@ -34,6 +35,8 @@ struct ProgramMessage: Sendable {
                 throw ProgramFault("a message is malformed, or has more than \(limit) quotes")
             }
             quoteCount = quotes.count
+            inlineBytes = bytes.count - (body?.count ?? 0)
+            guard inlineBytes <= maxBytes else { throw ProgramFault("a message has more than \(maxBytes) bytes") }
             main = try ProgramStatement.checked(
                 statement, signature: signature, attachments: Keccak256.hash(attachments), rules)
         }
@@ -53,12 +56,24 @@ struct ProgramMessage: Sendable {
         }
     }
 
-    /// That of a message on a topic.
-    private static let maxBytes = 1 << 20
-    /// Leaves room for quotes to a validator who proposes another one's block again.
-    private static let maxBodyBytes = 640 << 10
-    /// For the blocks that a node builds.
-    static let maxTransactionBytes = 512 << 10
+    /// The limit apart from the block body.
+    private static let maxBytes: Int = 1 << 20
+    private static let maxBodyBytes: Int = 8 << 20
+    /// Earlier releases penalize a peer that relays a larger body.
+    private static let maxLegacyBodyBytes: Int = 640 << 10
+
+    static func suitsLegacyPeers(_ bytes: [UInt8]) -> Bool {
+        var reader = RLPReader(bytes)
+        do {
+            var list = try reader.readList()
+            for _ in 0..<2 { try list.skip() }
+            var attachments = try list.readList()
+            try attachments.skip()
+            return try attachments.readList().remaining.count <= maxLegacyBodyBytes
+        } catch {
+            return false
+        }
+    }
 
     let main: ProgramStatement.Checked
     /// Nil unless the body came with the header.

@@ -27,7 +27,12 @@ public struct ChainPort: Sendable {
     public var forkChoice = ForkChoice()
 
     package var requests: [ChainRequest] = []
+    package var validatorRequests: [ValidatorRequest] = []
+    /// Whether a neighbour on the validators' topic lacks `st.bft/1`.
+    package var hasLegacyPeers: Bool = false
     private var missingHooks: Set<String> = []
+
+    package var hasRequests: Bool { !requests.isEmpty || !validatorRequests.isEmpty }
 
     /// Creates a port without a chain. The node sets the properties when it starts.
     public init() {}

@@ -36,6 +36,9 @@ package final class Replica {
     private var seen: Set<[UInt8]> = []
     /// The messages of topics that wait for the driver's verdict.
     private var unjudged: [TopicMessageID: Transmission] = [:]
+    private var validatorTopic: Topic?
+    /// The messages that the driver gets again when its chain changes.
+    private var postponed: [TopicMessage] = []
     private var topicMessages: UInt64 = 0
 
     /// The time of a job, and of a request to the chain.
@@ -72,6 +75,8 @@ package final class Replica {
             return observe(.complained("init?(genesis:key:) rejects the genesis that the consensus has configured"))
         }
         host = chain.open(for: driver)
+        validatorTopic = (type(of: driver) as? any ValidatorMessaging.Type)?.validatorTopic
+        if let validatorTopic { topics.insert(validatorTopic) }
         call(.started)
         for other in network.replicas { network.connect(self, other) }
     }
@@ -81,7 +86,7 @@ package final class Replica {
         guard isRunning else { return }
         host = nil
         life += 1
-        (deadline, topics, seen, unjudged) = (nil, [], [], [:])
+        (deadline, topics, seen, unjudged, postponed) = (nil, [], [], [:], [])
         for other in network.replicas { network.disconnect(self, other) }
     }
 
@@ -145,7 +150,9 @@ package final class Replica {
 
     /// Updates the engine's view of the chain, and notifies the engine if the view has changed.
     func updateView(to tip: ChainTip, isSyncing: Bool) {
-        if host?.updateView(to: tip, isSyncing: isSyncing) == true { notify(.chainChanged) }
+        guard host?.updateView(to: tip, isSyncing: isSyncing) == true else { return }
+        notify(.chainChanged)
+        for message in exchange(&postponed, with: []) { call(.topicMessage(message), unjudged[message.id]) }
     }
 
     private func with(
@@ -156,6 +163,13 @@ package final class Replica {
         var context = HostContext<any Sendable>(now: network.now, wall: wall, random: random, store: disk)
         body(&driver, &context)
         random = context.random
+        for request in driver.takeValidatorRequests() {
+            switch request {
+            case .send(let bytes, _):
+                if let validatorTopic { context.effects.append(.topic(.publish(validatorTopic, bytes))) }
+            case .postpone(let message): postponed.append(message)
+            }
+        }
         let (requests, next) = (driver.takeRequests(), driver.deadline.map { max($0, network.now) })
         host = consume driver
         var reaction = cause

@@ -163,6 +163,8 @@ struct MessageCheckTests {
         #expect(same == refused, "prepared in the round that it enters")
         #expect(verdict(claimed, block, Array(proof[..<2])) == refused)
         #expect(verdict(claimed, other, proof) == refused, "another block")
+        let swapped = Block(header: block.header, body: BlockBody(ommers: [other.header]))
+        #expect(verdict(claimed, swapped, proof) == refused, "another body")
         let invalid = try self.block { $0.difficulty = 2 }
         #expect(verdict(try claim(invalid, round: 0), invalid, try prepares(invalid, round: 0)) == refused)
         // Messages that no program writes: a proof without a claim, and more prepares than there are validators.

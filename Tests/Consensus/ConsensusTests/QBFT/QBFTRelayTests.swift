@@ -1,3 +1,4 @@
+import Chain
 import Consensus
 import DevP2P
 import EthCrypto
@@ -74,6 +75,45 @@ struct QBFTRelayTests {
         let stranger = QBFTMessage(Signed(prepare, by: try QBFTFixture.key(99)))
         stage.call(.received(ConnectionID(rawValue: 2), index: 0, id: stranger.id, payload: stranger.payload))
         #expect(stage.sent.isEmpty)
+    }
+
+    @Test func aLargeLockOfAnEarlierReleaseIsPassedOnByReferenceOrWhole() throws {
+        let fixture = try QBFTFixture(validators: 4)
+        let peers = (1...3).map { index in
+            let key = fixture.keys[index].publicKey
+            var peer = Peer(
+                connection: ConnectionID(rawValue: UInt64(index)), id: key.nodeID, publicKey: key, isInbound: true,
+                clientID: "", endpoint: Endpoint(ip: .loopback, port: 1))
+            peer.shared = (index == 3 ? ["topics", "st.bft"] : ["topics"]).map { CapabilityName($0, version: 1) }
+            return peer
+        }
+        let transaction = DynamicFeeTransaction(
+            chainID: 1, nonce: 0, maxPriorityFeePerGas: 1, maxFeePerGas: 1, gasLimit: 1, to: Address(), value: .zero,
+            data: [UInt8](repeating: 1, count: 1 << 20)
+        ).signed(by: fixture.keys[0])
+        let block = Block(header: Header(), body: BlockBody(transactions: [transaction]))
+        let change = RoundChange(height: 1, round: 1, prepared: .init(round: 0, digest: Hash32()))
+        let message = JustifiedRoundChange(
+            signed: Signed(change, by: fixture.keys[1]), prepared: PreparedBlock(round: 0, block: block, prepares: [])
+        ).message
+        #expect(message.block?.transactions.map(\.hash) == [transaction.hash])
+        let routes = MessageRoutes(fixture.agreements[0], own: fixture.keys[0].publicKey.address, peers: peers)
+        let passed = routes.route(of: .init(message: message, source: .peer(peers[0])), by: peers[0].publicKey.address)
+        #expect(passed == .init(peers: [peers[1]], isRelayed: true))
+        #expect(routes.route(ofOwn: message) == .init(peers: [peers[0], peers[1]], isRelayed: true))
+    }
+
+    @Test(arguments: [(UInt64(2), true), (3, true), (4, false)])
+    func messagesForTheNextHeightsArePostponed(height: UInt64, isPostponed: Bool) throws {
+        var stage = try Stage()
+        stage.join(1, sharing: [QBFT.name])
+        let vote = QBFTMessage(Signed(Prepare(height: height, round: 0, digest: Hash32()), by: stage.fixture.keys[1]))
+        let message = TopicMessage(
+            topic: QBFT.validatorTopic, id: TopicMessageID(), bytes: [0, vote.id] + vote.payload,
+            from: stage.host.peers[0])
+        stage.call(.topicMessage(message))
+        let requests = stage.host.capability.chain.validatorRequests
+        #expect(requests.contains { if case .postpone = $0 { true } else { false } } == isPostponed)
     }
 
     @Test("a round change in either form goes on in the form that the receiver reads")

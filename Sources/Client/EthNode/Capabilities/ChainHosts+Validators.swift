@@ -1,0 +1,32 @@
+import Consensus
+import DevP2P
+import Gossip
+
+// Connects the consensus engine with `ValidatorRelay`.
+extension ChainHosts {
+    func owner(of topic: Topic) -> ID { topic == validators.capability.channel?.topic ? .validators : .consensus }
+
+    mutating func updateLegacyPeers(after event: TopicEvent, _ kernel: inout HostContext<any Sendable>) {
+        withValidators(&kernel) { $0.topicEvent(event, &$1) }
+        consensus.chain.hasLegacyPeers = validators.capability.hasLegacyPeers
+    }
+
+    /// Returns whether there were any.
+    mutating func performValidatorRequests(_ kernel: inout HostContext<any Sendable>) -> Bool {
+        let requests = consensus.takeValidatorRequests()
+        for request in requests {
+            switch request {
+            case .send(let bytes, let block):
+                withValidators(&kernel) { $0.send(bytes, carrying: block, &$1) }
+            case .postpone(let message): validators.capability.postpone(message.id)
+            }
+        }
+        return !requests.isEmpty
+    }
+
+    mutating func withValidators(
+        _ kernel: inout HostContext<any Sendable>, _ body: (inout ValidatorRelay, inout ValidatorRelay.Context) -> Void
+    ) {
+        roster.enqueue(validators.run(&kernel, body), from: .validators, as: Event.validators)
+    }
+}

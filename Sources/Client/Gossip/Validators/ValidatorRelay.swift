@@ -1,0 +1,236 @@
+package import Chain
+package import DevP2P
+package import Primitives
+import SansIO
+import Topics
+
+/// Carries a consensus engine's messages to all validators (docs/specs/bft-1.md). It stands between the engine and its topic.
+///
+/// Small messages travel on the topic. Large ones are announced over `st.bft/1`, and rebuilt from each receiver's pool. So are those
+/// whose verdict came too late for the topic. The engine sees each message once, whichever way it came.
+package struct ValidatorRelay: Capability {
+    package typealias Message = BFTMessage
+    package typealias Context = CapabilityContext<Self>
+
+    package enum Event: Sendable {
+        /// A message for the engine. Call `judge` or `postpone`.
+        case message(TopicMessage)
+        /// Call `advance`.
+        case needsPool
+        /// The new value of `BlockGossip.proposed`.
+        case proposed([[Transaction]])
+        /// Why a message of the engine wasn't sent.
+        case refused(String)
+    }
+
+    /// A rebuilt message.
+    package struct JobResult: Sendable {
+        fileprivate let entry: UnjudgedMessages.Entry
+        fileprivate let matchesID: Bool
+    }
+
+    /// The engine's use of its topic.
+    package struct Channel: Sendable {
+        package let topic: Topic
+        fileprivate let maxSmallBytes: Int
+        fileprivate let suitsLegacyPeers: @Sendable ([UInt8]) -> Bool
+
+        /// - Parameter suitsLegacyPeers: whether nodes without `st.bft/1` would accept a valid message on the topic.
+        package init(_ topic: Topic, maxSmallBytes: Int, suitsLegacyPeers: @escaping @Sendable ([UInt8]) -> Bool) {
+            (self.topic, self.maxSmallBytes, self.suitsLegacyPeers) = (topic, maxSmallBytes, suitsLegacyPeers)
+        }
+    }
+
+    package static let name = CapabilityName("st.bft", version: 1)
+    /// Less than the time for which a topic waits for a verdict.
+    private static let topicPatience: Duration = .seconds(8)
+    private static let pollInterval: Duration = .milliseconds(100)
+
+    /// Nil if the engine sends nothing to validators. The capability isn't negotiated then.
+    package let channel: Channel?
+    private var downloads = MessageDownloads()
+    private var offered = OfferedMessages()
+    private var unjudged = UnjudgedMessages()
+    private var judged = RecentSet<TopicMessageID>(capacity: 8_192, lifetime: .seconds(120))
+    /// The messages whose verdict the topic awaits.
+    private var topicVerdicts = DeadlineHeap<TopicMessageID>()
+    /// The topic's neighbours that lack this capability.
+    private var legacyPeers: Set<Peer> = []
+    private var nextPoll: Instant?
+
+    package init(_ channel: Channel?) { self.channel = channel }
+
+    package var descriptors: [CapabilityDescriptor] { channel == nil ? [] : Self.descriptors }
+    package var hasLegacyPeers: Bool { !legacyPeers.isEmpty }
+
+    package var namedMetrics: [NamedMetric] {
+        guard channel != nil else { return [] }
+        let help = "Consensus messages and downloads that were dropped because of a limit or a timeout."
+        return [.counter("consensus_messages_dropped_total", help, downloads.droppedCount + unjudged.droppedCount)]
+    }
+
+    package mutating func started(_ node: inout Context) { if let channel { node.subscribe(to: channel.topic) } }
+
+    // MARK: The engine
+
+    package mutating func send(_ bytes: [UInt8], carrying block: Block?, _ node: inout Context) {
+        guard let channel else { return }
+        guard bytes.count > channel.maxSmallBytes else { return node.publish(bytes, on: channel.topic) }
+        guard let message = OutlinedMessage(bytes, carrying: block) ?? OutlinedMessage(bytes) else {
+            let limit = "1 MiB, plus 8 MiB for the transactions of the block that it carries"
+            return node.emit(.refused("can't send \(bytes.count) bytes to the validators: the limit is \(limit)"))
+        }
+        let id = TopicsCapability.messageID(bytes, channel.topic)
+        judged.insert(id, now: node.now)
+        downloads.cancel(id)
+        offer(message, id: id, except: nil, &node)
+        if belongsOnTopic(bytes) { node.publish(bytes, on: channel.topic) }
+    }
+
+    /// Applies the engine's verdict, to a message of any topic.
+    package mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict, _ node: inout Context) {
+        guard verdict != .later else { return }
+        defer { updateDeadline(&node) }
+        let isAwaited = topicVerdicts[id] != nil
+        topicVerdicts.set(id, to: nil)
+        guard let entry = unjudged.remove(id) else { return node.judge(id, verdict) }
+        let message = entry.message
+        judged.insert(id, now: node.now)
+        // A faulty validator could otherwise make older nodes penalize this one.
+        let isWithheld = verdict == .accept && channel?.suitsLegacyPeers(message.bytes) != true
+        if isAwaited { node.judge(id, isWithheld ? .ignore : verdict) }
+        guard !isAwaited || isWithheld || entry.outlined != nil else { return }
+        if verdict == .reject { node.report(.invalidMessage, by: message.peer) }
+        guard verdict == .accept, let outlined = entry.outlined ?? OutlinedMessage(message.bytes) else { return }
+        offer(outlined, id: id, except: message.peer, &node)
+        if !isAwaited, belongsOnTopic(message.bytes) { node.publish(message.bytes, on: message.topic) }
+    }
+
+    package mutating func postpone(_ id: TopicMessageID) { unjudged.postpone(id) }
+
+    /// Call this after the engine has seen the change.
+    package mutating func chainChanged(head: Hash32, finalized: UInt64, _ node: inout Context) {
+        downloads.finalized = finalized
+        offered.setHead(head, now: node.now)
+        node.emit(.proposed(offered.bodies))
+        for message in unjudged.resumePostponed() { node.emit(.message(message)) }
+    }
+
+    private mutating func offer(
+        _ message: OutlinedMessage, id: TopicMessageID, except source: Peer?, _ node: inout Context
+    ) {
+        var message = message
+        // The engine needs the message, so a lower number would be a lie that keeps it from other nodes.
+        message.outline.number = max(message.outline.number, downloads.finalized + 1)
+        guard offered.insert(message, id: id) else { return }
+        node.emit(.proposed(offered.bodies))
+        node.broadcast(BFTMessage(.have, about: id), to: node.peers.filter { $0 != source })
+    }
+
+    private mutating func deliver(_ entry: UnjudgedMessages.Entry, _ node: inout Context) {
+        downloads.cancel(entry.message.id)
+        guard !isKnown(entry.message.id) else { return }
+        unjudged.insert(entry, now: node.now)
+        node.emit(.message(entry.message))
+    }
+
+    private func isKnown(_ id: TopicMessageID) -> Bool { judged.contains(id) || unjudged.contains(id) }
+
+    // MARK: The topic
+
+    private func belongsOnTopic(_ bytes: [UInt8]) -> Bool {
+        guard let channel else { return false }
+        return bytes.count <= channel.maxSmallBytes
+            || hasLegacyPeers && bytes.count <= MessageOutline.maxLiteralBytes && channel.suitsLegacyPeers(bytes)
+    }
+
+    package mutating func topicMessage(_ message: TopicMessage, _ node: inout Context) -> TopicVerdict {
+        judged.expire(node.now)
+        guard !judged.contains(message.id) else { return .ignore }
+        topicVerdicts.set(message.id, to: node.now + Self.topicPatience)
+        deliver(UnjudgedMessages.Entry(message: message), &node)
+        updateDeadline(&node)
+        return .later
+    }
+
+    package mutating func topicEvent(_ event: TopicEvent, _ node: inout Context) {
+        guard event.topic == channel?.topic, let peer = event.peer, !peer.shared.contains(Self.name) else { return }
+        if event.kind == .neighbourUp { legacyPeers.insert(peer) } else { legacyPeers.remove(peer) }
+    }
+
+    // MARK: Peers
+
+    package mutating func peerJoined(_ peer: Peer, _ node: inout Context) {
+        downloads.peerJoined(peer, now: node.now)
+        // Older ones belong to rounds that are over.
+        for id in offered.current.suffix(32).reversed() { node.send(BFTMessage(.have, about: id), to: peer) }
+    }
+
+    package mutating func peerLeft(_ peer: Peer, _ node: inout Context) {
+        downloads.peerLeft(peer)
+        offered.peerLeft(peer)
+    }
+
+    package mutating func received(_ message: BFTMessage, from peer: Peer, _ node: inout Context) {
+        let id = message.subject
+        switch message.body {
+        case .getOutline: return node.send(BFTMessage(offered.serve(nil, of: id, to: peer), about: id), to: peer)
+        case .getTransactions(let indices):
+            let response = offered.serve(indices, of: id, to: peer, capacity: node.availableUploadBytes)
+            return node.send(BFTMessage(response, about: id), to: peer)
+        case .have:
+            judged.expire(node.now)
+            if !isKnown(id) { downloads.announced(id, by: peer, now: node.now) }
+        case .outline(let outline): downloads.received(outline, of: id, from: peer, now: node.now)
+        case .transactions(let list): downloads.received(list, of: id, from: peer, now: node.now)
+        case .gone: downloads.end(id, from: peer)
+        }
+        if downloads.hasWork(for: peer, about: id, now: node.now) { node.emit(.needsPool) }
+        updateDeadline(&node)
+    }
+
+    /// Continues the downloads.
+    ///
+    /// - Parameter isSyncing: if true, no download starts, because the engine couldn't use its result.
+    package mutating func advance(pool: TransactionPool, blocks: BlockGossip, isSyncing: Bool, _ node: inout Context) {
+        guard let topic = channel?.topic else { return }
+        // A proposal may arrive after its block.
+        let lowest = blocks.headNumber - min(blocks.headNumber, 1)
+        downloads.advance(now: node.now) { CompactForm.Source(pool, blocks, number: lowest).visit($0) }
+        if !isSyncing { downloads.start(now: node.now) }
+        for action in exchange(&downloads.actions, with: []) {
+            switch action {
+            case .send(let message, let peer): node.send(message, to: peer)
+            case .breach(let peer):
+                node.report(.invalidResponse, by: peer)
+                node.disconnect(peer, .protocolBreach)
+            case .complete(let id, let outlined, let peer):
+                node.run("rebuild a consensus message") {
+                    let bytes = outlined.outline.filled(with: outlined.transactions)
+                    let message = TopicMessage(topic: topic, id: id, bytes: bytes, from: peer)
+                    return JobResult(
+                        entry: UnjudgedMessages.Entry(message: message, outlined: outlined),
+                        matchesID: TopicsCapability.messageID(bytes, topic) == id)
+                }
+            }
+        }
+        updateDeadline(&node)
+    }
+
+    package mutating func jobCompleted(_ result: JobResult, _ node: inout Context) {
+        if result.matchesID { deliver(result.entry, &node) } else { downloads.breach(by: result.entry.message.peer) }
+        node.emit(.needsPool)
+    }
+
+    package mutating func deadlineReached(_ node: inout Context) {
+        while let id = topicVerdicts.popDue(node.now) { node.judge(id, .ignore) }
+        unjudged.expire(now: node.now)
+        nextPoll = nil
+        node.emit(.needsPool)
+    }
+
+    private mutating func updateDeadline(_ node: inout Context) {
+        nextPoll = downloads.isIdle ? nil : nextPoll ?? node.now + Self.pollInterval
+        node.deadline = .earliest(topicVerdicts.next, unjudged.deadline, nextPoll)
+    }
+}

@@ -1,0 +1,60 @@
+public import Chain
+public import DevP2P
+
+/// A consensus engine that sends messages to all validators, whether they are its peers or are behind sentries and other nodes.
+///
+/// Each node gets a message in `topicMessage`, and forwards it if the verdict is `accept`. So the engine must validate messages on
+/// nodes that aren't validators too.
+public protocol ValidatorMessaging: ConsensusDriver {
+    /// The topic of the messages, to which the node subscribes. An engine that has used `node.publish` keeps its topic, so that it
+    /// still reaches nodes that haven't been upgraded.
+    static var validatorTopic: Topic { get }
+
+    /// Whether such nodes accept a valid message, which is withheld from them otherwise. True by default.
+    static func suitsLegacyPeers(_ message: [UInt8]) -> Bool
+}
+
+extension ValidatorMessaging {
+    public static func suitsLegacyPeers(_ message: [UInt8]) -> Bool { true }
+
+    /// The size in bytes above which a message is announced and fetched, with its block by reference.
+    public static var maxSmallMessageBytes: Int { 32 << 10 }
+
+    /// Sends a message to the other validators. Equal messages are delivered once.
+    ///
+    /// - Parameters:
+    ///   - message: at most 1 MiB, apart from the transactions of `block`. The node logs why it refuses a larger one.
+    ///   - block: a block whose RLP encoding, or whose body's, is part of the message. Its transactions travel as short IDs, and
+    ///     receivers download only those that their pools lack. They stop once they have finalized that height.
+    public mutating func sendToValidators(_ message: [UInt8], carrying block: Block? = nil) {
+        chain.validatorRequests.append(.send(message, block))
+    }
+
+    /// Keeps an early message, and passes it to `topicMessage` again after the next `chainChanged`. Return the result as the verdict.
+    ///
+    /// The node keeps up to 24 MiB or 1,536 messages per peer, for two minutes.
+    public mutating func postpone(_ message: TopicMessage) -> TopicVerdict {
+        chain.validatorRequests.append(.postpone(message))
+        return .later
+    }
+
+    /// The value for `BlockDraft.maxTransactionBytes` of a block that is sent to the validators.
+    ///
+    /// Earlier releases relay at most 1 MiB. So it is 512 KiB if one of them is a neighbour, or may have stopped the last proposal.
+    ///
+    /// - Parameter isRetry: whether an earlier proposal for this height has failed.
+    public func maxProposalBytes(isRetry: Bool) -> Int {
+        isRetry || chain.hasLegacyPeers ? 512 << 10 : BlockDraft.transactionBytesLimit
+    }
+}
+
+extension Peer {
+    /// Whether `sendToValidators` reaches this peer with messages above 1 MiB.
+    public var fetchesValidatorMessages: Bool { shared.contains { $0.name == "st.bft" } }
+}
+
+/// A call of `ValidatorMessaging`, which the node performs after the engine's handler returns.
+package indirect enum ValidatorRequest: Sendable {
+    case send([UInt8], Block?)
+    case postpone(TopicMessage)
+}

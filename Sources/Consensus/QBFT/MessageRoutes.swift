@@ -1,0 +1,59 @@
+import ConsensusPort
+import DevP2P
+import EthCrypto
+import Primitives
+
+/// Chooses between `istanbul/100`, which reaches peers whose node key is a validator's, and `sendToValidators`, which reaches all
+/// Starling nodes.
+struct MessageRoutes {
+    struct Route: Equatable {
+        /// The peers that get the whole message over `istanbul/100`.
+        let peers: [Peer]
+        /// Whether it is also passed to `sendToValidators`.
+        var isRelayed: Bool = false
+    }
+
+    private let validators: [Peer]
+    /// True if a validator isn't a peer, and after the first round, because a dead connection may have caused its failure.
+    let needsRelays: Bool
+
+    init(_ agreement: HeightAgreement, own: Address?, peers: [Peer]) {
+        validators = peers.filter { agreement.validators.contains($0.publicKey.address) }
+        let connected = Set(validators.map(\.publicKey.address))
+        needsRelays =
+            agreement.round > 0 || !agreement.validators.all.allSatisfy { $0 == own || connected.contains($0) }
+    }
+
+    func route(ofOwn message: QBFTMessage) -> Route { route(of: message, to: validators) }
+
+    /// The route for the first valid copy of another validator's message. Besu's validators rely on peers to pass messages on.
+    func route(of entry: MessageQueue.Entry, by author: Address) -> Route {
+        let (message, source) = (entry.message, entry.source.peer)
+        let others = validators.filter { $0 != source && $0.publicKey.address != author }
+        if entry.source.needsVerdict {
+            return Route(peers: others.filter { !$0.fetches(message) && !($0.hasTopics && message.fitsTopic) })
+        }
+        // An earlier release proposes more than fits a topic only if all validators are its peers. Later rounds may carry that block.
+        let isSpreadByAuthor =
+            source.hasTopics && source.publicKey.address == author && (message.fitsTopic || message.round == 0)
+        return isSpreadByAuthor ? Route(peers: others.filter { !$0.hasTopics }) : route(of: message, to: others)
+    }
+
+    private func route(of message: QBFTMessage, to peers: [Peer]) -> Route {
+        let direct = peers.filter { !$0.fetches(message) }
+        return Route(peers: direct, isRelayed: needsRelays || direct.count < peers.count)
+    }
+}
+
+extension QBFTMessage {
+    var isLarge: Bool { payload.count > QBFT.maxSmallMessageBytes }
+
+    fileprivate var fitsTopic: Bool { payload.count + 2 <= 1 << 20 }
+}
+
+extension Peer {
+    /// Whether the peer gets this message by reference, and so needs no direct copy.
+    func fetches(_ message: QBFTMessage) -> Bool { message.isLarge && fetchesValidatorMessages }
+
+    fileprivate var hasTopics: Bool { shared.contains { $0.name == "topics" } }
+}

@@ -1,0 +1,31 @@
+import Chain
+
+/// Adapts the size of a validator's proposals to the network.
+///
+/// A proposal spreads quickly only if the pools already have its transactions. A validator can't see that, and the one that receives a
+/// backlog first would lose each of its rounds.
+struct ProposalLimit: Sendable {
+    static let minBytes: Int = 256 << 10
+
+    /// The limit for the transactions of the next proposal; `.max` for none.
+    private(set) var bytes: Int = .max
+    /// The size of the own proposal in the current round.
+    private var pending: Int?
+
+    mutating func proposed(_ block: Block) { pending = block.transactionBytes }
+
+    mutating func roundFailed() {
+        if let size = pending.take(), size > Self.minBytes { bytes = max(Self.minBytes, size / 8) }
+    }
+
+    /// - Parameter isPrompt: whether the round took less than half of its timeout.
+    mutating func decided(isPrompt: Bool) {
+        guard let size = pending.take(), isPrompt else { return }
+        // A block well below the limit shows that the backlog is mined.
+        bytes = size < bytes / 2 ? .max : bytes + bytes / 2
+    }
+}
+
+extension Block {
+    var transactionBytes: Int { transactions.reduce(0) { $0 + $1.size } }
+}

@@ -1,0 +1,39 @@
+import Chain
+import Primitives
+import SansIO
+import Testing
+
+@testable import QBFT
+
+@Suite("QBFT: large proposals")
+struct ProposalLimitTests {
+    private func block(transactions count: Int) throws -> Block {
+        let transaction = DynamicFeeTransaction(
+            chainID: 1, nonce: 0, maxPriorityFeePerGas: 1, maxFeePerGas: 1, gasLimit: 1, to: Address(), value: .zero,
+            data: [UInt8](repeating: 1, count: 100_000)
+        ).signed(by: try QBFTFixture.key(0))
+        return Block(header: Header(), body: BlockBody(transactions: Array(repeating: transaction, count: count)))
+    }
+
+    @Test func theLimitFallsAfterAnOwnFailureAndRecovers() throws {
+        var limit = ProposalLimit()
+        limit.roundFailed()
+        #expect(limit.bytes == .max)
+        limit.proposed(try block(transactions: 40))
+        limit.roundFailed()
+        for (count, isPrompt, expected) in [(5, false, 500), (5, true, 750), (1, true, Int.max / 1000)] {
+            limit.proposed(try block(transactions: count))
+            limit.decided(isPrompt: isPrompt)
+            #expect(limit.bytes / 1000 == expected)
+        }
+    }
+
+    @Test(arguments: [(2, 1), (3, 2)]) func aLargeProposalDoublesItsRound(count: Int, factor: Int) throws {
+        let config = try QBFTFixture(validators: 4).rules.config
+        var timer = RoundTimer(config)
+        let start = Instant(unixSeconds: 1)
+        timer.start(now: start)
+        timer.proposed(try block(transactions: count))
+        #expect(timer.deadline == start + .seconds(config.requestTimeout) * factor)
+    }
+}
