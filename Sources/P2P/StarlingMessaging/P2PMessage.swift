@@ -5,7 +5,6 @@ public protocol P2PMessage: Codable, Sendable {
     /// The name that identifies the type on the wire, at most 255 bytes. Define it before you rename or move the type.
     ///
     /// If you don't define it, the wire name includes the enclosing types but not the module, as in `Get.Request`.
-    /// A receiver without that type may match the unqualified name (docs/guides/p2p.md).
     /// Peers that run version 1 of the wire format use the default value, the unqualified name, and allow 64 bytes.
     static var messageName: String { get }
 }

@@ -10,19 +10,8 @@ struct EncodedValueTests {
     private func expectUnchanged<Value: Codable & Equatable>(_ value: Value) throws {
         let encoded = try EncodedValue(value)
         #expect(try encoded.decode(as: Value.self) == value)
-        // Its encoding is synthesized, so only a call of `init(from:)` would show that it needs a shape.
-        guard !"\(Value.self)".contains("Asymmetric") else {
-            #expect(throws: MessageError.self) {
-                try MessageCoding.decode(Value.self, from: MessageCoding.encode(value))
-            }
-            return
-        }
-        let bytes = try MessageCoding.encode(value)
-        #expect(try MessageCoding.decode(Value.self, from: bytes) == value)
-        // Likewise, only their `init(from:)` shows whether an earlier release can read these.
-        guard !["Untagged", "Layered", "Sparse"].contains(where: { "\(Value.self)".contains($0) }),
-            (try? encoded.checkPositional(of: value)) != nil
-        else { return }
+        #expect(try MessageCoding.decode(Value.self, from: MessageCoding.encode(value)) == value)
+        guard (try? encoded.checkPositional(as: Value.self)) != nil else { return }
         #expect(try EncodedValue(values: encoded.values, shape: []).decode(as: Value.self) == value)
     }
 
@@ -89,7 +78,7 @@ struct EncodedValueTests {
             let encoded = try EncodedValue(photo)
             #expect(encoded.values.count == count + 8)
             try expectUnchanged(photo)
-            #expect(throws: MessageError.self) { try encoded.checkPositional(of: photo) }
+            #expect(throws: MessageError.self) { try encoded.checkPositional(as: Box<Data>.self) }
         }
         #expect(throws: MessageError.tooLarge(bytes: 1_000_001)) { try EncodedValue(Box(value: Data(count: 999_993))) }
         struct Both: Codable, Equatable { let bytes: [UInt8], data: Data }
@@ -129,8 +118,7 @@ struct EncodedValueTests {
         #expect(reason([Bool](repeating: true, count: MessageCoding.maxValues)).contains("more than 262144 values"))
         #expect(reason(Set([Double.nan])).contains("NaN") && reason([[Float.nan]: 1]).contains("NaN"))
         #expect(reason(Twice()).contains("the same key"))
-        let forgotten = try EncodedValue(Forgetful())
-        #expect(throws: MessageError.self) { try forgotten.decode(as: Forgetful.self) }
+        #expect(reason(Forgetful()).contains("its own init(from:) refuses it"))
         let longKey = Untagged.object([String(repeating: "k", count: 100_000): .null])
         #expect(reason([Untagged](repeating: longKey, count: 100)).contains("shorten them"))
     }

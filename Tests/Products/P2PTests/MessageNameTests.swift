@@ -14,7 +14,11 @@ private enum Renamed {
 }
 private enum Server { struct Greet: P2PRequest { typealias Response = String } }
 private enum Other { struct Greet: P2PRequest { typealias Response = String } }
-private struct Greet: P2PRequest { typealias Response = String }
+/// With its own name, it counts as a type of another module.
+private struct Greet: P2PRequest {
+    typealias Response = String
+    static let messageName: String = "Greet"
+}
 private enum Generic<First, Second> { struct Inner: P2PMessage {} }
 extension Int { fileprivate struct Nested: P2PMessage {} }
 
@@ -74,13 +78,13 @@ struct MessageNameTests {
     }
 
     @Test(arguments: [
-        ("Greet", true, true), ("API.Server.Greet", true, true), ("Client.Greet", true, false),
-        ("API.Delete.Request", true, true), ("Request", true, false), ("Get.Request", false, false),
+        ("Greet", true), ("API.Server.Greet", true), ("Client.Greet", false),
+        ("API.Delete.Request", true), ("Request", true), ("Get.Request", false),
     ])
-    func anAliasMatchesByNestingAndModule(name: String, fromOtherModule: Bool, fromSameModule: Bool) throws {
+    func anAliasMatchesByNestingAndModule(name: String, fromOtherModule: Bool) throws {
         let local: MessageName = name.hasSuffix("Greet") ? .of(Server.Greet.self) : .of(Delete.Request.self)
         #expect(MessageAlias(name: local.legacy, module: [0x61]).matches(local, qualified: name) == fromOtherModule)
-        #expect(local.alias?.matches(local, qualified: name) == fromSameModule)
+        #expect(local.alias?.matches(local, qualified: name) == false)
     }
 
     @Test func conflictingHandlersAreRefusedAtStart() async {

@@ -21,7 +21,7 @@ struct PositionalCodingTests {
         #expect(try EncodedValue(value).values == bytes)
         #expect(try MessageCoding.encode(value) == bytes)
         #expect(try EncodedValue(values: bytes, shape: []).decode(as: Value.self) == value)
-        try EncodedValue(value).checkPositional(of: value)
+        try EncodedValue(value).checkPositional(as: Value.self)
     }
 
     @Test func valuesAreTheReleasedBytes() throws {
@@ -38,7 +38,7 @@ struct PositionalCodingTests {
 
     @Test func dataIsAListAsLongAsEarlierReleasesDecodeIt() throws {
         let largest = Data(count: MessageCoding.maxValues - 1)
-        try EncodedValue(largest).checkPositional(of: largest)
+        try EncodedValue(largest).checkPositional(as: Data.self)
         #expect(RLPReader(try EncodedValue(largest + [0]).values).nextIsList == false)
         var writer = RLPWriter()
         writer.list { $0.writeRaw([UInt8](repeating: 0x80, count: 300_000)) }
@@ -48,11 +48,12 @@ struct PositionalCodingTests {
     @Test func whatAnEarlierReleaseWouldAlterOrLoseIsReported() throws {
         func expectReported<Value: Codable>(_ value: Value) throws {
             let encoded = try EncodedValue(value)
-            let error = #expect(throws: MessageError.self) { try encoded.checkPositional(of: value) }
+            let error = #expect(throws: MessageError.self) { try encoded.checkPositional(as: Value.self) }
             #expect(error?.description.contains("upgrade the peer") == true)
         }
+        try expectReported(Transfer(from: "payer", to: "payee"))
         try expectReported(CodingSamples.Sparse(low: nil, high: 1))
-        try expectReported([TimeZone(secondsFromGMT: 0)])
+        try expectReported(CodingSamples.Untagged.text("a"))
         try expectReported(Set<UInt8>([1]))
     }
 
@@ -66,10 +67,9 @@ struct PositionalCodingTests {
                 try container.encode(UUID(), forKey: .init("id"))
             }
         }
-        try EncodedValue(Stamped(value: 1)).checkPositional(of: Stamped(value: 1))
-        #expect(RLPReader(try MessageCoding.encode(Stamped(value: 1))).nextIsList == true)
-        let swapped = try MessageCoding.encode(Stamped(value: Transfer(from: "a", to: "b")))
-        #expect(RLPReader(swapped).nextIsList == false)
+        try EncodedValue(Stamped(value: 1)).checkPositional(as: Stamped<Int>.self)
+        let swapped = try EncodedValue(Stamped(value: Transfer(from: "a", to: "b")))
+        #expect(throws: MessageError.self) { try swapped.checkPositional(as: Stamped<Transfer>.self) }
     }
 
     @Test func propertiesFromAnEarlierReleaseAreNotSwapped() throws {
@@ -79,33 +79,8 @@ struct PositionalCodingTests {
         #expect(try EncodedValue(values: bytes, shape: []).decode(as: [Transfer].self) == transfers)
     }
 
-    @Test func aHandwrittenInitializerReadsASynthesizedEncoding() throws {
-        struct Order: Codable, Equatable {
-            enum CodingKeys: String, CodingKey { case amount, notes, payer }
-            var amount: Int = 1, notes: [String] = ["a"], payer: String = "b"
-
-            init() {}
-            init(from decoder: any Decoder) throws {
-                let container = try decoder.container(keyedBy: CodingKeys.self)
-                notes = try container.decodeIfPresent([String].self, forKey: .notes) ?? []
-                payer = try container.decode(String.self, forKey: .payer)
-                amount = try container.decodeIfPresent(Int.self, forKey: .amount) ?? 0
-            }
-        }
-        struct Skipping: Codable {
-            var id: UUID = .init(), text: String = "a"
-
-            init() {}
-            init(from decoder: any Decoder) throws {
-                text = try decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .text)
-            }
-        }
-        #expect(try MessageCoding.decode(Order.self, from: MessageCoding.encode(Order())) == Order())
-        #expect(try MessageCoding.decode(Skipping.self, from: MessageCoding.encode(Skipping())).text == "a")
-    }
-
     @Test func bytesThatResembleTheShapedFormSurvive() throws {
-        let content = try [UInt8](rlp: MessageCoding.encode(CodingSamples.Sparse(low: nil, high: 1)))
+        let content = try [UInt8](rlp: MessageCoding.encode(Transfer(from: "a", to: "b")))
         #expect(try MessageCoding.decode([UInt8].self, from: MessageCoding.encode(content)) == content)
     }
 

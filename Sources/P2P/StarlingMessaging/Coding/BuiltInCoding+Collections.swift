@@ -57,13 +57,8 @@ extension Array: BuiltInDecodable where Element: Decodable {
 
 extension Set: BuiltInEncodable where Element: Encodable {
     func encoded(by encoder: ValueEncoder) throws -> ValueNode {
-        let node = ValueNode(.list, children: sortedByEncoding(try map { try encoder.child($0) }))
-        node.wrappers = 1
-        if contains(where: { $0 != $0 }) || node.children.contains(where: \.hasNaN) {
-            encoder.session.failure = .unequalKey
-        }
-        if Element.self == UInt8.self { encoder.session.audit?.add(Set<UInt8>.self, node) }
-        return node
+        if contains(where: { $0 != $0 }) { encoder.session.failure = .unequalKey }
+        return ValueNode(.list, children: sortedByEncoding(try map { try encoder.child($0) }))
     }
 }
 
@@ -83,14 +78,9 @@ extension Set: BuiltInDecodable where Element: Decodable {
 
 extension Dictionary: BuiltInEncodable where Key: Encodable, Value: Encodable {
     func encoded(by encoder: ValueEncoder) throws -> ValueNode {
+        if keys.contains(where: { $0 != $0 }) { encoder.session.failure = .unequalKey }
         let pairs = try map { ValueNode(.list, children: [try encoder.child($0.key), try encoder.child($0.value)]) }
-        if keys.contains(where: { $0 != $0 }) || pairs.contains(where: { $0.children[0].hasNaN }) {
-            encoder.session.failure = .unequalKey
-        }
-        let node = ValueNode(
-            Key.self is any CodingKeyRepresentable.Type ? .map : .pairs, children: sortedByEncoding(pairs))
-        node.wrappers = 1
-        return node
+        return ValueNode(Key.self is any CodingKeyRepresentable.Type ? .map : .pairs, children: sortedByEncoding(pairs))
     }
 }
 
@@ -148,16 +138,6 @@ private struct CheckedKey<Key: Decodable & Hashable>: Decodable, BuiltInDecodabl
         let copy = try nanCount() == before ? key : decode()
         guard key == copy else { throw CodingFailure.unequalKey }
         return Self(value: key)
-    }
-}
-
-extension ValueNode {
-    /// Looks only into arrays and optionals, because other types define their own equality.
-    fileprivate var hasNaN: Bool {
-        guard wrappers == 0 else { return false }
-        if kind == .float { return (try? Float(bitPattern: UInt32(rlp: bytes)).isNaN) == true }
-        if kind == .double { return (try? Double(bitPattern: UInt64(rlp: bytes)).isNaN) == true }
-        return (kind == .list || kind == .optional) && children.contains(where: \.hasNaN)
     }
 }
 

@@ -1,16 +1,18 @@
 // Values without their shape, which is all that earlier releases write and read.
 extension EncodedValue {
-    /// Throws if `values`, the encoding of `value`, is known not to give a peer of an earlier release the same value.
-    package func checkPositional<Value: Codable>(of value: Value) throws(MessageError) {
-        let type = Value.self
-        let audit = PositionalAudit(.synthesized)
-        let tree = try MessageError.encoding(type) { try ValueEncoder.tree(of: value, audit: audit) }
-        let size = tree.values().count
-        let isCompact =
-            size > values.count && (size > MessageProtocol.maxMessageBytes || size + shape.count > Self.maxBytes)
-        let survives =
-            !isCompact && !audit.hasWideInteger && tree.keepsReleasedLimits
-            && audit.parts.allSatisfy { $0.survivesByPosition(isEarlierRelease: true) }
+    /// Reading out of order skips items, so this bounds the cost of each read.
+    private static let maxReorderedProperties: Int = 64
+
+    /// Throws unless `values` alone gives a peer of an earlier release the same value.
+    package func checkPositional<Value: Codable>(as type: Value.Type) throws(MessageError) {
+        let session = PositionalDecoder.Session()
+        session.isEarlierRelease = true
+        let survives = try MessageError.encoding(type) {
+            guard !shape.isEmpty else {
+                return (try? PositionalDecoder.decode(type, from: values, session: session)) != nil
+            }
+            return survivesByPosition(type, tree: try ValueShape.parse(self), session: session)
+        }
         guard !survives else { return }
         throw .coding(
             "the peer runs an earlier release of Starling, which would lose or alter this \(type); upgrade the peer, "
@@ -19,7 +21,7 @@ extension EncodedValue {
 
     /// Whether decoding by position gives the value of `tree`, or at least the value that decoding by key gives.
     func survivesByPosition<Value: Codable>(
-        _ type: Value.Type, tree: ValueNode, session: PositionalDecoder.Session
+        _ type: Value.Type, tree: ValueNode, session: PositionalDecoder.Session = .init()
     ) -> Bool {
         func byPosition(_ session: PositionalDecoder.Session) -> ValueNode? {
             try? ValueEncoder.tree(of: PositionalDecoder.decode(type, from: values, session: session))
@@ -31,5 +33,29 @@ extension EncodedValue {
         // In this order, a property that reads a clock can't differ only in the positional decoding.
         guard let before = byKey(), let between = byPosition(.init()), let after = byKey() else { return false }
         return between.matches(before, after)
+    }
+
+    /// Decodes in the order in which `init(from:)` reads. If the result encodes to other bytes, `encode(to:)` may have
+    /// another order. A decoding in that order takes precedence if it encodes to the received bytes.
+    func decodeByPosition<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        let value = try PositionalDecoder.decode(type, from: values)
+        guard let tree = Self.tree(ofDecoded: value), tree.values() != values else { return value }
+        let session = PositionalDecoder.Session()
+        Self.collectPositions(in: tree, into: &session.positions)
+        guard let reordered = try? PositionalDecoder.decode(type, from: values, session: session),
+            Self.tree(ofDecoded: reordered)?.values() == values
+        else { return value }
+        return reordered
+    }
+
+    private static func collectPositions(in node: ValueNode, into positions: inout [ObjectIdentifier: [String: Int]]) {
+        var position = 0
+        for child in node.children {
+            if let type = node.keyType, let key = child.key, position < maxReorderedProperties {
+                positions[type, default: [:]][key] = position
+            }
+            position += child.isNamed ? 2 : 1
+            collectPositions(in: child, into: &positions)
+        }
     }
 }

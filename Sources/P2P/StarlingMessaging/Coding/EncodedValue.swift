@@ -17,7 +17,7 @@ package struct EncodedValue: Hashable, Sendable {
         self.shape = shape
     }
 
-    /// Encodes a value, and checks it against the receiver's limits.
+    /// Encodes a value, and decodes it once, so that a receiver with the same type never has to discard it.
     package init(_ value: some Encodable) throws(MessageError) {
         let type: Any.Type = Swift.type(of: value)
         let tree = try MessageError.encoding(type) { try ValueEncoder.tree(of: value) }
@@ -29,8 +29,7 @@ package struct EncodedValue: Hashable, Sendable {
         guard byteCount <= Self.maxBytes else { throw .tooLarge(bytes: byteCount) }
         try MessageError.encoding(type) {
             let received = try ValueShape.parse(self)
-            guard tree.overwritesValue, let type = type as? any Codable.Type else { return }
-            try checkDecoding(of: received, as: type)
+            if let type = type as? any Codable.Type { try checkDecoding(of: received, as: type) }
         }
     }
 
@@ -42,24 +41,27 @@ package struct EncodedValue: Hashable, Sendable {
 
     /// Decodes by key, or by position if there is no shape.
     package func decode<Value: Decodable>(as type: Value.Type = Value.self) throws(MessageError) -> Value {
-        try MessageError.decoding(type) { try read(type) }
+        do {
+            return try read(type)
+        } catch {
+            throw .coding("the message is not a valid \(type): \(error)")
+        }
     }
 
     /// Like `decode`, but throws the decoder's own error.
-    func read<Value: Decodable>(_ type: Value.Type, evidence: KeyOrder.Evidence = .synthesized) throws -> Value {
-        guard shape.isEmpty else { return try decodeByKey(type, from: ValueShape.parse(self)) }
-        return try PositionalDecoder.decode(type, from: values, session: .init(evidence, byteCount: values.count))
+    func read<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        try shape.isEmpty ? decodeByPosition(type) : decodeByKey(type, from: ValueShape.parse(self))
     }
 
     /// A type that tries `Int` before `Double` would turn 2.0 into 2. So after any conversion, a decoding without
-    /// conversions takes precedence if it finds another type for each value that it was refused.
+    /// conversions takes precedence if it encodes to the received value.
     func decodeByKey<Value: Decodable>(_ type: Value.Type, from tree: ValueNode) throws -> Value {
         let session = ValueDecoder.Session(byteCount: values.count)
         let value = try ValueDecoder.decode(type, from: tree, session: session)
         guard session.hasConverted else { return value }
         let strict = ValueDecoder.Session(byteCount: values.count, allowsConversion: false)
         guard let exact = try? ValueDecoder.decode(type, from: tree, session: strict),
-            strict.refused.isEmpty
+            Self.tree(ofDecoded: exact)?.matches(tree) == true
         else { return value }
         return exact
     }
@@ -76,14 +78,15 @@ package struct EncodedValue: Hashable, Sendable {
             throw CodingFailure.duplicateKey
         }
     }
+
+    /// Encodes a decoded value again; nil if that isn't possible.
+    static func tree(ofDecoded value: some Decodable) -> ValueNode? {
+        guard let value = value as? any Encodable else { return nil }
+        return try? ValueEncoder.tree(of: value)
+    }
 }
 
 extension MessageError {
-    /// Reports any error of `body` as a failure to decode the type.
-    static func decoding<Value>(_ type: Value.Type, _ body: () throws -> Value) throws(MessageError) -> Value {
-        do { return try body() } catch { throw .coding("the message is not a valid \(type): \(error)") }
-    }
-
     /// Reports any error of `body` as a failure to encode the type.
     static func encoding<Output>(_ type: Any.Type, _ body: () throws -> Output) throws(MessageError) -> Output {
         do { return try body() } catch { throw .coding("\(type) can't be encoded: \(error)") }

@@ -5,9 +5,8 @@ import RLP
 /// A struct is the list of its properties, in declaration order and without their names. The decoder ignores extra
 /// properties at the end, and reads missing optional ones as nil, so a later version can append optional properties.
 ///
-/// `init(from:)` must read the types that `encode(to:)` writes. A value that this form is known to alter or lose is
-/// encoded with its keys and types, which earlier releases refuse to decode.
-/// docs/specs/message-values.md specifies both forms.
+/// A value that this form would alter or lose is encoded with its keys and types, which earlier releases refuse to
+/// decode. docs/specs/message-values.md specifies both forms.
 public enum MessageCoding {
     /// The maximum nesting depth of a value.
     public static let maxDepth: Int = 64
@@ -23,16 +22,15 @@ public enum MessageCoding {
     public static func encode(_ value: some Encodable) throws(MessageError) -> [UInt8] {
         let type: Any.Type = Swift.type(of: value)
         return try MessageError.encoding(type) {
-            guard type is any Decodable.Type else { return try encodeUnchecked(value) }
-            let audit = PositionalAudit(.irregular)
-            let tree = try ValueEncoder.tree(of: value, audit: audit)
-            let plain = tree.values()
-            let altered = audit.parts.filter { !$0.survivesByPosition(isEarlierRelease: false) }
-            if altered.isEmpty, !audit.hasWideInteger, tree.keepsReleasedLimits, unwrap(plain) == nil { return plain }
+            guard let codable = type as? any Codable.Type else { return try encodeUnchecked(value) }
+            let tree = try ValueEncoder.tree(of: value)
+            let plain = EncodedValue(values: tree.values(), shape: [])
+            let isReadable = tree.releasedCount <= maxValues && unwrap(plain.values) == nil
+            if isReadable, plain.survivesByPosition(codable, tree: tree) { return plain.values }
             let shaped = EncodedValue(tree)
-            _ = try ValueShape.parse(shaped)
+            let received = try ValueShape.parse(shaped)
             // If the shape doesn't help either, the bytes are still good for a hash, or for another type to decode.
-            guard try altered.allSatisfy({ try $0.decodesByKey }) else { return plain }
+            do { try shaped.checkDecoding(of: received, as: codable) } catch is MessageError { return plain.values }
             return (marker + shaped.values + shaped.shape).rlp
         }
     }
@@ -41,8 +39,7 @@ public enum MessageCoding {
     public static func decode<Value: Decodable>(
         _ type: Value.Type = Value.self, from bytes: [UInt8]
     ) throws(MessageError) -> Value {
-        let encoded = unwrap(bytes) ?? EncodedValue(values: bytes, shape: [])
-        return try MessageError.decoding(type) { try encoded.read(type, evidence: .irregular) }
+        try (unwrap(bytes) ?? EncodedValue(values: bytes, shape: [])).decode(as: type)
     }
 
     /// Returns the positional form. Only the value's own `encode(to:)` can throw.

@@ -14,25 +14,6 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         fileprivate(set) var failure: RLPError?
         /// A one-byte item can decode to a large struct, so bytes alone don't bound memory.
         private var values: Int = MessageCoding.maxValues
-        /// When to correct the order of keys; nil for never.
-        let evidence: KeyOrder.Evidence?
-        /// The keys of the innermost running `init(from:)`.
-        var order: KeyOrder = .init()
-        /// Whether that `init(from:)` finds each key at the position of its declaration.
-        var usesDeclaredOrder: Bool = false
-        var hasReordered: Bool = false
-        /// The bytes that may be processed again. Nested retries would otherwise take exponential time.
-        private var repeatableBytes: Int
-
-        init(_ evidence: KeyOrder.Evidence? = nil, byteCount: Int = 0) {
-            self.evidence = evidence
-            repeatableBytes = 65_536 + 8 * byteCount
-        }
-
-        func mayRepeat(_ item: RLPReader) -> Bool {
-            repeatableBytes -= item.remaining.count
-            return repeatableBytes >= 0 && failure == nil
-        }
 
         fileprivate func count(_ count: Int, atDepth depth: Int) throws(RLPError) {
             values -= count
@@ -43,7 +24,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
     }
 
     let session: Session
-    let item: RLPReader
+    private let item: RLPReader
     private let depth: Int
 
     var codingPath: [any CodingKey] { [] }
@@ -79,7 +60,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
             return value
         }
         if let type = type as? any RLPDecodable.Type, let value = try read(type) as? T { return value }
-        guard let data = FoundationData.matching(type) else { return try initialize(type) }
+        guard let data = FoundationData.matching(type) else { return try T(from: self) }
         var reader = item
         let bytes = try FoundationData.readList(from: &reader)
         let cost = session.isEarlierRelease ? bytes.count : bytes.count / ValueDecoder.Session.bytesPerStep
@@ -126,8 +107,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         fileprivate var list: RLPReader
         private let start: RLPReader
         private let depth: Int
-        fileprivate let session: Session
-        private var nextKey: Int = 0
+        private let session: Session
 
         let codingPath: [any CodingKey] = []
         let count: Int? = nil
@@ -154,19 +134,6 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
 
         func nestedContainer<Nested>(keyedBy type: Nested.Type) throws -> KeyedDecodingContainer<Nested> {
             try next().container(keyedBy: type)
-        }
-
-        fileprivate func record(_ key: some CodingKey, isNamed: Bool = false) {
-            session.order.record(key, isNamed: isNamed, next: &nextKey)
-        }
-
-        /// Also accepts a value that wasn't written as an optional, if `MessageCoding` has checked that no key was left out.
-        fileprivate func decodeOptional<T: Decodable>() throws -> T? {
-            let decoder = try next()
-            do { return try decoder.value(T?.self) } catch {
-                guard session.evidence == .irregular, session.mayRepeat(decoder.item) else { throw error }
-                return try decoder.value(T.self)
-            }
         }
 
         fileprivate func seek(to position: Int) throws(RLPError) {
@@ -196,22 +163,12 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         }
 
         func contains(_ key: Key) -> Bool { (try? cursor(key).isAtEnd) == false }
+        func decodeNil(forKey key: Key) throws -> Bool { try cursor(key).decodeNil() }
+        func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T { try cursor(key).decode(type) }
         func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? { try optional(key) }
         func superDecoder() throws -> any Decoder { try cursor(PathKey.superclass).superDecoder() }
 
-        func decodeNil(forKey key: Key) throws -> Bool {
-            guard try cursor(key).decodeNil() else { return false }
-            elements.record(key)
-            return true
-        }
-
-        func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T {
-            elements.record(key)
-            return try cursor(key).decode(type)
-        }
-
         func superDecoder(forKey key: Key) throws -> any Decoder {
-            elements.record(key, isNamed: true)
             guard try cursor(key).decode(String.self) == key.stringValue else { throw RLPError.invalidValue }
             return try elements.superDecoder()
         }
@@ -228,13 +185,11 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
 
         /// A missing property is nil, because the sender may have an earlier version of the type.
         private func optional<T: Decodable>(_ key: Key) throws -> T? {
-            elements.record(key)
-            return try cursor(key).isAtEnd ? nil : elements.decodeOptional()
+            try cursor(key).isAtEnd ? nil : elements.decode(T?.self)
         }
 
         private func cursor(_ key: some CodingKey) throws -> Elements {
-            let position = elements.session.usesDeclaredOrder ? KeyOrder.index(of: key) : positions?[key.stringValue]
-            if let position { try elements.seek(to: position) }
+            if let position = positions?[key.stringValue] { try elements.seek(to: position) }
             return elements
         }
     }

@@ -27,7 +27,6 @@ extension ValueDecoder {
                 throw decoder.mismatch([Any].self)
             }
             if list.kind != .list { try decoder.convert(to: [Any].self) }
-            decoder.markRead()
         }
 
         mutating func decodeNil() throws -> Bool {
@@ -87,7 +86,6 @@ extension ValueDecoder {
             let record = decoder.node.unwrapped
             guard record.kind == .record || record.kind == .map else { throw decoder.mismatch([String: Any].self) }
             if record.kind == .map { try decoder.convert(to: [String: Any].self) }
-            decoder.markRead()
             for child in record.children {
                 if let key = child.key {
                     insert(child, as: key)

@@ -10,8 +10,6 @@ final class ValueDecoder: Decoder {
         /// Whether a value may be read as a related kind, such as an integer as a `Double`.
         let allowsConversion: Bool
         var hasConverted: Bool = false
-        /// The nodes whose conversion was refused, and that haven't been read as their own kind since.
-        var refused: Set<ObjectIdentifier> = []
         var hasOverwrittenKey: Bool = false
         /// The number of NaNs that have been read.
         var nanCount: Int = 0
@@ -72,7 +70,6 @@ final class ValueDecoder: Decoder {
     /// Decodes this decoder's node.
     func value<T: Decodable>(_ type: T.Type) throws -> T {
         if let type = type as? any BuiltInDecodable.Type, let value = try type.decoded(from: self) as? T {
-            if !session.refused.isEmpty, !(type is any ExpressibleByNilLiteral.Type) { markRead() }
             return value
         }
         if kind == .opaque, type is any RLPDecodable.Type || type is any RLPEncodable.Type {
@@ -81,7 +78,6 @@ final class ValueDecoder: Decoder {
         }
         if let data = FoundationData.matching(type) {
             if kind != .data { try convert(to: type) }
-            markRead()
             return try FoundationData.make(data, from: kind == .data ? Array(leaf()) : value([UInt8].self))
         }
         return try T(from: self)
@@ -102,14 +98,9 @@ final class ValueDecoder: Decoder {
 
     /// Records that the value is read as another kind, or throws if the session doesn't allow that.
     func convert(to type: Any.Type) throws {
-        guard session.allowsConversion else {
-            session.refused.insert(ObjectIdentifier(node.unwrapped))
-            throw mismatch(type)
-        }
+        guard session.allowsConversion else { throw mismatch(type) }
         session.hasConverted = true
     }
-
-    func markRead() { if !session.refused.isEmpty { session.refused.remove(ObjectIdentifier(node.unwrapped)) } }
 
     /// Reports any error as a `DecodingError`, which is what an `init(from:)` catches.
     func validated<T>(_ body: () throws -> T) throws -> T {

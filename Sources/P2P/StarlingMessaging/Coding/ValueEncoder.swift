@@ -7,14 +7,8 @@ struct ValueEncoder: Encoder {
         let isChecked: Bool
         /// Recorded instead of thrown, because requests for containers can't throw.
         var failure: CodingFailure?
-        let audit: PositionalAudit?
-        /// The keys of the innermost running `encode(to:)`.
-        var order: KeyOrder = .init()
 
-        init(isChecked: Bool, audit: PositionalAudit?) {
-            self.isChecked = isChecked
-            self.audit = audit
-        }
+        init(isChecked: Bool) { self.isChecked = isChecked }
     }
 
     let session: Session
@@ -25,10 +19,8 @@ struct ValueEncoder: Encoder {
     var userInfo: [CodingUserInfoKey: Any] { [:] }
 
     /// - Parameter isChecked: if false, only the value's own `encode(to:)` can throw.
-    static func tree(of value: some Encodable, isChecked: Bool = true, audit: PositionalAudit? = nil) throws
-        -> ValueNode
-    {
-        let session = Session(isChecked: isChecked, audit: audit)
+    static func tree(of value: some Encodable, isChecked: Bool = true) throws -> ValueNode {
+        let session = Session(isChecked: isChecked)
         let root = try ValueEncoder(session: session, node: ValueNode(.record), depth: 0).child(value)
         if isChecked, let failure = session.failure { throw failure }
         return root
@@ -45,11 +37,7 @@ struct ValueEncoder: Encoder {
         if let value = value as? any RLPEncodable { return ValueNode(.opaque, bytes: value.rlp[...]) }
         if let bytes = FoundationData.bytes(of: value) { return ValueNode(.data, bytes: bytes[...]) }
         let encoder = ValueEncoder(session: session, node: ValueNode(.record), depth: depth + 1)
-        let start = session.audit?.parts.count ?? 0
-        let outerOrder = exchange(&session.order, with: KeyOrder())
-        defer { session.order = outerOrder }
         try value.encode(to: encoder)
-        session.audit?.examine(value, encoder.node, order: session.order, start: start)
         return encoder.node
     }
 
@@ -86,23 +74,9 @@ struct ValueEncoder: Encoder {
         node.bytes = value.bytes
         node.children = value.children
         node.keyType = value.keyType
-        node.mayRepeatKeys = value.mayRepeatKeys
-        node.wrappers = value.wrappers + 1
-    }
-
-    /// Records that a key is written, and returns its name.
-    private func use(_ key: some CodingKey, isNamed: Bool = false) -> String {
-        session.order.record(key, isNamed: isNamed, next: &node.nextKey)
-        if session.order.isReversed || session.order.isDynamic { node.mayRepeatKeys = true }
-        return key.stringValue
     }
 
     // Each container has overloads for 128-bit integers, because the standard library's defaults throw.
-
-    private func wide<T>(_ value: T) -> T {
-        session.audit?.hasWideInteger = true
-        return value
-    }
 
     private struct SingleValue: SingleValueEncodingContainer {
         let encoder: ValueEncoder
@@ -110,8 +84,8 @@ struct ValueEncoder: Encoder {
 
         func encodeNil() { encoder.replace(with: ValueNode(.optional)) }
         func encode<T: Encodable>(_ value: T) throws { encoder.replace(with: try encoder.child(value)) }
-        func encode(_ value: Int128) throws { encoder.replace(with: try encoder.child(encoder.wide(value))) }
-        func encode(_ value: UInt128) throws { encoder.replace(with: try encoder.child(encoder.wide(value))) }
+        func encode(_ value: Int128) throws { encoder.replace(with: try encoder.child(value)) }
+        func encode(_ value: UInt128) throws { encoder.replace(with: try encoder.child(value)) }
     }
 
     private struct Elements: UnkeyedEncodingContainer {
@@ -121,8 +95,8 @@ struct ValueEncoder: Encoder {
 
         func encodeNil() { encoder.append(ValueNode(.optional)) }
         func encode<T: Encodable>(_ value: T) throws { encoder.append(try encoder.child(value)) }
-        func encode(_ value: Int128) throws { encoder.append(try encoder.child(encoder.wide(value))) }
-        func encode(_ value: UInt128) throws { encoder.append(try encoder.child(encoder.wide(value))) }
+        func encode(_ value: Int128) throws { encoder.append(try encoder.child(value)) }
+        func encode(_ value: UInt128) throws { encoder.append(try encoder.child(value)) }
         func superEncoder() -> any Encoder { encoder.nested() }
         func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { encoder.nested().unkeyedContainer() }
 
@@ -135,15 +109,13 @@ struct ValueEncoder: Encoder {
         let encoder: ValueEncoder
         var codingPath: [any CodingKey] { [] }
 
-        func encodeNil(forKey key: Key) { encoder.append(ValueNode(.optional), key: encoder.use(key)) }
+        func encodeNil(forKey key: Key) { encoder.append(ValueNode(.optional), key: key.stringValue) }
         func encode<T: Encodable>(_ value: T, forKey key: Key) throws { try append(value, key) }
-        func encode(_ value: Int128, forKey key: Key) throws { try append(encoder.wide(value), key) }
-        func encode(_ value: UInt128, forKey key: Key) throws { try append(encoder.wide(value), key) }
+        func encode(_ value: Int128, forKey key: Key) throws { try append(value, key) }
+        func encode(_ value: UInt128, forKey key: Key) throws { try append(value, key) }
         func encodeIfPresent<T: Encodable>(_ value: T?, forKey key: Key) throws { try appendOmissible(value, key) }
         func superEncoder() -> any Encoder { encoder.nested(key: PathKey.superclass.stringValue) }
-        func superEncoder(forKey key: Key) -> any Encoder {
-            encoder.nested(key: encoder.use(key, isNamed: true), isNamed: true)
-        }
+        func superEncoder(forKey key: Key) -> any Encoder { encoder.nested(key: key.stringValue, isNamed: true) }
 
         func nestedContainer<Nested>(keyedBy type: Nested.Type, forKey key: Key) -> KeyedEncodingContainer<Nested> {
             superEncoder(forKey: key).container(keyedBy: type)
@@ -154,12 +126,12 @@ struct ValueEncoder: Encoder {
         }
 
         private func append(_ value: some Encodable, _ key: Key) throws {
-            encoder.append(try encoder.child(value), key: encoder.use(key))
+            encoder.append(try encoder.child(value), key: key.stringValue)
         }
 
         private func appendOmissible<T: Encodable>(_ value: T?, _ key: Key) throws {
             let children = try value.map { [try encoder.child($0)] } ?? []
-            encoder.append(ValueNode(.omissible, children: children), key: encoder.use(key))
+            encoder.append(ValueNode(.omissible, children: children), key: key.stringValue)
         }
     }
 }

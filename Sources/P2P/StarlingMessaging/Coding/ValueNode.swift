@@ -30,12 +30,6 @@ final class ValueNode {
     var children: [ValueNode]
     /// The `CodingKey` type with which a record was encoded on this node.
     var keyType: ObjectIdentifier?
-    /// The index of the key that is declared after the last one written.
-    var nextKey: Int = 0
-    /// Whether the `encode(to:)` that wrote this record may have repeated a key.
-    var mayRepeatKeys: Bool = false
-    /// The single value containers around the value. Decoding by position counts each as a value and as a level.
-    var wrappers: Int = 0
 
     init(_ kind: Kind, bytes: ArraySlice<UInt8> = [], children: [ValueNode] = []) {
         self.kind = kind
@@ -49,28 +43,7 @@ final class ValueNode {
     var isOmitted: Bool { kind == .omissible && children.isEmpty }
 
     /// A lower bound of the values that earlier releases count, for which each byte of `Data` is one.
-    var releasedCount: Int {
-        children.reduce((isNamed ? 2 : 1) + wrappers + (kind == .data ? bytes.count : 0)) { $0 + $1.releasedCount }
-    }
-
-    var keepsReleasedLimits: Bool {
-        releasedCount <= MessageCoding.maxValues && releasedDepth <= MessageCoding.maxDepth
-    }
-
-    private var releasedDepth: Int {
-        1 + wrappers + children.reduce(kind == .data && !bytes.isEmpty ? 1 : 0) { max($0, $1.releasedDepth) }
-    }
-
-    /// Whether a record in the tree has different values for one key.
-    var overwritesValue: Bool {
-        if mayRepeatKeys {
-            var written: [String?: ValueNode] = [:]
-            for child in children where !child.isOmitted {
-                if written.updateValue(child, forKey: child.key)?.matches(child) == false { return true }
-            }
-        }
-        return children.contains { $0.overwritesValue }
-    }
+    var releasedCount: Int { children.reduce(kind == .data ? 1 + bytes.count : 1) { $0 + $1.releasedCount } }
 
     /// Returns the RLP item of the value.
     ///

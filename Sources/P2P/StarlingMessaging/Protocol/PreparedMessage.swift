@@ -8,7 +8,7 @@ package struct PreparedMessage: Sendable {
         name = .of(Value.self)
         if let problem = MessageName.lengthProblem(of: name.qualified) { throw .coding(problem) }
         value = try EncodedValue(message)
-        checkPositional = { (value) throws(MessageError) in try value.checkPositional(of: message) }
+        checkPositional = { (value) throws(MessageError) in try value.checkPositional(as: Value.self) }
     }
 
     /// - Throws: `coding` if a version 1 peer wouldn't receive the same message.

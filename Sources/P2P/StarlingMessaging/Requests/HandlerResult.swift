@@ -22,7 +22,7 @@ package struct HandlerResult: Hashable, Sendable {
         do throws(MessageError) {
             var value = try EncodedValue(response)
             if request.shape.isEmpty {
-                try value.checkPositional(of: response)
+                try value.checkPositional(as: Value.self)
                 value.shape = []
             }
             return Self(status: .success, value: value)
