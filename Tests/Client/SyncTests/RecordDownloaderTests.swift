@@ -105,6 +105,20 @@ struct RecordDownloaderTests {
         return peer
     }
 
+    @Test func aPeerThatTimedOutGetsMoreTime() throws {
+        let records = try Records([[receipt(1)]])
+        var machine = RecordDownloader(.receipts)
+        machine.peerJoined(peer(1), now: now)
+        machine.wantedChanged(to: WantedBlocks(last: 1), now: now)
+        #expect(settle(&machine, records, gone: peer(1)).isEmpty)
+        let timeouts = (1...200).filter { second in
+            machine.deadlineReached(now: now + .seconds(second))
+            return settle(&machine, records, gone: peer(1)) == [.requestTimeout]
+        }
+        // Each is followed by a pause of 30 s.
+        #expect(timeouts == [10, 60, 130, 200])
+    }
+
     @Test(arguments: [EthVersion.eth69, .eth71])
     func allReceiptsCome(version: EthVersion) throws {
         let records = try Records((1...150).map { number in (0..<number % 4).map { receipt(UInt64($0 + 1)) } })

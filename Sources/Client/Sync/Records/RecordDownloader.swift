@@ -49,6 +49,8 @@ public struct RecordDownloader: Sendable {
         var range: ClosedRange<UInt64>
         var pausedUntil = Instant(nanoseconds: .min)
         var size = RequestSize(1...512, first: 16)
+        /// Doubles with each timeout, up to 40 s: on a slow link, one large body may need that long.
+        var timeout: Duration = RecordDownloader.timeout
         /// The pending request, or the one whose response is being checked.
         var request: Request?
         /// A block that the peer has sent in part.
@@ -289,6 +291,7 @@ public struct RecordDownloader: Sendable {
             guard let entry = peers[failed.connection] else { continue }
             outbox.append(.report(.requestTimeout, by: entry.peer))
             peers[failed.connection]?.size.timedOut()
+            peers[failed.connection]?.timeout = min(entry.timeout * 2, Self.timeout * 4)
             release(entry.peer, until: now + Self.pause)
             if let request = entry.request { giveBack(request, request.blocks) }
         }
@@ -373,7 +376,8 @@ public struct RecordDownloader: Sendable {
     }
 
     private mutating func request(_ content: Request, of peer: Peer, _ now: Instant) {
-        guard let id = requests.add((), to: peer, timeout: peer.timeout(Self.timeout), now: now) else {
+        let timeout = peers[peer.connection]?.timeout ?? Self.timeout
+        guard let id = requests.add((), to: peer, timeout: peer.timeout(timeout), now: now) else {
             return giveBack(content, content.blocks)
         }
         var request = content
