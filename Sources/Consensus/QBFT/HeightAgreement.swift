@@ -122,6 +122,8 @@ struct HeightAgreement: Sendable {
     /// The proposer of the current round.
     var proposer: Address? { validators.proposer(after: parent.header, round: round) }
     var hasProposal: Bool { current.candidate != nil }
+    /// Whether the proposer's prepare has overtaken its proposal, as it does if that is large.
+    var isProposalUnderway: Bool { !hasProposal && proposer.flatMap { current.votes[$0]?.prepare } != nil }
     /// The messages of this validator in the current round.
     var said: [QBFTMessage] { current.said }
 

@@ -286,6 +286,7 @@ extension QBFT {
 
     private mutating func updateRoundTimer(_ node: inout CapabilityContext<Self>) {
         guard let agreement else { return }
+        roundTimer.isProposalUnderway = agreement.isProposalUnderway
         roundTimer.update(RoundObstacle(agreement), lateArrivals: agreement.lateArrivals, now: node.now)
         if let deadline = roundTimer.deadline { setTimer(.expired(round: agreement.round), at: deadline, &node) }
     }

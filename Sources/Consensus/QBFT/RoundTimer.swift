@@ -18,6 +18,8 @@ struct RoundTimer: Sendable {
 
     /// Whether the round has a large proposal. It gets twice the time, because others may have to download its transactions.
     private var hasLargeProposal: Bool = false
+    /// `HeightAgreement.isProposalUnderway`, which has the same effect.
+    var isProposalUnderway: Bool = false
 
     init(_ config: QBFTConfig) { self.config = config }
 
@@ -25,7 +27,9 @@ struct RoundTimer: Sendable {
 
     /// When the current round expires; nil while the timer is stopped.
     var deadline: Instant? {
-        startedAt.map { min($0 + timeout * (hasLargeProposal ? 2 : 1), early?.deadline ?? .distantFuture) }
+        startedAt.map {
+            min($0 + timeout * (hasLargeProposal || isProposalUnderway ? 2 : 1), early?.deadline ?? .distantFuture)
+        }
     }
 
     func isPastHalf(now: Instant) -> Bool { startedAt.map { now - $0 >= timeout / 2 } ?? false }

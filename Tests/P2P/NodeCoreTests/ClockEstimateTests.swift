@@ -31,6 +31,8 @@ struct ClockEstimateTests {
         var clocks = ClockEstimate()
         clocks.record(.seconds(60), from: ip(1), by: .peer, now: start)
         #expect(clocks.takeWarning(now: start) == nil && clocks.takeWarning(now: start + .seconds(9)) == nil)
+        #expect(clocks.takeWarning(now: start + .seconds(10)) == nil, "one sample may be a late block")
+        clocks.record(.seconds(60), from: ip(1), by: .peer, now: start + .seconds(10))
         #expect(clocks.takeWarning(now: start + .seconds(10))?.difference == .seconds(60))
     }
 

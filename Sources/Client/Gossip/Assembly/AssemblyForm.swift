@@ -19,6 +19,8 @@ package protocol AssemblyForm: Sendable {
     /// Indices without a transaction, ascending.
     var missing: [Int] { get }
     var missingCount: Int { get }
+    /// An estimate of the size of the missing transactions; 0 by default.
+    var missingBytes: Int { get }
     /// Its size in memory, in bytes.
     var byteCount: Int { get }
 
@@ -39,6 +41,11 @@ package protocol AssemblyForm: Sendable {
 }
 
 extension AssemblyForm {
+    package var missingBytes: Int { 0 }
+
+    /// The extra time for a large response, at 2 Mbit/s. Asking further senders sooner would only divide the link among copies.
+    var transferTime: Duration { .seconds(min(missingBytes / (256 << 10), 16)) }
+
     package var isComplete: Bool { missingCount == 0 && state != .refuted }
 
     /// The number of missing transactions; the maximum for a refuted form, so that it sorts last.

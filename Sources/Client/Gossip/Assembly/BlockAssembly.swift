@@ -121,12 +121,13 @@ extension BlockAssembly {
             let form = partial.forms[index]
             let request = BlockRequest(
                 kind: .transactions(of: partial.hash, count: form.missingCount), peer: form.sender)
-            let timeout: Duration = form.sender.timeout(limits.transactionsTimeout)
+            let timeout: Duration = form.sender.timeout(limits.transactionsTimeout) + form.transferTime
             guard let id = requests.ask(request, of: form.sender, timeout: timeout, now: now) else {
                 partial.spend(index)
                 continue
             }
-            let indices = partial.asked(index, id, next: now + form.sender.scaled(limits.nextAskDelay))
+            let indices = partial.asked(
+                index, id, next: now + form.sender.scaled(limits.nextAskDelay) + form.transferTime)
             actions.append(.getTransactions(requestID: id, partial.hash, indices, of: form.sender))
         }
     }

@@ -91,6 +91,13 @@ struct CompactForm: AssemblyForm {
     /// Indices without a transaction, ascending.
     var missing: [Int] { slots.indices.filter { slots[$0] == Self.empty || slots[$0] == Self.ambiguous } }
 
+    /// A byte of call data costs 16 gas. If most transactions are known, they show whether the gas is for data or computation.
+    var missingBytes: Int {
+        let gas = Int(clamping: compact.header.gasUsed) / max(1, slots.count)
+        let largest = transactions.count < missingCount ? nil : transactions.lazy.map(\.size).max()
+        return missingCount * min(max(0, gas - 21_000) / 16, largest ?? EthLimits.maxPooledTransactionBytes)
+    }
+
     /// The short ids at those of `indices` that have one, ascending, from the bytes of the message.
     private func ids(at indices: some Sequence<Int>) -> [(id: UInt64, index: Int)] {
         var result: [(id: UInt64, index: Int)] = []

@@ -143,8 +143,15 @@ extension BlockGossip {
         let prefilled: [Int] = limits.prefilled(in: block, brought: Set(held.brought), fresh: fresh)
         let compact = CompactBlock(
             block, totalDifficulty: held.block.totalDifficulty, nonce: node.random.next(), prefilled: prefilled,
-            demand: block.isAmong(proposed) ? nil : demand)
+            demand: block.isAmong(proposed) || block.hasLargeTransactions ? nil : demand)
         self.held.setCompact(compact, block.hash)
         return compact
+    }
+}
+
+extension Block {
+    /// If so, repair symbols in every copy of the compact block would cost more than a request.
+    fileprivate var hasLargeTransactions: Bool {
+        transactions.reduce(0) { $0 + $1.size } > transactions.count * (16 << 10)
     }
 }

@@ -65,7 +65,9 @@ struct ClockEstimate: Sendable {
         }
         let since = skewedSince ?? now
         skewedSince = since
-        guard differences.count >= Self.minSubnets || now - since >= Self.gracePeriod,
+        // One late block must not count as a lasting difference.
+        let confirmedAt = samples.last { $0.source == best }?.at ?? since
+        guard differences.count >= Self.minSubnets || confirmedAt - since >= Self.gracePeriod,
             mutedUntil.map({ $0 <= now }) ?? true
         else { return nil }
         mutedUntil = now + Self.warningInterval

@@ -120,6 +120,19 @@ struct BlockGossipTests {
         #expect(!rounds.words().contains { $0.contains("want") || $0.contains("!") })
     }
 
+    @Test func aLargeResponseIsNotRequestedFromEverySender() {
+        var rounds = rounds()
+        let wallet = Wallet(1)
+        var header = makeBlock(1).header
+        header.gasUsed = 16_000_000
+        let block = Block(header: header, body: BlockBody(transactions: (0..<10).map { wallet.transfer($0) }))
+        for peer in peers[..<3] { rounds.receive(compact(block), from: peer) }
+        for seconds in [3, 1] {
+            rounds.wait(.seconds(seconds))
+            #expect(rounds.words().count { $0.contains("indices") } == 1)
+        }
+    }
+
     @Test func farBlocksAreForTheDownloader() {
         var rounds = rounds()
         rounds.host.capability.headNumber = 100

@@ -1,4 +1,5 @@
 import Chain
+import EthCrypto
 import Primitives
 import SansIO
 import Testing
@@ -25,6 +26,18 @@ struct ProposalLimitTests {
             limit.proposed(try block(transactions: count))
             limit.decided(isPrompt: isPrompt)
             #expect(limit.bytes / 1000 == expected)
+        }
+    }
+
+    @Test func onlyTheProposersPrepareShowsThatAProposalIsUnderway() throws {
+        let fixture = try QBFTFixture(validators: 4)
+        let observer = HeightAgreement(
+            parent: try fixture.head(), validators: fixture.agreements[0].validators, key: nil)
+        for key in fixture.keys {
+            var agreement = observer
+            agreement.received(
+                .prepare(Signed(Prepare(height: 1, round: 0, digest: Hash32()), by: key)), by: key.publicKey.address)
+            #expect(agreement.isProposalUnderway == (key.publicKey.address == agreement.proposer))
         }
     }
 
