@@ -30,9 +30,15 @@ extension Simulation {
         guard !node.isPaused else { return }
         if fault.skew != old.skew || old.life == .paused { handle(.clockSet(offset: .seconds(fault.skew)), at: node) }
         guard old.life == .paused else { return }
-        let deferredInputs = node.deferredInputs
+        // Bytes that were crossing the downlink when the pause began precede those that reached the link later.
+        let deferredInputs =
+            node.deferredInputs.filter(\.kind.isPastLink) + node.deferredInputs.filter { !$0.kind.isPastLink }
         node.deferredInputs = []
         for (kind, moment) in deferredInputs { lane.dispatch(kind, to: node, at: moment) }
         releaseStreams()
     }
+}
+
+extension ScheduledInput.Kind {
+    fileprivate var isPastLink: Bool { if case .bytes(_, _, _, let isPastLink) = self { isPastLink } else { false } }
 }

@@ -50,6 +50,12 @@ struct SimulatedTopicTests {
         #expect(run.violations.prefix(5) == [], "\(run.summary)")
     }
 
+    /// In this seed, a node pauses while the parts of a message cross its downlink.
+    @Test func aPauseKeepsTheOrderOfAStream() throws {
+        let run = try TopicLoad(seed: 244)
+        #expect(run.violations.isEmpty)
+    }
+
     @Test func aSlowRelayAndThoseBehindItLagWithoutSlowingTheOthers() throws {
         let nodes = try network(4) { $0 == 3 ? 2 : 0 }
         let topics = try subscribe(nodes)
