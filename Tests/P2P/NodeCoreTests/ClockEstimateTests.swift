@@ -36,6 +36,13 @@ struct ClockEstimateTests {
         #expect(clocks.takeWarning(now: start + .seconds(10))?.difference == .seconds(60))
     }
 
+    @Test func aTimelySampleDoesNotConfirmLateOnes() {
+        var clocks = ClockEstimate()
+        for subnet in [1, 2] as [UInt32] { clocks.record(.seconds(-45), from: ip(subnet), by: .peer, now: start) }
+        clocks.record(.zero, from: ip(3), by: .peer, now: start + .seconds(15))
+        #expect(clocks.takeWarning(now: start + .seconds(15)) == nil)
+    }
+
     @Test("samples from peers override those from spoofable datagrams")
     func sources() {
         var clocks = ClockEstimate()

@@ -59,15 +59,16 @@ struct ClockEstimate: Sendable {
         guard let best = samples.map(\.source).max() else { return nil }
         let differences = samples.filter { $0.source == best }.map(\.difference).sorted()
         let median = differences[(differences.count - 1) / 2]
-        guard median > Self.tolerance || median < .zero - Self.tolerance - latency else {
+        let tolerated = (.zero - Self.tolerance - latency)...Self.tolerance
+        guard !tolerated.contains(median) else {
             skewedSince = nil
             return nil
         }
         let since = skewedSince ?? now
         skewedSince = since
-        // One late block must not count as a lasting difference.
-        let confirmedAt = samples.last { $0.source == best }?.at ?? since
-        guard differences.count >= Self.minSubnets || confirmedAt - since >= Self.gracePeriod,
+        // The newest sample must confirm the difference, because earlier ones may be of late blocks.
+        guard let newest = samples.last(where: { $0.source == best }), !tolerated.contains(newest.difference),
+            differences.count >= Self.minSubnets || newest.at - since >= Self.gracePeriod,
             mutedUntil.map({ $0 <= now }) ?? true
         else { return nil }
         mutedUntil = now + Self.warningInterval
