@@ -69,9 +69,11 @@ struct MessageNameTests {
             _ = try simulation.receive(Server.Greet.self, at: server)
         }
 
-        let usesBoth = try simulation.connect(simulation.add(store()), to: server)
+        var flat = MessageProtocol("tested")
+        flat.handle(Greet.self) { _, _ in "hello" }
+        let usesBoth = try simulation.connect(simulation.add(store()), to: simulation.add(flat))
         #expect(try usesBoth.request(Server.Greet()) == "hello")
-        #expect(throws: MessageError.unsupported("Greet")) { try usesBoth.request(Greet()) }
+        #expect(throws: MessageError.unsupported("Other.Greet")) { try usesBoth.request(Other.Greet()) }
         messages.handle(Other.Greet.self) { _, _ in "other" }
         let handlesBoth = try simulation.connect(server, to: simulation.add(messages))
         #expect(throws: MessageError.unsupported("Greet")) { try handlesBoth.request(Greet()) }
