@@ -82,7 +82,7 @@ def file_paths(project: Project) -> Iterator[Finding]:
 
 def markdown_links(project: Project) -> Iterator[Finding]:
     """Relative links point to existing files and headings."""
-    for page in user_pages(project):
+    for page in sorted({*module_pages(project), *user_pages(project)}):
         for link in LINK.finditer(project.text(page)):
             path, anchor = link.groups()
             if "://" in path:
