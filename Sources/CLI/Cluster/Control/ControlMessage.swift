@@ -66,6 +66,8 @@ package struct ControlReply: Codable, Sendable {
     package var faults: [Fault]?
     /// Nil while the chain produces blocks.
     package var stall: ChainStall?
+    /// Nil while all responding nodes are on one chain.
+    package var fork: ForkTree?
     var roster: Roster?
     var page: String?
 

@@ -9,6 +9,8 @@ final class ClusterPage: Sendable {
     private struct State {
         var snapshot: [UInt8]?
         var lastLook = Date.distantPast
+        var nodes: [String: RPCClient] = [:]
+        var faults: FaultHistory = FaultHistory()
     }
 
     /// A command for a node, a fault, or the name of one to end.
@@ -33,14 +35,12 @@ final class ClusterPage: Sendable {
     private static let attention = 10.0
 
     private let state = Mutex(State())
-    private let nodes: [String: RPCClient]
     private let control: ControlServer?
     private let disruptoor: DisruptoorRoutes?
     /// Who stops nodes must know it: every user of the machine can reach the port, but only this one sees the terminal.
     private let key = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
 
-    init(_ layout: ClusterLayout, _ clients: [RPCClient], _ control: ControlServer?) {
-        nodes = Dictionary(zip(layout.nodes.map(\.name), clients)) { first, _ in first }
+    init(_ control: ControlServer?) {
         self.control = control
         disruptoor = control.map(DisruptoorRoutes.init)
     }
@@ -60,7 +60,25 @@ final class ClusterPage: Sendable {
     /// Whether somebody looks at the page, so that it is worth a snapshot.
     var isWatched: Bool { state.withLock { Date().timeIntervalSince($0.lastLook) < Self.attention } }
 
+    /// Updates the targets of the JSON-RPC proxy and the fault history. Call it also while the dashboard is closed.
+    func track(_ rows: [StatusTable.Row], _ laboratory: Laboratory, at now: Date) {
+        let outages = rows.indices.filter {
+            ["stopped", "paused", "dead"].contains(rows[$0].state) && laboratory.holder(of: $0) == nil
+        }
+        let faults = laboratory.shown(at: now).map(\.text) + outages.map { "\(rows[$0].name) \(rows[$0].state)" }
+        state.withLock { state in
+            state.faults.observe(faults, at: now)
+            let known = exchange(&state.nodes, with: [:])
+            for row in rows {
+                let isKnown = known[row.name]?.url.absoluteString == row.url
+                state.nodes[row.name] = isKnown ? known[row.name] : URL(string: row.url).map(RPCClient.init)
+            }
+        }
+    }
+
     func publish(_ snapshot: NetworkSnapshot) {
+        var snapshot = snapshot
+        snapshot.faultHistory = state.withLock { $0.faults.spans }
         guard let text = try? JSONEncoder().encode(snapshot) else { return }
         state.withLock { $0.snapshot = Array(text) }
     }
@@ -76,9 +94,8 @@ final class ClusterPage: Sendable {
         case ("/cluster", nil): return await look()
         case ("/cluster", let body?): return await carryOut(body)
         case (let path, let body?):
-            guard path.hasPrefix("/node/"), let node = nodes[String(path.dropFirst("/node/".count))] else {
-                return .unknown
-            }
+            let name = String(path.dropFirst("/node/".count))
+            guard path.hasPrefix("/node/"), let node = state.withLock({ $0.nodes[name] }) else { return .unknown }
             guard let answer = try? await node.forward(Data(body)) else {
                 return .refused("the node is not responding")
             }

@@ -19,8 +19,8 @@ struct NetworkSnapshot: Encodable {
         var peers: [Int] = []
         /// The number of other peers, including those that a busy node hasn't listed yet.
         var others = 0
-        /// The hash of a block that all nodes should have. Nodes with different hashes are on different forks.
-        var branch: String?
+        /// Whether its arrival times are known and meaningful, so that it counts in propagation percentiles.
+        var isTimed: Bool = false
         /// Its address, if it has a validator key.
         var validator: String?
         var region: String?
@@ -58,8 +58,11 @@ struct NetworkSnapshot: Encodable {
     private(set) var nodes: [Node]
     /// The newest is last.
     let blocks: [Block]
-    /// The forks among the nodes' last 64 blocks. The newest is last.
+    /// The heights with competing blocks among the nodes' last 64. The newest is last.
     let forks: [Fork]
+    /// Missing while all responding nodes are on one chain.
+    var forkTree: ForkTree?
+    var faultHistory: [FaultHistory.Span] = []
     var faults: [ControlReply.Fault] = []
     private(set) var stall: ChainStall?
     private(set) var consensus: String?
@@ -68,29 +71,30 @@ struct NetworkSnapshot: Encodable {
     private static let maxBlocks = 6
 
     /// - Parameters:
+    ///   - rows: one for each element of `latest`, followed by those of other clients.
     ///   - ids: the index of each node, by its node id.
     ///   - wrongClocks: the nodes whose arrival times are meaningless.
+    ///   - tracked: the hashes of recent blocks by number, including those that arrived without gossip.
     init(
-        _ rows: [StatusTable.Row], _ latest: [Observations.Observation?], ids: [String: Int], wrongClocks: Set<Int> = []
+        _ rows: [StatusTable.Row], _ latest: [Observations.Observation?], ids: [String: Int],
+        wrongClocks: Set<Int> = [],
+        tracked: [UInt64: Set<String>] = [:]
     ) {
-        let seen = zip(rows, latest).map { row, observation in row.height == nil ? nil : observation }
-        let checkpoint = Self.checkpoint(seen.compactMap { $0?.neighbourhood })
-        nodes = zip(rows, seen).map { row, observation in
-            let isSeen = observation != nil
+        let seen = rows.indices.map { rows[$0].height == nil || $0 >= latest.count ? nil : latest[$0] }
+        nodes = rows.enumerated().map { index, row in
+            let isSeen = row.height != nil
             var node = Node(
                 name: row.name, state: row.state, condition: row.condition?.rawValue, note: row.note,
                 height: row.height, hash: isSeen ? row.hash : nil, pending: isSeen ? row.pending : nil,
                 queued: isSeen ? row.queued : nil)
-            guard let observation else { return node }
-            let neighbourhood = observation.neighbourhood
-            node.peers = neighbourhood?.peers.compactMap { ids[$0] }.sorted() ?? []
-            node.others = max(0, observation.snapshot.peers - node.peers.count)
-            node.branch = checkpoint.flatMap { neighbourhood?.hashes[$0] }
+            node.peers = seen[index]?.neighbourhood?.peers.compactMap { ids[$0] }.sorted() ?? []
+            node.others = max(0, (seen[index]?.snapshot.peers ?? row.peers) - node.peers.count)
+            node.isTimed = seen[index] != nil && !wrongClocks.contains(index)
             return node
         }
         let arrivals: [[String: PolledStatus.Arrival]] = seen.map { $0?.snapshot.arrivals ?? [:] }
         blocks = Self.blocks(arrivals.enumerated().map { wrongClocks.contains($0) ? [:] : $1 }, ids)
-        forks = Self.forks(arrivals)
+        forks = Self.forks(arrivals, tracked)
     }
 
     /// Adds the consensus, the stall, and each node's validator address and region.
@@ -122,13 +126,6 @@ struct NetworkSnapshot: Encodable {
         }
     }
 
-    /// The newest block whose hash all nodes have reported.
-    private static func checkpoint(_ neighbourhoods: [Neighbourhood]) -> UInt64? {
-        guard let first = neighbourhoods.first else { return nil }
-        return first.hashes.keys.sorted(by: >).first { number in neighbourhoods.allSatisfy { $0.hashes[number] != nil }
-        }
-    }
-
     /// The newest blocks that originate in the cluster, each once.
     private static func blocks(_ arrivals: [[String: PolledStatus.Arrival]], _ ids: [String: Int]) -> [Block] {
         let propagation: Propagation = Propagation(arrivals)
@@ -146,8 +143,9 @@ struct NetworkSnapshot: Encodable {
         }
     }
 
-    private static func forks(_ arrivals: [[String: PolledStatus.Arrival]]) -> [Fork] {
-        var hashes: [UInt64: Set<String>] = [:]
+    private static func forks(_ arrivals: [[String: PolledStatus.Arrival]], _ tracked: [UInt64: Set<String>]) -> [Fork]
+    {
+        var hashes = tracked
         for (hash, arrival) in arrivals.joined() { hashes[arrival.number, default: []].insert(hash) }
         return hashes.filter { $1.count > 1 }.map { Fork(number: $0, hashes: $1.sorted()) }
             .sorted { $0.number < $1.number }

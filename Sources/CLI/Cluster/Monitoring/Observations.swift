@@ -19,8 +19,9 @@ actor Observations {
     private var tasks: [Int: Task<Void, Never>] = [:]
     /// The number of peers that somebody is waiting for.
     private var awaitedPeers = 0
-    /// The number of a block that all nodes should have; nil while the dashboard is closed.
-    private var checkpoint: UInt64?
+    /// Whether the dashboard is open.
+    private var pollsPeers: Bool = false
+    nonisolated let forks: ForkTracker = ForkTracker()
     /// The consensus whose validator set is requested; nil while blocks arrive on time.
     private var overdueConsensus: ConsensusName?
 
@@ -47,8 +48,8 @@ actor Observations {
     /// `forget`.
     func all() -> (observations: [Observation?], enrs: [String]) { (latest, enrs) }
 
-    /// Also polls each node's peers and its hash of this block, for the dashboard; nil stops that.
-    func compare(at checkpoint: UInt64?) { self.checkpoint = checkpoint }
+    /// Starts or stops polling each node's peers, for the dashboard.
+    func pollPeers(_ isOn: Bool) { pollsPeers = isOn }
 
     /// Also polls the validator set of this consensus, to explain a stall; nil stops that.
     func pollQuorum(of consensus: ConsensusName?) { overdueConsensus = consensus }
@@ -79,9 +80,8 @@ actor Observations {
                     enrs[index] = enr
                 }
                 var neighbourhood = latest[index]?.neighbourhood
-                if let checkpoint {
-                    neighbourhood = await .take(client, snapshot, at: checkpoint, after: neighbourhood)
-                }
+                if pollsPeers { neighbourhood = await .take(client, snapshot, after: neighbourhood) }
+                await forks.trace(snapshot.hash, number: snapshot.number, from: client)
                 var quorum: ValidatorQuorum?
                 if let overdueConsensus { quorum = await .request(overdueConsensus, from: client) }
                 guard !Task.isCancelled else { return }

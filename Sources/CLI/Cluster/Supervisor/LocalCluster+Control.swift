@@ -21,6 +21,7 @@ extension LocalCluster {
         let assessment: ClusterHealth.Assessment = assess(at: now)
         (reply.nodes, reply.stall, reply.page) = (controlNodes(assessment.rows), assessment.stall, pageURL)
         (reply.roster, reply.faults) = (laboratory.roster, laboratory.shown(at: now))
+        reply.fork = assessment.fork
         return reply
     }
 

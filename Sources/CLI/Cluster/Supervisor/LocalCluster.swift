@@ -58,7 +58,7 @@ public struct LocalCluster {
         signal(SIGPIPE, SIG_IGN)
         // The cluster needs a few descriptors per node.
         FileDescriptors.raiseLimit(to: 65_536)
-        let page = ClusterPage(layout, clients, control)
+        let page = ClusterPage(control)
         let server = await page.open(isStandard: layout.record.ports?.isStandard == true)
         pageURL = server?.url
         await observations.start(awaitingPeers: options.untilPeered ?? 0)
@@ -124,12 +124,14 @@ public struct LocalCluster {
     }
 
     private func show(_ assessment: ClusterHealth.Assessment, on page: ClusterPage) async {
-        guard page.isWatched else { return await observations.compare(at: nil) }
-        // Some blocks below the lowest head, all nodes of one chain agree. The number changes only now and then, so that all
-        // have time to tell their hash.
-        let lowest = assessment.rows.compactMap(\.height).min() ?? 0
-        await observations.compare(at: lowest < 4 ? 0 : (lowest - 2) / 4 * 4)
-        var snapshot = NetworkSnapshot(assessment.rows, latest, ids: layout.ids, wrongClocks: laboratory.wrongClocks)
+        page.track(assessment.rows, laboratory, at: Date())
+        for row in assessment.rows.dropFirst(latest.count) { observations.forks.trace(guest: row) }
+        await observations.pollPeers(page.isWatched)
+        guard page.isWatched else { return }
+        var snapshot = NetworkSnapshot(
+            assessment.rows, latest, ids: layout.ids, wrongClocks: laboratory.wrongClocks,
+            tracked: observations.forks.recentBlocks(upTo: assessment.rows.compactMap(\.height).max() ?? 0))
+        snapshot.forkTree = assessment.fork
         snapshot.describe(
             health, stall: assessment.stall, regions: options.links?.regions(ofNodes: layout.nodes.count) ?? [])
         snapshot.markFaults(laboratory.reachability, components: assessment.components)
@@ -210,9 +212,12 @@ public struct LocalCluster {
         }
         let highest: Observations.Observation? = current.compactMap(\.self).filter { $0.quorum != nil }
             .max { $0.snapshot.number < $1.snapshot.number }
-        return health.assess(
+        var assessment = health.assess(
             rows + (laboratory.geth.map { [$0.row] } ?? []), quorum: highest?.quorum, laboratory.reachability,
             laboratory.roster, at: now)
+        assessment.fork = observations.forks.fork(
+            between: assessment.rows, settled: now - 1 - 2 * observations.interval)
+        return assessment
     }
 
     private func withPropagation(_ rows: [StatusTable.Row]) -> [StatusTable.Row] {

@@ -19,6 +19,7 @@ struct ClusterHealth {
         var stall: ChainStall?
         /// The groups of responding nodes that can reach each other. The main one, which has the most validators, is first.
         var components: [Set<Int>] = []
+        var fork: ForkTree?
     }
 
     let consensus: ConsensusName
