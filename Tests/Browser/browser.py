@@ -62,6 +62,9 @@ class Browser:
                 assert "error" not in message, message
                 return message["result"]
 
+    def evaluate(self, expression):
+        return self.ask("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)["result"].get("value")
+
     def look(self, url, *wanted):
         """Opens a page and waits until it says what is wanted."""
         # A new fragment alone would keep the page that is there.

@@ -11,10 +11,12 @@ import sys
 import tempfile
 import urllib.error
 import urllib.request
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 from eth_account import Account
 
+import views
 from browser import Browser
 from nodes import wait_for
 from transfers import connect
@@ -57,10 +59,6 @@ def refused_call(cluster):
     return contract, refusal["transactionHash"].to_0x_hex()
 
 
-def evaluate(browser, expression):
-    return browser.ask("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)["result"].get("value")
-
-
 def check_pagination(cluster, browser, page):
     """Sends 120 transfers in one batch, so that one of at most two blocks has more than a page of them."""
     account = Account.from_key(cluster["accounts"][1]["privateKey"])
@@ -79,7 +77,7 @@ def check_pagination(cluster, browser, page):
     forward = "document.querySelector('.pager button:last-child').click()"
     found = shown(browser.look(f"{page}#/account/{account.address}?at=node1", "Page 1"))
     for number in [2, 3]:
-        evaluate(browser, forward)
+        browser.evaluate(forward)
         found += shown(browser.see(f"Page {number}"))
     assert found == [one.hash.to_0x_hex() for one in reversed(signed)], "each transaction is listed once, the newest first"
 
@@ -87,7 +85,7 @@ def check_pagination(cluster, browser, page):
     block = max(blocks, key=lambda one: len(one["transactions"]))
     hashes = [one.to_0x_hex() for one in block["transactions"]]
     assert shown(browser.look(f"{page}#/block/{block['hash'].to_0x_hex()}?at=node1", f"1–50 of {len(hashes)}")) == hashes[:50]
-    evaluate(browser, forward)
+    browser.evaluate(forward)
     assert shown(browser.see("51–")) == hashes[50:100]
 
 
@@ -98,7 +96,7 @@ def check_bft_round(browser):
     for encoded, expected in [("80", 0), ("03", 3), ("820100", 256)]:
         items = f"{before}{encoded}c0"
         block = json.dumps({"number": "0x5", "mixHash": mix_hash, "extraData": f"0xf8{len(items) // 2:02x}{items}"})
-        assert evaluate(browser, f"import('/page/proposers.js').then((module) => module.round({block}))") == expected
+        assert browser.evaluate(f"import('/page/proposers.js').then((module) => module.round({block}))") == expected
 
 
 def check(cluster, browser):
@@ -112,7 +110,7 @@ def check(cluster, browser):
         assert "img" not in found.elements, "the text of a contract stays text"
     browser.look(f"{page}#/account/{contract}", "Contract", "144 bytes")
     browser.look(f"{page}#/block/1", "Block 1", "previous", "Proposer node")
-    node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Upload since startup")
+    node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Upload since startup", "Chain ID 13370")
     assert "#/chain" in node.links
     check_pagination(cluster, browser, page)
     check_bft_round(browser)
@@ -122,35 +120,41 @@ def check(cluster, browser):
     typed = "document.querySelector('.faults input').value = '4'; document.querySelector('.faults form button').click()"
     browser.ask("Runtime.evaluate", expression=typed)
     browser.see("partition: node4 | the others", "node4 is cut off", "blocked link")
-    assert evaluate(browser, "document.querySelectorAll('.borders path').length") == 1, "the partition is drawn"
+    assert browser.evaluate("document.querySelectorAll('.borders path').length") == 1, "the partition is drawn"
     browser.ask("Runtime.evaluate", expression="document.querySelector('.faults li button').click()")
-    wait_for(lambda: "the others" not in browser.see().text, "the fault ends")
+    browser.see("partition: node4 | the others lasted")
+    assert browser.evaluate("document.querySelectorAll('.faults li').length") == 0, "the fault ends"
 
     wish = {"command": "stop", "node": "node3", "key": key}
     assert ask(page, wish, Origin="http://evil.example") == 403
     assert ask(page, {**wish, "key": "other"}) == 409
     assert ask(page, wish) == 200
-    browser.look(page, "3 of 4 nodes agree", "node3 is stopped")
+    browser.look(page, "3 of 4 nodes agree", "node3 is stopped", "node3 stopped active for")
     assert ask(page, {**wish, "node": "node4"}) == 200
     stalled = browser.see("Chain stalled at block", "Clique needs 3 of 4 signers, but only 2 are running (node3-4 stopped)")
     assert "agree" not in stalled.text and "node1 stalled" in stalled.text, stalled.text
 
 
-def main():
+@contextmanager
+def running_cluster(*options):
+    """Runs a cluster of four nodes, and yields its manifest."""
     with tempfile.TemporaryDirectory() as folder:
         manifest = Path(folder) / "cluster.json"
-        command = [sys.argv[1], "cluster", "--nodes", "4", "--block-time", "1", "--json", manifest]
+        command = [sys.argv[1], "cluster", "--nodes", "4", "--block-time", "1", "--json", manifest, *options]
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
         try:
             wait_for(manifest.exists, "the cluster is up")
-            browser = Browser(folder)
-            try:
-                check(json.loads(manifest.read_text()), browser)
-            finally:
-                browser.close()
+            yield json.loads(manifest.read_text())
         finally:
             process.send_signal(signal.SIGINT)
             process.wait(60)
+
+
+def main():
+    with tempfile.TemporaryDirectory() as folder, closing(Browser(folder)) as browser:
+        views.check_all(browser)
+        with running_cluster() as cluster:
+            check(cluster, browser)
     print("browser: passed")
 
 

@@ -172,6 +172,9 @@ static const uint8_t page_dom_js[] = {
 static const uint8_t page_faults_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/faults.js"
 };
+static const uint8_t page_forks_js[] = {
+#embed "../../RPC/StarlingMonitoring/Dashboard/Page/forks.js"
+};
 static const uint8_t page_format_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/format.js"
 };
@@ -246,6 +249,9 @@ static const uint8_t page_traffic_js[] = {
 };
 static const uint8_t page_transaction_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/transaction.js"
+};
+static const uint8_t page_tree_js[] = {
+#embed "../../RPC/StarlingMonitoring/Dashboard/Page/tree.js"
 };
 static const uint8_t page_vitals_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/vitals.js"
@@ -425,6 +431,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/cluster.js", page_cluster_js),
     FILE_AT("Page/dom.js", page_dom_js),
     FILE_AT("Page/faults.js", page_faults_js),
+    FILE_AT("Page/forks.js", page_forks_js),
     FILE_AT("Page/format.js", page_format_js),
     FILE_AT("Page/graph.js", page_graph_js),
     FILE_AT("Page/history.js", page_history_js),
@@ -450,6 +457,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/style.css", page_style_css),
     FILE_AT("Page/traffic.js", page_traffic_js),
     FILE_AT("Page/transaction.js", page_transaction_js),
+    FILE_AT("Page/tree.js", page_tree_js),
     FILE_AT("Page/vitals.js", page_vitals_js),
     FILE_AT("Page/watch.js", page_watch_js),
     FILE_AT("Testnet/monitoring/starling-alerts.yml", monitoring_alerts_yml),

@@ -12,7 +12,8 @@ export async function open({ connection, cluster }) {
   const [title, lead, bars] = [make("h1"), make("p", { class: "lead" }), pulse()];
   const [figures, list] = [vitals(), recentBlocks(30, cluster)];
   const refresh = async () => {
-    const state = await watch.next();
+    const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
+    const state = { ...polled, forkTree: snapshot?.forkTree };
     const sum = state.blocks.reduce((sum, block) => sum + block.transactions.length, 0);
     say(title, `Block ${number(state.height)}`);
     say(lead, `${count(sum, "transaction")} in the last ${count(state.blocks.length, "block")}`);

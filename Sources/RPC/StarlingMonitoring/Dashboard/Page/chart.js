@@ -1,6 +1,6 @@
 // A time series chart with axes and a legend. The labels are HTML, so they keep their size at any width.
 
-import { draw, make, say, set } from "./dom.js";
+import { draw, keep, make, say, set } from "./dom.js";
 import { duration, rough } from "./format.js";
 
 const [width, height] = [600, 100];
@@ -20,8 +20,52 @@ function steps(points, x, y) {
   }).join("");
 }
 
+/** A chart marks all faults, but numbers and lists only the newest. */
+const maxListedFaults = 8;
+
+/** The faults that were active in the last `seconds`, with a `label` for those that are listed. */
+function recentFaults(faults = [], seconds) {
+  const recent = faults.filter(({ end = Infinity }) => end > Date.now() / 1000 - seconds);
+  const skipped = Math.max(0, recent.length - maxListedFaults);
+  return recent.map((fault, index) => ({ ...fault, key: `${fault.start} ${fault.text}`, label: index < skipped ? "" : index - skipped + 1 }));
+}
+
+/** The list that explains the charts' fault marks. */
+export function faultKey() {
+  const element = make("ul", { class: "fault-key", "aria-label": "Faults on the charts" });
+  element.update = (faults, seconds) =>
+    keep(element, recentFaults(faults, seconds).filter(({ label }) => label), ({ key }) => key, ({ text }) => {
+      const item = make("li", {}, make("b"), ` ${text} `, make("span"));
+      item.update = ({ label, start, end }) => {
+        say(item.firstChild, label);
+        say(item.lastChild, end ? `lasted ${duration(end - start)}` : `active for ${duration(Date.now() / 1000 - start)}`);
+      };
+      return item;
+    });
+  return element;
+}
+
+/** Shades the time span of each fault. Labels that would overlap are stacked. */
+function markFaults(element, faults, seconds) {
+  const percent = (time) => 100 * Math.min(1, Math.max(0, 1 - (Date.now() / 1000 - time) / seconds));
+  const marks = recentFaults(faults, seconds).map((fault) => ({ ...fault, left: percent(fault.start), right: percent(fault.end ?? Infinity) }));
+  const lines = [];
+  for (const mark of marks.filter(({ label }) => label)) {
+    mark.line = [...lines, -Infinity].findIndex((left) => mark.left - left > 5);
+    lines[mark.line] = mark.left;
+  }
+  keep(element, marks, ({ key }) => key, ({ text }) => {
+    const band = make("div", { title: text });
+    band.update = ({ label, left, right, line = 0 }) => {
+      say(band, label);
+      Object.assign(band.style, { left: `${left}%`, width: `${right - left}%`, paddingTop: `${line}lh` });
+    };
+    return band;
+  });
+}
+
 /**
- * Creates a chart with one line for each name. `update(series, seconds)` shows the last `seconds`; a series is a list of
+ * Creates a chart with one line for each name. `update(series, seconds, faults)` shows the last `seconds`; a series is a list of
  * `[Unix time in seconds, value]`.
  */
 export function chart(title, names, format = rough) {
@@ -30,8 +74,10 @@ export function chart(title, names, format = rough) {
   const plot = draw("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img" }, grid, lines.toReversed());
   const [values, times] = ["y", "x"].map((axis) => make("div", { class: `axis ${axis}` }, make("span"), make("span"), make("span")));
   const legend = make("ul", { class: "legend" }, names.map((name, index) => make("li", { class: `series${index}` }, name)));
-  const element = make("figure", { class: "chart" }, make("figcaption", {}, make("h2", {}, title), legend), values, plot, times);
-  element.update = (series, seconds) => {
+  const marks = make("div", { class: "marks", "aria-hidden": "true" });
+  const element = make("figure", { class: "chart" }, make("figcaption", {}, make("h2", {}, title), legend), values, plot, marks, times);
+  element.update = (series, seconds, faults) => {
+    markFaults(marks, faults, seconds);
     const start = Date.now() / 1000 - seconds;
     const highest = Math.max(0, ...series.flat().filter(([time]) => time >= start).map(([, value]) => value ?? 0));
     const top = axisMaximum(highest);

@@ -1,9 +1,26 @@
 // A cluster as the dashboard sees it: one snapshot a second, and requests to stop, start and disrupt nodes.
 
+import { leaves } from "./forks.js";
+import { judge } from "./opinions.js";
+
 const patience = 10000;
 
 /** What is missing of a node that doesn't answer. */
-const silent = { condition: null, note: null, height: null, pending: null, branch: null };
+const silent = { condition: null, note: null, height: null, pending: null };
+
+/** Completes a snapshot: drops removed nodes, renumbers the others, and gives each the hash at the end of its `branch`. */
+function normalize(snapshot) {
+  const kept = [...snapshot.nodes.keys()].filter((index) => snapshot.nodes[index].state !== "removed");
+  const places = new Map(kept.map((index, place) => [index, place]));
+  const renumber = (indices) => indices.filter((index) => places.has(index)).map((index) => places.get(index));
+  const ends = snapshot.forkTree ? leaves(snapshot.forkTree) : [];
+  const nodes = kept.map((index) => snapshot.nodes[index]).map((node) => ({
+    ...silent, ...node, peers: renumber(node.peers), cutPeers: renumber(node.cutPeers), impairedPeers: renumber(node.impairedPeers),
+    branch: ends.find((leaf) => leaf.nodes.includes(node.name))?.hash ?? null,
+  }));
+  const arrival = ({ node, from, delayMs }) => ({ node: places.get(node), from: places.get(from), delayMs });
+  return { ...snapshot, nodes, blocks: snapshot.blocks.map((block) => ({ ...block, arrivals: block.arrivals.map(arrival) })) };
+}
 
 /** The key is in the address that the cluster has printed. It stays in this tab, and out of addresses that are sent on. */
 function takeKey() {
@@ -23,15 +40,14 @@ export class Cluster {
   async next() {
     const response = await fetch("/cluster", { signal: AbortSignal.timeout(patience) });
     if (!response.ok) throw new Error((await response.text()).trim());
-    const snapshot = await response.json();
-    this.state = { ...snapshot, nodes: snapshot.nodes.map((node) => ({ ...silent, ...node })) };
+    this.state = normalize(await response.json());
     return this.state;
   }
 
   /** The node whose chain is shown if the URL names none: the first healthy one, or else the one with the highest block. */
   get speaker() {
-    const { nodes } = this.state;
-    const healthy = nodes.find((node) => node.state === "up" && [null, "stalled"].includes(node.condition));
+    const { nodes } = judge(this.state.nodes);
+    const healthy = nodes.find((node) => ["well", "stalled"].includes(node.standing));
     return (healthy ?? nodes.toSorted((a, b) => (b.height ?? -1) - (a.height ?? -1))[0]).name;
   }
 

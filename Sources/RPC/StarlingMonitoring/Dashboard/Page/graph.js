@@ -44,7 +44,7 @@ export class Graph {
       set(this.#lines[name], "opacity", Math.max(0.16, Math.min(1, 40 / Math.max(1, list.length))).toFixed(2));
     }
     const names = nodes.length <= 16;
-    keep(this.#nodes, nodes.map((node, index) => ({ ...node, index })), (node) => node.name, (node) => this.#node(node, names));
+    keep(this.#nodes, nodes.map((node, index) => ({ ...node, index })), (node) => `${node.name} ${names}`, (node) => this.#node(node, names));
     const isOpen = new Set(open.map(String));
     const way = (block?.arrivals ?? []).filter(({ node, from }) => typeof from === "number" && isOpen.has(String([Math.min(node, from), Math.max(node, from)])));
     this.#showWay(block, way);
@@ -86,7 +86,7 @@ export class Graph {
     const marks = [draw("circle", { r: 22, class: "reach" }), ring, draw("circle", { r: hasName ? 11 : 12, class: "dot" })];
     const element = draw("a", { href: address("node", node.name), tabindex: "-1" }, title, marks, label, hasName && detail);
     element.update = (node) => {
-      set(element, "class", node.standing);
+      set(element, "class", `${node.standing}${node.isForked ? " forked" : ""}`);
       set(element, "transform", `translate(${this.#at(node.index).replace(" ", ",")})`);
       set(ring, "visibility", node.faults.length ? null : "hidden");
       const details = [node.region, ...node.faults, node.height === null && node.state].filter(Boolean);

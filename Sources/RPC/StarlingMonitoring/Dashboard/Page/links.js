@@ -17,9 +17,8 @@ export function destination() {
   return { view, name, at: new URLSearchParams(query).get("at") ?? (view === "node" ? name || null : null) };
 }
 
-/** The fragment of a view. The node of a cluster whose chain is shown stays the same. */
-export function address(view, name = "") {
-  const { at } = destination();
+/** The fragment of a view. The node of a cluster whose chain is shown stays the same, unless `at` names another. */
+export function address(view, name = "", at = destination().at) {
   const query = at && !["node", "network"].includes(view) ? `?at=${encodeURIComponent(at)}` : "";
   return `#/${view}${name === "" ? "" : `/${encodeURIComponent(name)}`}${query}`;
 }

@@ -6,10 +6,12 @@ import { link } from "./links.js";
 import { row, section, table } from "./parts.js";
 import { Cluster } from "./cluster.js";
 import { faults } from "./faults.js";
+import { leaves } from "./forks.js";
 import { Graph } from "./graph.js";
 import { exceptions, headline, judge } from "./opinions.js";
 import { recentBlocks } from "./recent.js";
 import { spread } from "./spread.js";
+import { forkTree } from "./tree.js";
 import { activity, vitals } from "./vitals.js";
 import { Watch } from "./watch.js";
 
@@ -52,9 +54,17 @@ const line = (cluster, refused) => (node) => {
   return element;
 };
 
-/** The newest block that has had time to get everywhere. */
-function settled(blocks, size) {
-  return blocks.findLast((block) => block.arrivals.length >= size) ?? blocks.at(-2) ?? blocks.at(-1) ?? null;
+/** The block that all panels describe: the newest that all healthy nodes have, or during a fork the head of the speaker. */
+function shownHead({ nodes, top }, speaker, isForked) {
+  const lowest = !isForked && nodes.find((node) => node.standing === "well" && node.height === top);
+  const { height, hash } = lowest || speaker;
+  return { number: height, hash };
+}
+
+/** The sentence below the headline of a fork. */
+function forkCause({ forkTree, faults }) {
+  const active = faults.length > 2 ? count(faults.length, "active fault") : faults.map(({ text }) => text).join("; ");
+  return `The nodes follow ${leaves(forkTree).length} branches${active && ` (${active})`}.`;
 }
 
 /** The consensus, its block time, and the regions with their node counts. */
@@ -65,62 +75,70 @@ function setup({ consensus, blockTime, nodes }) {
   return [...parts, ...(regions.length ? [`regions: ${regions.join(", ")}`] : [])].join(" · ");
 }
 
-/** Returns a function that polls the chain of the cluster's speaker for `parts`. A node that hangs delays only these. */
-function chainPoller(cluster, connectionTo, parts) {
-  let [watch, speaker, isPolling] = [null, null, false];
-  const show = () => {
-    if (!watch.state) return;
-    const { stall, forks, blockTime } = cluster.state;
-    for (const part of parts) {
-      part.hidden = false;
-      part.refresh({ ...watch.state, stall, forks, period: blockTime });
-    }
-  };
-  for (const part of parts) part.hidden = true;
-  return async () => {
-    if (speaker !== cluster.speaker) [speaker, watch, isPolling] = [cluster.speaker, new Watch(connectionTo(cluster.speaker)), false];
-    show();
-    if (isPolling) return;
-    const polled = watch;
-    isPolling = true;
-    // The headline reports a node that doesn't respond.
-    await polled.next().catch(() => null);
-    if (polled !== watch) return;
-    isPolling = false;
-    show();
+/** The milliseconds that the view waits for the chain of a node. */
+const patience = 2000;
+
+/**
+ * Returns a function that reads a node's chain as of a snapshot. If the node doesn't respond in time, it resolves to the
+ * last state with `isStale`, or to null if there is none.
+ */
+function chainReader(connectionTo) {
+  let source = null;
+  return async (name, pinned) => {
+    if (source?.name !== name) source = { name, watch: new Watch(connectionTo(name)), isBusy: false };
+    const polled = source;
+    const stale = () => polled.watch.state && { ...polled.watch.state, isStale: true };
+    if (polled.isBusy || pinned.number === null) return stale();
+    polled.isBusy = true;
+    const state = polled.watch.next(pinned).catch(stale).finally(() => (polled.isBusy = false));
+    return Promise.race([state, new Promise((resolve) => setTimeout(resolve, patience)).then(stale)]);
   };
 }
 
 export async function open({ cluster, connectionTo }) {
   if (!cluster) throw new Error("The network view is available only on a cluster's dashboard.");
-  const [title, cause, lead] = [make("h1"), make("p", { class: "cause bad" }), make("p", { class: "lead" })];
+  const [title, cause, lead] = [make("h1"), make("p"), make("p", { class: "lead" })];
   const [odd, refused, graph, curve] = [make("ul", { class: "odd", role: "status" }), make("p", { class: "bad", role: "status" }), new Graph(), spread()];
   const { body, element: list } = table("Nodes", columns);
   const [laboratory, figures, charts, latest] = [faults(cluster), vitals(), activity(), recentBlocks(8, cluster)];
-  const pollChain = chainPoller(cluster, connectionTo, [figures, charts, latest]);
+  const [tree, readChain, chainParts] = [forkTree(), chainReader(connectionTo), [figures, charts, latest]];
+  for (const part of chainParts) part.hidden = true;
   const refresh = async () => {
-    const { nodes, blocks, stall } = await cluster.next();
+    const snapshot = await cluster.next();
+    const { nodes, blocks, stall, forkTree: fork, faultHistory } = snapshot;
     const judged = judge(nodes);
-    const block = settled(blocks, judged.connected);
+    const { speaker: name } = cluster;
+    const speaker = nodes.find((node) => node.name === name);
+    const head = shownHead(judged, speaker, Boolean(fork));
+    const chain = await readChain(name, { ...head, pending: speaker.pending, queued: speaker.queued, contested: snapshot.forks });
+    // Nothing below waits, so all panels change together.
+    for (const part of chainParts) {
+      part.classList.toggle("stale", !chain || chain.isStale === true);
+      if (!chain) continue;
+      part.hidden = false;
+      part.refresh({ ...chain, stall, forkTree: fork, faultHistory, period: snapshot.blockTime });
+    }
+    tree.update(snapshot, judged.branch);
+    const block = blocks.find(({ hash }) => hash === head.hash) ?? blocks.findLast(({ number }) => number <= head.number) ?? blocks[0] ?? null;
     const delays = new Map((block?.arrivals ?? []).map((arrival) => [arrival.node, arrival.delayMs]));
-    say(title, headline(judged, stall));
-    set(title, "class", stall ? "bad" : null);
-    say(cause, stall ? `${stall.cause}.` : "");
-    say(lead, setup(cluster.state));
+    say(title, headline(judged, snapshot));
+    set(title, "class", stall ? "bad" : fork ? "forked" : null);
+    say(cause, stall ? `${stall.cause}.` : fork ? forkCause(snapshot) : "");
+    set(cause, "class", stall ? "cause bad" : "cause forked");
+    say(lead, setup(snapshot));
     keep(odd, exceptions(judged.nodes), ({ words }) => words, ({ standing }) => {
       const element = make("li", { class: standing });
       element.update = ({ sentence }) => say(element, sentence);
       return element;
     });
-    laboratory.update(cluster.state.faults);
+    laboratory.update(snapshot.faults);
     graph.update(judged.nodes, stall ? null : block);
     curve.refresh(block, nodes);
     set(list, "class", nodes.some((node) => node.region) ? null : "no-regions");
     keep(body, judged.nodes.map((node, index) => ({ ...node, delay: delays.get(index) ?? null })), (node) => node.name, line(cluster, refused));
-    document.title = `${stall ? "Stalled" : `${judged.well}/${nodes.length}`} · ${number(judged.top)} · Starling`;
-    pollChain();
+    document.title = `${stall ? "Stalled" : fork ? "Forked" : `${judged.well}/${nodes.length}`} · ${number(judged.top)} · Starling`;
   };
   await refresh();
   const network = make("div", { class: "network" }, graph.element, curve);
-  return { element: make("article", {}, title, cause, odd, lead, figures, network, charts, section("Nodes", refused, list), laboratory, latest), refresh };
+  return { element: make("article", {}, title, cause, odd, lead, tree, figures, network, charts, section("Nodes", refused, list), laboratory, latest), refresh };
 }

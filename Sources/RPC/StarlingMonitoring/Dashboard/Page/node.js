@@ -22,12 +22,12 @@ function resources() {
   const charts = make("section", { class: "charts" }, count, bandwidth, disk);
   const element = make("div", {}, current, charts);
   element.refresh = (state) => {
-    const { history } = state;
+    const { history, faultHistory } = state;
     current.refresh(state);
     [charts.hidden, disk.hidden] = [history.length === 0, !history.at(-1)?.disk];
-    count.update([level(history, "peers")], span(history));
-    bandwidth.update([rate(history, "received"), rate(history, "sent")], span(history));
-    disk.update([level(history, "disk")], span(history));
+    count.update([level(history, "peers")], span(history), faultHistory);
+    bandwidth.update([rate(history, "received"), rate(history, "sent")], span(history), faultHistory);
+    disk.update([level(history, "disk")], span(history), faultHistory);
   };
   return element;
 }
@@ -48,7 +48,7 @@ async function identity(connection, status) {
     facts([
       ["Client", info?.name ?? status?.name],
       ["Network", status?.network],
-      ["Chain ID", chain && number(Number(chain))],
+      ["Chain ID", chain && String(BigInt(chain))],
       ["Genesis", eth && make("span", { class: "hex" }, eth.genesis)],
       ["Block producer", status && (status.sealing ? "yes" : "no")],
       ["P2P address", info?.listenAddr || null],
@@ -58,13 +58,14 @@ async function identity(connection, status) {
   );
 }
 
-export async function open({ connection, name }) {
+export async function open({ connection, name, cluster }) {
   const watch = new Watch(connection, true);
   const [title, lead, place, trouble] = [make("h1"), make("p", { class: "lead" }), note(""), make("p", { class: "bad" })];
   const parts = [vitals(), stages(), activity(), resources(), peers(), traffic(), drops()];
   const element = make("article", {}, title, lead, trouble, place, parts);
   const refresh = async () => {
-    const state = await watch.next();
+    const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
+    const state = { ...polled, faultHistory: snapshot?.faultHistory, forkTree: snapshot?.forkTree };
     say(title, `Block ${number(state.height)}`);
     say(lead, summary(name, state));
     say(place, sentence(state.status?.reach?.text));

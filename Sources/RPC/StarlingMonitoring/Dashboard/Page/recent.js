@@ -29,11 +29,11 @@ export function recentBlocks(limit, cluster) {
   const { body, element: list } = table("Latest blocks", columns);
   const element = section("Latest blocks", list);
   list.className = "blocks";
-  element.refresh = ({ blocks, period, forks }) => {
+  element.refresh = ({ blocks, period, contested }) => {
     const items = blocks.slice(0, limit).map((item, index) => ({
       ...item,
       missed: missedBefore(item, blocks[index + 1], period),
-      rivals: forks?.find((fork) => fork.number === item.height)?.hashes.filter((hash) => hash !== item.hash).length,
+      rivals: contested?.find(({ number }) => number === item.height)?.hashes.filter((hash) => hash !== item.hash).length,
     }));
     say(list.querySelector("th:nth-child(4)"), blocks.some((item) => item.isInTurn !== null) ? "Turn" : "Round");
     keep(body, items, (item) => item.hash, line(cluster));

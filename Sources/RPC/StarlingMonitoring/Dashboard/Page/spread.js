@@ -1,13 +1,13 @@
 // Block propagation: how many nodes had the block over time, with the median and the 95th percentile.
 
 import { draw, make, say, set } from "./dom.js";
-import { milliseconds, number } from "./format.js";
+import { count, milliseconds, number } from "./format.js";
 import { note } from "./parts.js";
 
 const [width, height] = [400, 100];
 
-/** The nearest-rank percentile. */
-const percentile = (sorted, share) => (sorted.length ? sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] : null);
+/** The nearest-rank percentile of `size` nodes' delays. It is null if the block hasn't reached that share of them. */
+const percentile = (sorted, size, share) => sorted[Math.ceil(share * size) - 1] ?? null;
 
 export function spread() {
   const [title, median, tail, origin, curve] = [make("h2"), make("b"), make("b"), note(""), draw("path", { class: "series0" })];
@@ -22,17 +22,18 @@ export function spread() {
     element.hidden = !block;
     if (!block) return;
     const delays = block.arrivals.map((arrival) => arrival.delayMs);
+    const total = nodes.filter((node) => node.isTimed).length;
     const limit = Math.max(1, 1.05 * delays.at(-1));
     say(title, `Block ${number(block.number)} propagation`);
     // The origin's own delay is 0 by definition, and would pull the percentiles down.
-    say(median, milliseconds(percentile(delays.slice(1), 0.5)));
-    say(tail, milliseconds(percentile(delays.slice(1), 0.95)));
-    say(origin, `Measured from ${nodes[block.arrivals[0].node].name}, the first node to have the block.`);
-    say(size, number(nodes.length));
+    say(median, milliseconds(percentile(delays.slice(1), total - 1, 0.5)));
+    say(tail, milliseconds(percentile(delays.slice(1), total - 1, 0.95)));
+    say(origin, `Reached ${number(delays.length)} of ${count(total, "node")}. Measured from ${nodes[block.arrivals[0].node].name}, the first node to have the block.`);
+    say(size, number(total));
     say(end, milliseconds(limit));
-    const steps = delays.map((delay, index) => `H${((width * delay) / limit).toFixed(1)}V${(height * (1 - (index + 1) / nodes.length)).toFixed(1)}`);
+    const steps = delays.map((delay, index) => `H${((width * delay) / limit).toFixed(1)}V${(height * (1 - (index + 1) / total)).toFixed(1)}`);
     set(curve, "d", `M0 ${height}${steps.join("")}H${width}`);
-    set(plot, "aria-label", `${delays.length} of ${nodes.length} nodes had the block after ${milliseconds(delays.at(-1))}`);
+    set(plot, "aria-label", `${delays.length} of ${total} nodes had the block after ${milliseconds(delays.at(-1))}`);
   };
   return element;
 }

@@ -1,7 +1,7 @@
 // The key figures of a chain: head age, finality, throughput, pool size, missed slots and forks.
 
 import { make } from "./dom.js";
-import { chart, level, rate, span } from "./chart.js";
+import { chart, faultKey, level, rate, span } from "./chart.js";
 import { count, duration, number, rough } from "./format.js";
 import { figures } from "./parts.js";
 
@@ -34,13 +34,20 @@ function missedSlots(state) {
   return [number(missed), `last ${count(blocks.length, "block")}`, missed ? "late" : null];
 }
 
-function forks({ forks, blocks }) {
+/** The heights at which a fork tree's branches begin. */
+const splits = (tree) => (tree?.branches.length ? [tree.number + 1, ...tree.branches.flatMap(splits)] : []);
+
+function forks({ forks, forkTree, blocks }) {
   if (!forks) return null;
-  const recent = forks.filter((fork) => fork.number >= (blocks.at(-1)?.height ?? 0));
-  return [number(recent.length), recent.length ? `latest at ${number(recent.at(-1).number)}` : `last ${count(blocks.length, "block")}`];
+  const open = splits(forkTree);
+  // All heights above an open split are contested because of it.
+  const past = forks.filter(({ last }) => last >= (blocks.at(-1)?.height ?? 0) && last < Math.min(...open));
+  if (open.length) return [number(past.length + open.length), `${number(open.length)} unresolved`, "forked"];
+  const latest = past.at(-1);
+  return [number(past.length), latest ? `latest at ${number(latest.first)}, depth ${number(latest.last - latest.first + 1)}` : `last ${count(blocks.length, "block")}`];
 }
 
-/** The figures. `refresh` takes the state of a `Watch`, with the cluster's `stall` if there is one. */
+/** The figures. `refresh` takes the state of a `Watch`, with the cluster's `stall` and `forkTree`. */
 export const vitals = () =>
   figures([
     ["Head age", head],
@@ -54,11 +61,14 @@ export const vitals = () =>
 /** Throughput and pool size over time. */
 export function activity() {
   const [throughput, pool] = [chart("Transactions per second", ["included, 10 s average"]), chart("Transaction pool", ["pending", "queued"])];
-  const element = make("section", { class: "charts" }, throughput, pool);
-  element.refresh = ({ history, poolHistory }) => {
+  const key = faultKey();
+  const element = make("section", {}, make("div", { class: "charts" }, throughput, pool), key);
+  element.refresh = ({ history, poolHistory, faultHistory }) => {
     element.hidden = history.length === 0;
-    throughput.update([rate(history, "transactions")], span(history));
-    pool.update([level(poolHistory, "pending"), level(poolHistory, "queued")], span(history));
+    const seconds = span(history);
+    throughput.update([rate(history, "transactions")], seconds, faultHistory);
+    pool.update([level(poolHistory, "pending"), level(poolHistory, "queued")], seconds, faultHistory);
+    key.update(faultHistory, seconds);
   };
   return element;
 }

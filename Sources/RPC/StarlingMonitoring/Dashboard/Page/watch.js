@@ -1,15 +1,9 @@
 // Polls one node's status, history and latest blocks.
 
 import { Blocks } from "./blocks.js";
+import { contestedHeights, Forks } from "./forks.js";
 import { given } from "./rpc.js";
 import { quantity } from "./format.js";
-
-/** The heights at which the node has received more than one block. */
-const forksOf = (arrivals) =>
-  [...Map.groupBy(arrivals, (arrival) => Number(arrival.number))]
-    .filter(([, blocks]) => blocks.length > 1)
-    .map(([number, blocks]) => ({ number, hashes: blocks.map(({ hash }) => hash) }))
-    .sort((a, b) => a.number - b.number);
 
 export class Watch {
   /** The last state; null before the first. */
@@ -20,7 +14,8 @@ export class Watch {
   #history = [];
   #pool = [];
   #events = [];
-  #forks = null;
+  #forks;
+  #contested = null;
   #traffic = [];
   #askedAt = 0;
 
@@ -29,10 +24,15 @@ export class Watch {
     this.#connection = connection;
     this.#withPeers = withPeers;
     this.#blocks = new Blocks(connection);
+    this.#forks = new Forks(connection);
   }
 
-  /** Polls the node. A value is null if the node's operator hasn't enabled its method. */
-  async next() {
+  /**
+   * Polls the node. A value is null if the node's operator hasn't enabled its method.
+   *
+   * @param pinned the `{ number, hash, pending, queued, contested }` of a cluster's snapshot, to describe that moment instead of now.
+   */
+  async next(pinned = null) {
     const now = Date.now() / 1000;
     // Some responses are long, or change slowly.
     const isTurn = now - this.#askedAt >= 5;
@@ -40,24 +40,28 @@ export class Watch {
     const calls = Object.entries({
       height: ["eth_blockNumber"], pool: ["txpool_status"], sync: ["eth_syncing"], status: ["starling_status"],
       final: ["eth_getBlockByNumber", "finalized", false], history: ["starling_history", isGap ? "0x168" : "0x3"],
-      ...(isTurn && { arrivals: ["starling_blockArrivals", "0x80"] }),
+      ...(isTurn && !pinned && { arrivals: ["starling_blockArrivals", "0x80"] }),
       ...(this.#withPeers && { peerCount: ["net_peerCount"], bandwidth: ["starling_bandwidth"], peers: ["admin_peers"] }),
       ...(this.#withPeers && isTurn && { events: ["starling_peerEvents", "0x80"] }),
     });
     const answers = await this.#connection.batch(calls.map(([, call]) => call));
     const found = Object.fromEntries(calls.map(([name], index) => [name, given(answers[index])]));
     const { status, bandwidth, peers } = found;
-    if (isTurn) [this.#askedAt, this.#events, this.#forks] = [now, found.events ?? [], found.arrivals && forksOf(found.arrivals)];
-    const height = Number(status?.number ?? found.height);
-    const [pending, queued] = [quantity(found.pool?.pending), quantity(found.pool?.queued)];
+    if (isTurn) [this.#askedAt, this.#events] = [now, found.events ?? []];
+    // A node that gets its blocks from a consensus client has no arrivals.
+    if (isTurn) this.#contested = found.arrivals?.length ? contestedHeights(found.arrivals) : null;
+    // The calls of a batch see different moments, so one response sets the head and the pool for all panels.
+    const head = pinned ?? status ?? { number: found.height, ...found.pool };
+    const [height, pending, queued] = [Number(head.number), quantity(head.pending), quantity(head.queued)];
+    const contested = pinned?.contested ?? this.#contested;
     const history = this.#merge(found.history ?? [], now);
     this.#pool = [...this.#pool.slice(-599), { time: now, pending, queued }];
-    await this.#blocks.follow(height, status?.hash);
+    const [forks] = await Promise.all([contested && this.#forks.group(contested), this.#blocks.follow(height, head.hash)]);
     this.state = {
       // A chain that skips empty blocks has no slots to miss.
       period: status?.emptyBlockPeriod ? 0 : quantity(status?.period),
-      height, final: quantity(found.final?.number), peerCount: quantity(found.peerCount), pending, queued,
-      sync: found.sync || null, status, peers, events: this.#events, forks: this.#forks, blocks: this.#blocks.list, pace: this.#blocks.pace,
+      height, final: found.final ? Math.min(height, Number(found.final.number)) : null, peerCount: peers?.length ?? quantity(found.peerCount), pending, queued,
+      sync: found.sync || null, status, peers, events: this.#events, contested, forks, blocks: this.#blocks.list, pace: this.#blocks.pace,
       history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth, traffic: this.#rates(bandwidth, now),
     };
     return this.state;
