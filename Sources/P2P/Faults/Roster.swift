@@ -29,6 +29,14 @@ package struct Roster: Codable, Hashable, Sendable {
         names.append(name)
     }
 
+    /// Applies a cluster's membership changes. A removed node keeps its index, but can't be selected.
+    package mutating func update(signers: Set<Int>, removed: Set<Int>) {
+        groups["signers"] = signers
+        groups["all"]?.subtract(removed)
+    }
+
+    private var all: Set<Int> { groups["all"] ?? [] }
+
     /// The nodes that a text names; never none.
     package func select(_ text: String) throws(Misstatement) -> Set<Int> {
         var nodes = Set<Int>()
@@ -39,7 +47,8 @@ package struct Roster: Codable, Hashable, Sendable {
                 throw Misstatement(
                     "there is no node '\(word)'; use node1 to node\(ownCount), \(others.joined(separator: ", "))")
             }
-            nodes.formUnion(found)
+            guard found.isEmpty || !found.isDisjoint(with: all) else { throw Misstatement("'\(word)' was removed") }
+            nodes.formUnion(found.intersection(all))
         }
         return nodes
     }
@@ -53,7 +62,7 @@ package struct Roster: Codable, Hashable, Sendable {
             guard Set(groups.joined()).count == groups.joined().count else {
                 throw Misstatement("a node can be on only one side of a partition")
             }
-            guard first.count < names.count else { throw Misstatement("a partition needs nodes on its other side") }
+            guard first.count < all.count else { throw Misstatement("a partition needs nodes on its other side") }
             return groups
         case .link(let fault):
             guard fault != .sound else { throw Misstatement("a link needs a delay, jitter, loss or bandwidth") }
