@@ -20,10 +20,7 @@ extension Genesis {
         genesis.begin(with: fork)
         // Test suites give a transaction the gas of a whole block, and it must be valid (EIP-7825).
         if fork >= .osaka { genesis.gasLimit = Transaction.maxGasLimit }
-        let balance: UInt256 = UInt256(1_000_000_000_000_000_000) &* 10_000
-        var added: [GenesisAllocation] = settings.fundedAccounts.map {
-            GenesisAllocation(address: $0, account: GenesisAccount(balance: balance))
-        }
+        var added = settings.fundedAccounts.map(GenesisRecipe.testAllocation)
         if settings.hasCreate2Factory { added.append(create2Factory) }
         genesis.setAlloc(genesis.alloc + added)
         genesis.config.contractSizeLimit = settings.codeSizeLimit.map { UInt64($0) }
@@ -33,7 +30,7 @@ extension Genesis {
     }
 
     /// The deterministic deployment proxy, which Foundry and other deployment tools expect at this address on every chain.
-    private static var create2Factory: GenesisAllocation {
+    package static var create2Factory: GenesisAllocation {
         let code: String =
             "7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe03601600081602082378035828234f5"
             + "8015156039578182fd5b8082525050506014600cf3"

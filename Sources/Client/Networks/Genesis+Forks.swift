@@ -41,8 +41,14 @@ extension Genesis {
         config.blobSchedule = Self.blobSchedule.filter { $0.fork <= fork }.reduce(into: [:]) {
             $0[$1.fork.name] = $1.blobs
         }
-        guard fork >= .cancun, config.hasSystemCalls else { return }
-        setAlloc(alloc + SystemContracts.genesisAccounts)
+        addSystemContracts()
+    }
+
+    /// Adds the missing system contracts of all scheduled forks.
+    mutating func addSystemContracts() {
+        guard config.cancunTime != nil, config.hasSystemCalls else { return }
+        let amsterdam = config.amsterdamTime == nil ? [] : SystemContracts.amsterdamAccounts
+        setAlloc(alloc + SystemContracts.genesisAccounts + amsterdam + alloc.filter { !$0.account.code.isEmpty })
     }
 
     /// Activates a fork from Prague on, and those before it that aren't active, at a time. Call `begin` before, with
@@ -54,6 +60,7 @@ extension Genesis {
             config[keyPath: path] = time
         }
         for entry in Self.blobSchedule where entry.fork <= fork { config.blobSchedule[entry.fork.name] = entry.blobs }
+        addSystemContracts()
     }
 
     private static let beginnings: [(Fork, any WritableKeyPath<ChainConfig, UInt64?> & Sendable)] = [

@@ -61,6 +61,7 @@ struct GenesisNewTests {
     @Test func theForkIsChosen() throws {
         let words = ["genesis", "new", "--signers", Self.signer]
         #expect(try starling(words).output.contains(#""osakaTime": 0"#))
+        #expect(try starling(words + ["--gas-limit", "65536"]).output.contains(#""gasLimit": "0x10000""#))
         let older = try starling(words + ["--fork", "london"])
         #expect(older.output.contains(#""londonBlock": 0"#) && !older.output.contains("Time\""), "\(older.output)")
     }

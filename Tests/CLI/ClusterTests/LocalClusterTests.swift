@@ -41,7 +41,7 @@ struct LocalClusterTests {
         let manifest = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         let nodes = try #require(manifest["nodes"] as? [[String: Any]])
         #expect(nodes.count == 4)
-        #expect((manifest["accounts"] as? [Any])?.count == 10)
+        #expect((manifest["accounts"] as? [Any])?.count == 20)
         for node in nodes {
             let pid = try #require(node["pid"] as? Int)
             #expect(kill(pid_t(pid), 0) != 0, "process \(pid) is still there")
@@ -74,10 +74,10 @@ struct LocalClusterTests {
 
     /// Two blocks of one number aren't the end: one of them is about to go, in the time that is left.
     @Test func aBlockThatIsStillDisputedIsWaitedFor() throws {
-        #expect(try LocalCluster.common(["0xa", "0xa"], of: 5, isOver: false) == "0xa")
+        #expect(try ClusterGoal.common(["0xa", "0xa"], of: 5, isOver: false) == "0xa")
         for hashes in [["0xa", "0xb"], ["0xa", nil], [nil, nil], []] {
-            #expect(try LocalCluster.common(hashes, of: 5, isOver: false) == nil)
-            #expect(throws: ClusterError.self) { try LocalCluster.common(hashes, of: 5, isOver: true) }
+            #expect(try ClusterGoal.common(hashes, of: 5, isOver: false) == nil)
+            #expect(throws: ClusterError.self) { try ClusterGoal.common(hashes, of: 5, isOver: true) }
         }
     }
 

@@ -11,15 +11,22 @@ final class HTTPClient: Sendable {
     /// Why there is no response.
     enum Failure: Error {
         case closed, timedOut, tooLarge
+        /// The IPC socket can't be opened, so the request wasn't sent.
+        case noSocket
     }
 
     static let maxResponseBytes = 64 << 20
     private static let maxIdle = 16
 
     private let url: URL
+    private let socket: String?
     private let idle = Mutex<[any Channel]>([])
 
-    init(_ url: URL) { self.url = url }
+    /// - Parameter socket: the path of an IPC socket to use in place of the URL.
+    init(_ url: URL, socket: String? = nil) {
+        self.url = url
+        self.socket = socket
+    }
 
     deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
 
@@ -68,12 +75,21 @@ final class HTTPClient: Sendable {
         }
         let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(TimeAmount(timeout))
-            .channelInitializer { channel in
+            .channelInitializer { [socket] channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    if socket == nil {
+                        try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    } else {
+                        try channel.pipeline.syncOperations.addHandler(IPCCodec())
+                    }
                     try channel.pipeline.syncOperations.addHandler(HTTPExchange())
                 }
             }
+        if let socket {
+            do { return try await bootstrap.connect(unixDomainSocketPath: socket).get() } catch {
+                throw Failure.noSocket
+            }
+        }
         let (host, port) = (url.host ?? "", url.port ?? 80)
         guard (1...65_535).contains(port) else { throw Failure.closed }
         if let address = try? SocketAddress(ipAddress: host, port: port) {

@@ -1,3 +1,4 @@
+import Consensus
 package import Foundation
 package import NodeRPC
 
@@ -10,10 +11,27 @@ package struct RPCClient: Sendable {
 
     let url: URL
     private let http: HTTPClient
+    private var ipc: HTTPClient?
 
     package init(url: URL) {
         self.url = url
         http = HTTPClient(url)
+    }
+
+    /// Creates a client that prefers the node's IPC socket, which serves all namespaces regardless of `--http.api`.
+    init(url: URL, socket: String?) {
+        self.init(url: url)
+        ipc = socket.map { HTTPClient(url, socket: $0) }
+    }
+
+    private func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws
+        -> [UInt8]
+    {
+        do {
+            return try await (ipc ?? http).post(body, headers: headers, timeout: timeout)
+        } catch HTTPClient.Failure.noSocket {
+            return try await http.post(body, headers: headers, timeout: timeout)
+        }
     }
 
     /// Calls a method.
@@ -32,7 +50,7 @@ package struct RPCClient: Sendable {
         _ method: String, json parameters: [JSON], headers: [String: String] = [:], timeout: Duration = .seconds(5)
     ) async throws -> Reply {
         let request = Self.request(method, parameters, id: 1)
-        let body = try await http.post(request.encoded, headers: headers, timeout: timeout)
+        let body = try await post(request.encoded, headers: headers, timeout: timeout)
         guard let answer = try? JSONReader.read(body), case .object = answer else {
             let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
             throw Failure(description: "\(method): the response is not a JSON object: \(start)")
@@ -46,7 +64,7 @@ package struct RPCClient: Sendable {
     /// - Returns: the result or the node's message for each call; nil for one that the response leaves out.
     func batch(_ method: String, _ calls: [[JSON]]) async throws -> [Result<JSON, Failure>?] {
         let request = JSON.array(calls.enumerated().map { Self.request(method, $1, id: $0) })
-        let response = try JSONReader.read(try await http.post(request.encoded))
+        let response = try JSONReader.read(try await post(request.encoded))
         var results = [Result<JSON, Failure>?](
             repeating: Self.error(in: response).map { .failure(Failure(description: $0)) }, count: calls.count)
         for answer in response.array ?? [] {
@@ -63,7 +81,28 @@ package struct RPCClient: Sendable {
     }
 
     /// Sends the text of a call or batch, and returns the text of the response, whatever it is.
-    func forward(_ body: Data) async throws -> Data { Data(try await http.post(Array(body))) }
+    ///
+    /// The sender may be any local user, so only `openMethods` go over IPC.
+    func forward(_ body: Data) async throws -> Data {
+        let bytes = Array(body)
+        return Data(try await Self.isOpen(bytes) ? post(bytes) : http.post(bytes))
+    }
+
+    /// The methods that a node serves over HTTP on loopback by default.
+    private static let openMethods: Set<String> = Set(
+        RPCMethod.all.filter { !$0.changesNode && !$0.name.hasSuffix("subscribe") }.map(\.name)
+            + (Clique.methods + QBFT.methods).filter { !$0.changesNode }.map(\.name))
+
+    private static func isOpen(_ body: [UInt8]) -> Bool {
+        guard let json = try? JSONReader.read(body) else { return false }
+        return (json.array ?? [json]).allSatisfy { call in
+            // A repeated or differently spelled key could name another method.
+            guard case .object(let members) = call, call["id"] != nil,
+                members.count(where: { $0.name.lowercased() == "method" }) == 1
+            else { return false }
+            return openMethods.contains(call["method"]?.string ?? "")
+        }
+    }
 
     private static func request(_ method: String, _ parameters: [JSON], id: Int) -> JSON {
         ["jsonrpc": "2.0", "id": .number(String(id)), "method": .string(method), "params": .array(parameters)]

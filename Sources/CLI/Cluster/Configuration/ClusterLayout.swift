@@ -1,4 +1,3 @@
-import Applications
 import Chain
 import Consensus
 import EthCrypto
@@ -22,7 +21,7 @@ struct ClusterLayout {
         let signerKey: PrivateKey?
         let datadir: String
         let log: String
-        /// The loopback address that it listens on for peers.
+        /// The address that it listens on for peers.
         let ip: IPAddress
         let port: UInt16
         let httpPort: UInt16
@@ -34,12 +33,25 @@ struct ClusterLayout {
         var hasQUIC: Bool = false
         /// The TCP and UDP port of BitTorrent and its DHT; nil if the node doesn't use them.
         var torrentPort: UInt16?
+        var settings: NodeSettings = .init()
+        /// The address at which this host reaches its JSON-RPC.
+        var httpHost: IPAddress = .loopback
+        /// The path of its IPC socket.
+        var socket: String?
+
+        var isRemoved: Bool { settings.isRemoved }
+        var client: RPCClient? { URL(string: rpcURL).map { RPCClient(url: $0, socket: socket) } }
 
         /// The ports through which other nodes reach this one.
         var peerPorts: [UInt16] { [port, torrentPort].compactMap(\.self) }
         var torrentEndpoint: String? { torrentPort.map { "\(Endpoint(ip: ip, port: $0))" } }
 
         var enode: String { enode(port: port) }
+
+        /// The node's own binary if it still exists, otherwise the cluster's.
+        func executable(_ options: ClusterOptions) -> String {
+            settings.executable.flatMap { access($0, X_OK) == 0 ? $0 : nil } ?? options.executable
+        }
 
         func enode(port: UInt16) -> String {
             EnodeURL(publicKey: key.publicKey, host: .address(ip), tcpPort: port).description
@@ -62,21 +74,27 @@ struct ClusterLayout {
 
         var keyPath: String { datadir + "/nodekey" }
         var signerKeyPath: String { datadir + "/signerkey" }
-        var rpcURL: String { "http://127.0.0.1:\(httpPort)" }
+        var rpcURL: String { "http://\(Endpoint(ip: httpHost, port: httpPort))" }
     }
 
     let folder: ClusterFolder
     /// The place of each node in `nodes`, by its node id in hexadecimal.
-    let ids: [String: Int]
-    let record: ClusterRecord
-    let nodes: [Node]
+    private(set) var ids: [String: Int]
+    private(set) var record: ClusterRecord
+    /// A removed node stays in the list, so indices are stable.
+    private(set) var nodes: [Node]
+    /// Whether the directory had the cluster already.
+    let isResumed: Bool
     let network: NetworkDefinition
+    let mnemonicAccounts: [(address: Address, key: PrivateKey?)]
     /// Nil unless the topology is `sentries`.
     let sentryPlan: SentryPlan?
     /// The first JSON-RPC port that the cluster had before and has lost to another program; nil if it has lost none.
     let lostPort: UInt16?
     private let standardPorts: StandardPorts?
 
+    var presentNodes: [Node] { nodes.filter { !$0.isRemoved } }
+    var usedPorts: Set<UInt16> { Set(nodes.flatMap { $0.peerPorts + [$0.httpPort] }) }
     var root: String { folder.path }
     var genesisPath: String { root + "/genesis.json" }
     var manifestPath: String { root + "/manifest.json" }
@@ -91,29 +109,43 @@ struct ClusterLayout {
         folder = try ClusterFolder(datadir: options.datadir)
         do throws(ClusterError) {
             let kept = try Self.kept(options, folder)
+            isResumed = kept != nil
             var record = if let kept { kept } else { try ClusterRecord(options) }
             try Self.check(options, record, folder)
             if options.geth != nil { try GethNode.check(record) }
             var random = SystemRandomNumberGenerator()
-            let ip: IPAddress = options.hasPublicAddresses ? .v4(0) : record.address
+            let ip: IPAddress = options.hasPublicAddresses ? .v4(0) : options.address ?? record.address
+            let counted = try options.checkCountedPorts(of: 0..<record.slotCount)
             standardPorts = (options.baseHTTPPort ?? 0) == 0 ? StandardPorts() : nil
             let ports = try PortPlan(
-                nodes: record.nodes, base: options.basePort, rpcBase: options.baseHTTPPort,
+                nodes: record.slotCount, base: options.basePort, rpcBase: options.baseHTTPPort,
                 torrentBase: options.baseTorrentPort, kept: record.ports, hasStandard: standardPorts != nil,
                 random: &random
             ) { port in
-                // JSON-RPC is at 127.0.0.1 in each cluster.
-                probe(port, .loopback) ?? (ip == .loopback ? nil : probe(port, ip))
+                if counted.contains(port) { return .inUse }
+                return probe(port, options.httpAddress) ?? (ip == options.httpAddress ? nil : probe(port, ip))
             }
             let changed = zip(record.ports?.rpc ?? [], ports.rpc).first { $0 != $1 }
             lostPort = (options.baseHTTPPort ?? 0) == 0 ? changed?.0 : nil
             record.ports = ports
+            mnemonicAccounts = record.mnemonicAccounts
             (self.record, sentryPlan) = (record, try record.sentryPlan())
             nodes = try Self.nodes(options, record, ports, folder.path)
             ids = Dictionary(nodes.enumerated().map { ($1.key.publicKey.nodeID.hex, $0) }) { first, _ in first }
-            network = try Self.network(options, record, signers: nodes.compactMap(\.signerKey?.publicKey.address))
+            let signers = nodes.compactMap(\.signerKey?.publicKey.address)
+            let genesis =
+                try kept == nil
+                ? record.genesis(options, signers: signers) : ClusterRecord.storedGenesis(in: folder.path)
+            guard options.geth == nil || record.isProofOfStake || genesis.config.shanghaiTime == nil else {
+                throw ClusterError.options(
+                    "--with geth: go-ethereum supports forks after London only with --consensus pos")
+            }
+            network = NetworkDefinition(name: "devnet", genesis: genesis)
             do {
-                if kept == nil { try makeFiles() }
+                if kept == nil {
+                    try AtomicFile.write(network.genesisJSON.utf8, to: genesisPath)
+                    try makeFiles(of: nodes)
+                }
                 if record != kept { try record.write(to: folder.path) }
             } catch let error as FileError {
                 throw ClusterError.folder("\(error)")
@@ -140,36 +172,11 @@ struct ClusterLayout {
         return record
     }
 
-    static func network(
-        _ options: ClusterOptions, _ record: ClusterRecord, signers: [Address]
-    ) throws(ClusterError) -> NetworkDefinition {
-        guard let plugin = options.plugins.first(where: { $0.title == record.consensusName }) else {
-            let known = options.plugins.map { $0.title }.joined(separator: ", ")
-            throw .options("--consensus \(record.consensusName): this binary supports only \(known)")
-        }
-        var genesis = Genesis.devnet(signers: signers, period: record.blockTime)
-        plugin.configure(&genesis, producers: signers.sorted(), period: record.blockTime)
-        if let weights = record.weights, let why = plugin.weigh(signers, by: weights, in: &genesis) {
-            throw .options("--weights: \(why)")
-        }
-        guard let fork = Fork(name: record.forkName) else {
-            throw .options("--fork \(record.forkName): this binary supports only \(Fork.namesOfNewChains)")
-        }
-        genesis.begin(with: fork)
-        if let (next, time) = options.hardFork { genesis.schedule(next, at: time) }
-        if let limit = record.gasLimit { genesis.gasLimit = limit }
-        do throws(ApplicationSetupError) {
-            try genesis.addApplications(record.applications ?? [])
-        } catch {
-            throw .options("\(error)")
-        }
-        return NetworkDefinition(name: "devnet", genesis: genesis)
-    }
-
     /// Checks options that depend on each other.
     private static func check(
         _ options: ClusterOptions, _ record: ClusterRecord, _ folder: ClusterFolder
     ) throws(ClusterError) {
+        try options.checkAddresses(isIPv6: record.isIPv6 == true)
         if let manifest = options.manifest, UserPath(manifest).absolute == folder.path + "/" + ClusterRecord.name {
             throw .options(
                 "--json \(manifest) is the file in which the cluster stores its parameters; choose another name")
@@ -195,7 +202,7 @@ struct ClusterLayout {
                     + "or more")
         }
         let fixed: Int? = try record.sentryPlan()?.sentries(of: 0)?.count ?? degrees?.min()
-        let possible = fixed ?? min(record.nodes - 1, options.maxPeers ?? .max)
+        let possible = fixed ?? min(record.slotCount - 1, options.maxPeers ?? .max)
         if let wanted = options.untilPeered, wanted > possible {
             throw .options(
                 "--until-peered \(wanted) can't be reached: with \(record.nodes) nodes and --topology \(record.wiring), "
@@ -207,10 +214,10 @@ struct ClusterLayout {
         _ options: ClusterOptions, _ record: ClusterRecord, _ ports: PortPlan, _ root: String
     ) throws(ClusterError) -> [Node] {
         let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
-        let plugin = options.plugins.first { $0.title == record.consensusName }
-        let signerKey = plugin?.usesNodeKey == true ? DevAccounts.nodeKey : DevAccounts.signerKey
+        let signerKey = try record.plugin(in: options).usesNodeKey ? DevAccounts.nodeKey : DevAccounts.signerKey
         var nodes: [Node] = []
-        for index in 0..<record.nodes {
+        for index in 0..<record.slotCount {
+            let settings = record[node: index]
             let name = "node\(index + 1)"
             let datadir = "\(root)/\(name)"
             let sidecars = options.sidecars.map { capability in
@@ -224,19 +231,57 @@ struct ClusterLayout {
             nodes.append(
                 Node(
                     name: name, key: DevAccounts.nodeKey(index),
-                    signerKey: index < record.signerCount ? signerKey(index) : nil, datadir: datadir,
+                    signerKey: settings.isValidator ? signerKey(index) : nil, datadir: datadir,
                     log: "\(root)/\(name).log",
-                    ip: options.hasPublicAddresses ? Scenario.publicAddress(of: index) : record.address,
+                    ip: options.hasPublicAddresses
+                        ? Scenario.publicAddress(of: index) : options.address ?? record.address,
                     port: ports.p2p[index], httpPort: ports.rpc[index],
                     sidecars: sidecars, neighbours: neighbours?[index], hasQUIC: options.transport.hasQUIC(index),
-                    torrentPort: ports.torrent?[index]))
+                    torrentPort: ports.torrent?[index], settings: settings, httpHost: options.httpHost,
+                    socket: socket(in: datadir, options.nodeOptions + settings.options)))
         }
         return nodes
     }
 
-    private func makeFiles() throws {
+    /// The path of a node's IPC socket: in its data directory, unless that is too long for a socket.
+    private static func socket(in datadir: String, _ arguments: [String]) -> String {
+        let words = arguments.flatMap { $0.split(separator: "=", maxSplits: 1) }
+        if let name = zip(words, words.dropFirst()).filter({ $0.0 == "--ipcpath" }).last?.1 {
+            return name.contains("/") ? UserPath(String(name)).absolute : "\(datadir)/\(name)"
+        }
+        let path = datadir + "/starling.ipc"
+        guard path.utf8.count > maxSocketPath, UnixSocket.isOwnFolder else { return path }
+        return "\(UnixSocket.folder)/\(Keccak256.hash(path.utf8).hex.suffix(16)).ipc"
+    }
+
+    /// Returns the layout with other settings for a node, and stores it. The index after the last one adds a node.
+    func changing(_ index: Int, to settings: NodeSettings, _ options: ClusterOptions) throws(ClusterError)
+        -> ClusterLayout
+    {
+        guard var ports = record.ports else { preconditionFailure("the initializer assigns the ports") }
+        if index == nodes.count {
+            let counted = try options.checkCountedPorts(of: index..<index + 1)
+            try ports.addNode { port in
+                !counted.contains(port)
+                    && [options.httpAddress, nodes[0].ip].allSatisfy { FreePorts.probe(port, on: $0) == nil }
+            }
+        }
+        var next = self
+        next.record.ports = ports
+        next.record[node: index] = settings
+        next.nodes = try Self.nodes(options, next.record, ports, root)
+        next.ids[next.nodes[index].key.publicKey.nodeID.hex] = index
+        do {
+            try makeFiles(of: Array(next.nodes[nodes.count...]))
+            try next.record.write(to: root)
+        } catch {
+            throw .folder("\(root) can't be written: \(error)")
+        }
+        return next
+    }
+
+    private func makeFiles(of nodes: [Node]) throws {
         let files = FileManager.default
-        try AtomicFile.write(network.genesisJSON.utf8, to: genesisPath)
         for node in nodes {
             try files.createDirectory(atPath: node.datadir, withIntermediateDirectories: true)
             let keys = [(node.keyPath, node.key)] + (node.signerKey.map { [(node.signerKeyPath, $0)] } ?? [])
@@ -250,49 +295,5 @@ struct ClusterLayout {
                 }
             }
         }
-    }
-
-    /// The command line arguments of `starling` that run a node.
-    func arguments(of node: Node, _ options: ClusterOptions) -> [String] {
-        var arguments = [
-            "node", "--genesis", genesisPath, "--networkid", "\(network.networkID)", "--datadir", node.datadir,
-            "--identity", node.name, "--port", "\(node.port)", "--addr", "\(node.ip)", "--http.port",
-            "\(node.httpPort)", "--until-stdin-closes",
-        ]
-        let index = nodes.firstIndex { $0.name == node.name } ?? 0
-        let sentries: [Int]? = sentryPlan?.sentries(of: index)
-        if sentries == nil { arguments += ["--nat", "extip:\(node.ip)"] }
-        if node.hasQUIC { arguments += ["--quic.port", "\(node.httpPort)"] }
-        if node.signerKey != nil { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
-        for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
-        var own = [("--verbosity", "\(options.verbosity)")]
-        if let limit = record.gasLimit { own.append(("--miner.gaslimit", "\(limit)")) }
-        if let hidden = sentryPlan?.validators(behind: index), !hidden.isEmpty {
-            arguments += ["--private-peers", hidden.map { nodes[$0].key.publicKey.hex }.joined(separator: ",")]
-        }
-        if let sentries {
-            arguments += ["--sentries", sentries.map { nodes[$0].reference }.joined(separator: ",")]
-        } else if let neighbours = node.neighbours {
-            // The later node dials the earlier one, which is already running. Both trust each other, and there are no
-            // slots for other peers, so there are no other connections.
-            let dialed = neighbours.filter { $0 < index }.map { nodes[$0].reference }
-            if !dialed.isEmpty { arguments += ["--staticnodes", dialed.joined(separator: ",")] }
-            arguments += ["--nodiscover", "--trustednodes", neighbours.map { nodes[$0].enode }.joined(separator: ",")]
-            own.append(("--maxpeers", "0"))
-        } else {
-            let first: Int = sentryPlan?.publicNodes.lowerBound ?? 0
-            let entries = Topology.bootnodes(of: index - first, among: nodes.count - first).map { first + $0 }
-            let bootnodes = options.bootnodes + entries.compactMap { try? nodes[$0].record().description }
-            if !bootnodes.isEmpty { arguments += ["--bootnodes", bootnodes.joined(separator: ",")] }
-            if let maxPeers = options.maxPeers { own.append(("--maxpeers", "\(maxPeers)")) }
-        }
-        let names = options.nodeOptionNames
-        for (name, value) in own where !names.contains(name) { arguments += [name, value] }
-        if options.metrics, !names.contains("--metrics") { arguments.append("--metrics") }
-        arguments += (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
-        guard let torrentPort = node.torrentPort else { return arguments }
-        let bootstrap: [String] = options.dhtBootstrap + nodes.prefix(3).compactMap(\.torrentEndpoint)
-        // The port comes last, to override the one in `nodeOptions`. The node ignores repeated bootstrap addresses.
-        return arguments + ["--torrent.port", "\(torrentPort)", "--dht.bootstrap", bootstrap.joined(separator: ",")]
     }
 }

@@ -1,6 +1,8 @@
 package import Chain
 public import Consensus
 package import Links
+package import Networks
+package import Primitives
 
 /// The options of `starling cluster`. Many are nil by default: then a cluster that is continued from `datadir` keeps
 /// its value, and a new one gets the default.
@@ -10,7 +12,20 @@ public struct ClusterOptions: Sendable {
     /// The time between blocks in seconds. The default is 2.
     public var blockTime: UInt64?
     /// The gas limit of blocks. The default is 30 million.
-    package var gasLimit: UInt64?
+    package var gasLimit: UInt64? {
+        get { recipe.gasLimit }
+        set { recipe.gasLimit = newValue }
+    }
+    /// The user's choices for the genesis of a new cluster.
+    package var recipe: GenesisRecipe = .init()
+    /// The address on which the nodes listen for peers; nil for loopback.
+    package var address: IPAddress?
+    /// The address on which the nodes serve JSON-RPC.
+    package var httpAddress: IPAddress = .loopback
+    /// The first node's ports for options such as `--browser.port`. The other nodes have the following ports.
+    package var countedPorts: [String: Int] = [:]
+    /// The binary on which a node restarts after a fault has killed it; nil for the same binary.
+    package var upgrade: String?
     /// The number of signers, which are the first nodes. By default all nodes are signers, up to `maxSigners`.
     public var signers: Int?
     /// The weights of the signers, in the order of the nodes. By default there are none.
@@ -82,7 +97,7 @@ public struct ClusterOptions: Sendable {
     public var executable: String
     /// How another terminal starts `starling`, for the commands that the cluster prints.
     package var command = "starling"
-    /// Whether `executable` is this release, whose nodes inflict faults on themselves.
+    /// Whether the nodes of `executable` inject faults into themselves.
     package var takesFaults = false
     /// The delays, jitter and loss between the nodes; nil for none.
     package var links: LinkModel?

@@ -10,6 +10,7 @@ import Primitives
 /// The parameters of a cluster. They are stored in its folder as `cluster.json`, so that the cluster can be
 /// continued.
 struct ClusterRecord: Codable, Equatable {
+    /// The number of nodes at creation.
     let nodes: Int
     let blockTime: UInt64
     /// Nil if an older version wrote the file; then all nodes seal. The following properties are nil then, too.
@@ -26,6 +27,12 @@ struct ClusterRecord: Codable, Equatable {
     var applications: [String]?
     /// Nil for the default.
     var gasLimit: UInt64?
+    /// The funded addresses of the mnemonic; nil in clusters of earlier releases.
+    var accounts: [String]?
+    /// See `fingerprints`.
+    var genesisOptions: [String: String]?
+    /// The settings of the nodes that were added, removed or restarted, by index.
+    var members: [Int: NodeSettings]?
 
     static let name = "cluster.json"
 
@@ -33,7 +40,7 @@ struct ClusterRecord: Codable, Equatable {
     init(_ options: ClusterOptions) throws(ClusterError) {
         let hasSentries: Bool = options.shape == .sentries
         nodes = options.nodes ?? (hasSentries ? min(3 * (options.signers ?? 4), ClusterOptions.maxNodes) : 4)
-        blockTime = options.blockTime ?? 2
+        blockTime = options.blockTime ?? options.recipe.period.map { max(1, $0) } ?? 2
         let signers = options.signers ?? min(hasSentries ? max(1, nodes / 3) : nodes, ClusterOptions.maxSigners)
         guard signers <= nodes else {
             throw .options(
@@ -41,12 +48,17 @@ struct ClusterRecord: Codable, Equatable {
         }
         self.signers = signers
         weights = options.weights
-        gasLimit = options.gasLimit
-        consensus = options.consensus ?? Clique.title
+        let template = options.recipe.template
+        gasLimit = options.gasLimit ?? template?.header(stateRoot: .zero).gasLimit
+        accounts = try Self.mnemonicAccounts(of: options.recipe)
+        genesisOptions = try Self.fingerprints(of: options.recipe)
+        consensus = options.consensus
+        if consensus == nil { consensus = try NewGenesis.consensus(of: options.recipe, among: options.plugins) }
         topology = (options.shape ?? .discovery).description
         seed = options.seed ?? 1
         isIPv6 = options.isIPv6 ?? false
-        fork = (options.fork ?? (options.geth == nil ? .newest : .london)).name
+        let base = options.fork ?? (options.geth == nil || isProofOfStake ? options.recipe.baseFork : .london)
+        fork = (template.map { $0.config.fork(number: 0, time: $0.timestamp) } ?? base).name
         applications = options.applications.isEmpty ? nil : options.applications
     }
 
@@ -54,12 +66,24 @@ struct ClusterRecord: Codable, Equatable {
     init?(folder: String) throws(ClusterError) {
         let path = folder + "/" + Self.name
         guard let data = FileManager.default.contents(atPath: path) else { return nil }
-        guard let record = try? JSONDecoder().decode(Self.self, from: data), record.nodes > 0 else {
+        guard let record = try? JSONDecoder().decode(Self.self, from: data), record.nodes > 0,
+            (record.members ?? [:]).keys.allSatisfy((0..<ClusterOptions.maxNodes).contains)
+        else {
             throw .folder("\(path) is not a valid cluster file: move it, or use another --datadir")
         }
         self = record
     }
 
+    /// The number of nodes that the cluster has ever had. Names aren't reused.
+    var slotCount: Int { max(nodes, (members?.keys.max() ?? 0) + 1) }
+
+    subscript(node index: Int) -> NodeSettings {
+        get { members?[index] ?? NodeSettings(isValidator: index < signerCount) }
+        set { members = (members ?? [:]).merging([index: newValue]) { $1 } }
+    }
+
+    var isProofOfStake: Bool { consensusName == NewGenesis.proofOfStake }
+    /// The number of validators at genesis.
     var signerCount: Int { signers ?? min(nodes, ClusterOptions.maxSigners) }
     var consensusName: String { consensus ?? Clique.title }
     /// Clusters of earlier releases have the rules of London.
@@ -78,7 +102,7 @@ struct ClusterRecord: Codable, Equatable {
 
     /// Throws if an option differs from the cluster's parameters.
     func check(_ options: ClusterOptions, folder: String) throws(ClusterError) {
-        let asked: [(option: String, has: String, wanted: String?)] = [
+        var asked: [(option: String, has: String, wanted: String?)] = [
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),
             ("--gas-limit", "\(gasLimit ?? 30_000_000)", options.gasLimit.map { "\($0)" }),
@@ -90,6 +114,9 @@ struct ClusterRecord: Codable, Equatable {
             ("--ipv6", "\(isIPv6 ?? false)", options.isIPv6.map { "\($0)" }),
             ("--fork", forkName, options.fork?.name),
         ]
+        for (option, wanted) in try Self.fingerprints(of: options.recipe).sorted(by: <) {
+            asked.append((option, genesisOptions?[option] ?? "unset", wanted))
+        }
         for (option, has, wanted) in asked {
             if let wanted, wanted != has {
                 throw .otherCluster(folder: folder, option: option, has: has, wanted: wanted)

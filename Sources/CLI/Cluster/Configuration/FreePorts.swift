@@ -1,7 +1,8 @@
 import Foundation
+import NIOCore
 import Primitives
 
-/// Ports on a loopback address that are free for both TCP and UDP.
+/// Ports that are free for both TCP and UDP.
 package enum FreePorts {
     /// The reason why a port can't be opened.
     enum Refusal: Equatable {
@@ -33,7 +34,6 @@ package enum FreePorts {
         probe(isUDP ? SOCK_DGRAM : SOCK_STREAM, port, .loopback) != .inUse
     }
 
-    /// - Parameter ip: the loopback address of its family.
     static func probe(_ port: UInt16, on ip: IPAddress) -> Refusal? {
         probe(SOCK_STREAM, port, ip) ?? probe(SOCK_DGRAM, port, ip)
     }
@@ -47,32 +47,10 @@ package enum FreePorts {
         if type == SOCK_STREAM {
             setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
         }
-        let bound = ip.isV4 ? bindV4(socket, port) : bindV6(socket, port)
-        guard !bound else { return nil }
-        return errno == EADDRINUSE ? .inUse : .other(errno: errno)
-    }
-
-    private static func bindV4(_ socket: Int32, _ port: UInt16) -> Bool {
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-        return isBound(socket, &address)
-    }
-
-    private static func bindV6(_ socket: Int32, _ port: UInt16) -> Bool {
-        var address = sockaddr_in6()
-        address.sin6_family = sa_family_t(AF_INET6)
-        address.sin6_port = port.bigEndian
-        address.sin6_addr = in6addr_loopback
-        return isBound(socket, &address)
-    }
-
-    private static func isBound<Address>(_ socket: Int32, _ address: inout Address) -> Bool {
-        withUnsafePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                bind(socket, $0, socklen_t(MemoryLayout<Address>.size)) == 0
-            }
+        guard let address = try? SocketAddress(ipAddress: "\(ip)", port: Int(port)) else {
+            return .other(errno: EINVAL)
         }
+        let code = address.withSockAddr { bind(socket, $0, socklen_t($1)) == 0 ? 0 : errno }
+        return code == 0 ? nil : code == EADDRINUSE ? .inUse : .other(errno: code)
     }
 }

@@ -80,6 +80,21 @@ struct PortPlan: Codable, Equatable {
         if torrentBase != nil { torrent = if let ports = asked[.torrent] { ports } else { try free() } }
     }
 
+    /// Gives one more node the first free ports after those of the last node.
+    mutating func addNode(isFree: (UInt16) -> Bool) throws(ClusterError) {
+        var taken = Set(p2p + rpc + (torrent ?? []))
+        func extended(_ ports: [UInt16]) throws(ClusterError) -> [UInt16] {
+            guard let last = ports.last,
+                let port = (last...UInt16.max).first(where: { !taken.contains($0) && isFree($0) })
+            else { throw .noPorts(1) }
+            taken.insert(port)
+            return ports + [port]
+        }
+        p2p = try extended(p2p)
+        rpc = try extended(rpc)
+        if let ports = torrent { torrent = try extended(ports) }
+    }
+
     /// The consecutive ports from a base; nil if no base is given.
     private static func sequence(_ nodes: Int, from base: Int?, _ side: Side) throws(ClusterError) -> [UInt16]? {
         guard let base, base != 0 else { return nil }

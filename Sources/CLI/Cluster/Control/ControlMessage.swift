@@ -5,7 +5,7 @@ import Foundation
 package struct ControlRequest: Codable, Sendable {
     /// The command.
     package enum Command: String, Codable, Sendable {
-        case status, info, stop, start, pause, resume, disrupt, join
+        case status, info, stop, start, pause, resume, disrupt, join, add, remove, configure
     }
 
     package var command: Command
@@ -13,6 +13,8 @@ package struct ControlRequest: Codable, Sendable {
     package var nodes: [String]
     /// Only for `disrupt`.
     var change: FaultChange?
+    /// For `add`, and for `configure`, which applies from a node's next start on.
+    var settings: NodeSettings?
 
     package init(_ command: Command, nodes: [String] = []) {
         self.command = command
@@ -30,7 +32,7 @@ package struct ControlReply: Codable, Sendable {
     /// The state of one node.
     package struct Node: Codable, Sendable {
         package var name: String
-        /// `up`, `syncing`, `starting`, `no answer`, `paused`, `stopping`, `stopped` or `dead`.
+        /// `up`, `syncing`, `starting`, `no answer`, `paused`, `stopping`, `stopped`, `removed` or `dead`.
         package var state: String
         /// How the node ended, with the last line of its log; nil if it isn't dead.
         package var note: String?
@@ -41,9 +43,18 @@ package struct ControlReply: Codable, Sendable {
         /// `cut off`, `no peers`, `behind` or `stalled` if the node responds but doesn't follow the chain. Views show it
         /// instead of `state`.
         package var condition: String?
+        var hash: String?
+        /// The address of its validator key.
+        var validator: String?
+        /// The path of its IPC socket.
+        var ipc: String?
+        var executable: String?
+
+        package var isRemoved: Bool { state == "removed" }
+        var client: RPCClient? { URL(string: rpc).map { RPCClient(url: $0, socket: ipc) } }
 
         /// Whether it was stopped or paused on purpose.
-        var isAway: Bool { ["paused", "stopping", "stopped"].contains(state) }
+        var isAway: Bool { ["paused", "stopping", "stopped", "removed"].contains(state) }
     }
 
     /// A fault that is in force.
@@ -70,6 +81,11 @@ package struct ControlReply: Codable, Sendable {
     package var fork: ForkTree?
     var roster: Roster?
     var page: String?
+    var consensus: String?
+    var blockTime: UInt64?
+    var topology: String?
+    /// Those of the cluster's own nodes.
+    var settings: [NodeSettings]?
 
     /// - Throws: `control` if there is no reply, or if it is a refusal.
     static func accepted(_ reply: ControlReply?) throws(ClusterError) -> ControlReply {

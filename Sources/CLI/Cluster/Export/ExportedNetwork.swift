@@ -31,11 +31,12 @@ package struct ExportedNetwork {
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
 
-    /// - Parameter options: with `datadir`, the parameters are those of the cluster there, if there is one.
-    package init(_ options: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
+    /// - Parameter given: with `datadir`, the parameters are those of the cluster there, if there is one.
+    package init(_ given: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
         try export.check()
-        (self.options, self.export) = (options, export)
-        let record = try Self.record(options)
+        (self.options, self.export) = (given, export)
+        var options = given
+        let record = try Self.record(&options)
         self.record = record
         neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         sentryPlan = try record.sentryPlan()
@@ -51,25 +52,37 @@ package struct ExportedNetwork {
         let owners = Dictionary(
             uniqueKeysWithValues: zip(DevAccounts.funded, accounts).map { ($0.publicKey.address, $1.publicKey.address) }
         )
-        var genesis = try ClusterLayout.network(
-            options, record, signers: nodes.compactMap(\.signerKey?.publicKey.address)
-        ).genesis
+        var genesis = try record.genesis(options, signers: nodes.compactMap(\.signerKey?.publicKey.address))
+        let publicAccounts = Set(record.mnemonicAccounts.filter { $0.key != nil }.map(\.address))
+        let requested = Set((given.recipe.template?.alloc ?? []).map(\.address) + given.recipe.balances.keys)
+        let omitted = export.hasTestKeys ? [] : publicAccounts.subtracting(requested)
+        genesis.setAlloc(genesis.alloc.filter { !omitted.contains($0.address) })
         genesis.setAlloc(
             genesis.alloc.map { GenesisAllocation(address: owners[$0.address] ?? $0.address, account: $0.account) })
         self.genesis = NetworkDefinition(name: export.name, genesis: genesis).genesisJSON
         try check()
     }
 
-    private static func record(_ options: ClusterOptions) throws(ClusterError) -> ClusterRecord {
+    /// Returns the parameters. A stored cluster's genesis becomes the template in `options`.
+    private static func record(_ options: inout ClusterOptions) throws(ClusterError) -> ClusterRecord {
         guard let folder = options.datadir.map({ UserPath($0).absolute }), let kept = try ClusterRecord(folder: folder)
         else {
             return try ClusterRecord(options)
         }
         try kept.check(options, folder: folder)
+        options.recipe = GenesisRecipe()
+        options.recipe.template = try ClusterRecord.storedGenesis(in: folder)
         return kept
     }
 
     private func check() throws(ClusterError) {
+        guard !record.isProofOfStake else {
+            throw .options(
+                "--consensus pos can't be exported, because its beacon chain is simulated; use clique or qbft")
+        }
+        guard export.hasTestKeys || options.recipe.accountCount == nil || options.recipe.mnemonic != nil else {
+            throw .options("--accounts: anvil's keys are public; add --mnemonic or --test-keys")
+        }
         let programs = [External.title, QuorumSealing.title, AuthorSealing.title]
         guard options.sidecars.isEmpty, !programs.contains(record.consensusName),
             !options.nodeOptionNames.contains("--application")
@@ -197,6 +210,7 @@ package struct ExportedNetwork {
         if export.hasTestKeys {
             warnings.append("the keys are public: anyone who can reach this network can control it")
         }
+        if record.members != nil { warnings.append("changes by 'cluster add', 'remove' and 'restart' aren't exported") }
         if export.engine == .kubernetes, quorum == record.signerCount {
             warnings.append(
                 "the quorum needs every validator, so the PodDisruptionBudget blocks draining any host that runs one")

@@ -50,6 +50,14 @@ struct FaultList {
         entries = next
     }
 
+    /// Shifts the indices from `index` on, so that each fault keeps its nodes.
+    mutating func insertNode(at index: Int) {
+        entries = entries.map { old, end in
+            let groups = old.groups.map { Set($0.map { $0 < index ? $0 : $0 + 1 }) }
+            return (Disruption(old.name, old.effect, groups, isOneWay: old.isOneWay), end)
+        }
+    }
+
     /// Removes those whose time is over.
     mutating func expire(at now: Date) { entries.removeAll { $0.end.map { $0 < now } ?? false } }
 

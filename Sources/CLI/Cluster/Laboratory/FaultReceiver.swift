@@ -33,11 +33,14 @@ package final class FaultReceiver: @unchecked Sendable {
     private var cases: [Blame.Case]
 
     /// Nil unless `place` is a value of `option`.
-    package init?(place: String, datadir: String) {
+    ///
+    /// - Parameter address: the node's `--addr`.
+    package init?(place: String, datadir: String, address: String? = nil) {
         let numbers = place.split(separator: "/").compactMap { Int($0) }
         guard numbers.count == 2, (1...ClusterOptions.maxNodes).contains(numbers[1]) else { return nil }
         (self.datadir, index, cases) = (datadir, numbers[0], Self.cases(in: datadir))
-        board = FaultBoard(ownAddress: PublicAddresses.areAvailable ? Scenario.publicAddress(of: numbers[0]) : nil)
+        let bound = address.flatMap { IPAddress($0) }.flatMap { $0.isLoopback ? nil : $0 }
+        board = FaultBoard(ownAddress: PublicAddresses.areAvailable ? Scenario.publicAddress(of: numbers[0]) : bound)
         indices = Dictionary(
             uniqueKeysWithValues: (0..<numbers[1]).map { (DevAccounts.nodeKey($0).publicKey.nodeID, $0) })
         source = DispatchSource.makeSignalSource(signal: Self.signal, queue: queue)

@@ -20,6 +20,6 @@ package struct JoinInfo: Codable, Sendable {
         (self.name, self.staticNodes, genesis) = (name, staticNodes, layout.genesisPath)
         (chainId, networkId) = (layout.network.genesis.config.chainID, layout.network.networkID)
         (consensus, fork) = (layout.record.consensusName, layout.record.forkName)
-        bootnodes = layout.nodes.prefix(4).map(\.enode)
+        bootnodes = layout.presentNodes.prefix(4).map(\.enode)
     }
 }

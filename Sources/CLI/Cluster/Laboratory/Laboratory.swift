@@ -10,10 +10,10 @@ struct Laboratory {
     private(set) var roster: Roster
     private(set) var geth: GethNode?
     private var faults = FaultList()
-    private let layout: ClusterLayout
+    private var layout: ClusterLayout
     private let takesFaults: Bool
     /// The distances between the nodes; nil if they have none.
-    private let geography: VirtualNetwork?
+    private var geography: VirtualNetwork?
     /// What the nodes and proxies were told last; nil if some haven't been told.
     private var told: [Disruption]?
     private var sheets: [FaultSheet?]
@@ -24,7 +24,7 @@ struct Laboratory {
     /// Another client gets a way to the first nodes. go-ethereum dials no more than this.
     private static let maxProxies = 16
     private static let otherProgram =
-        "faults and regions are not supported when the nodes run another binary (--executable)"
+        "faults and regions need an --executable of Starling 0.2.0 or later"
 
     static func check(_ options: ClusterOptions) throws(ClusterError) {
         guard options.takesFaults || options.links == nil else { throw .options(Self.otherProgram) }
@@ -42,6 +42,26 @@ struct Laboratory {
             return network
         }
         for node in layout.nodes { unlink(FaultReceiver.blamePath(in: node.datadir)) }
+        adopt(layout)
+    }
+
+    /// Follows a membership change. Other clients come after the cluster's own nodes, so a new node shifts their indices.
+    mutating func adopt(_ layout: ClusterLayout) {
+        self.layout = layout
+        let nodes = layout.nodes
+        let old = roster
+        roster = Roster(nodes: nodes.count, signers: 0, regions: geography?.model.regions(ofNodes: nodes.count) ?? [])
+        // The old roster has accepted these names.
+        for name in old.names.dropFirst(old.ownCount) { try? roster.add(name) }
+        roster.update(
+            signers: Set(nodes.indices.filter { nodes[$0].signerKey != nil }),
+            removed: Set(nodes.indices.filter { nodes[$0].isRemoved }))
+        for index in old.ownCount..<nodes.count {
+            sheets.append(nil)
+            geography?.add(now: Instant(nanoseconds: 0))
+            faults.insertNode(at: index)
+            told = nil
+        }
     }
 
     /// What a node needs on its command line to take part.
@@ -90,7 +110,7 @@ struct Laboratory {
             for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
             for index in members.indices { try tell(index, members[index].process) }
         }
-        for (index, node) in layout.nodes.enumerated() {
+        for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
             try await members[index].suffer(sheets[index]?.node.life ?? .running, datadir: node.datadir)
         }
         return news
@@ -143,7 +163,7 @@ struct Laboratory {
         }
         if !roster.names.dropFirst(roster.ownCount).contains(name) { try await open(name) }
         let place = (roster.names.firstIndex(of: name) ?? 0) - roster.ownCount
-        return zip(layout.nodes, guests[place].proxies).map { $0.enode(port: $1.port) }
+        return zip(layout.nodes, guests[place].proxies).filter { !$0.0.isRemoved }.map { $0.enode(port: $1.port) }
     }
 
     private mutating func open(_ name: String) async throws(Misstatement) {
@@ -152,7 +172,8 @@ struct Laboratory {
         }
         var grown = roster
         try grown.add(name)
-        let board = FaultBoard()
+        let board = FaultBoard(
+            ownAddress: layout.nodes[0].ip.isLAN && !layout.nodes[0].ip.isLoopback ? layout.nodes[0].ip : nil)
         board.set(sheet(of: roster.names.count))
         var proxies: [FaultyProxy] = []
         for node in layout.nodes.prefix(Self.maxProxies) {

@@ -71,7 +71,8 @@ final class ClusterPage: Sendable {
             let known = exchange(&state.nodes, with: [:])
             for row in rows {
                 let isKnown = known[row.name]?.url.absoluteString == row.url
-                state.nodes[row.name] = isKnown ? known[row.name] : URL(string: row.url).map(RPCClient.init)
+                state.nodes[row.name] =
+                    isKnown ? known[row.name] : URL(string: row.url).map { RPCClient(url: $0, socket: row.socket) }
             }
         }
     }

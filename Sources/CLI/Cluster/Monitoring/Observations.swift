@@ -11,7 +11,7 @@ actor Observations {
         var quorum: ValidatorQuorum?
     }
 
-    private let clients: [RPCClient]
+    private var clients: [RPCClient]
     /// The seconds between two requests to a node.
     nonisolated let interval: Double
     private var latest: [Observation?]
@@ -39,6 +39,19 @@ actor Observations {
     func start(awaitingPeers peers: Int = 0) {
         awaitedPeers = peers
         for index in clients.indices { tasks[index] = Task { await ask(index, startedAt: .distantPast) } }
+    }
+
+    /// Adds a node. Polling begins with `forget`.
+    func add(_ client: RPCClient) {
+        clients.append(client)
+        latest.append(nil)
+        enrs.append("")
+    }
+
+    /// Stops polling one node.
+    func remove(_ index: Int) {
+        tasks[index]?.cancel()
+        latest[index] = nil
     }
 
     /// Stops polling.

@@ -3,6 +3,7 @@ import Consensus
 import Discovery
 import Foundation
 import Links
+import Networks
 package import Scenarios
 
 extension ClusterOptions {
@@ -29,6 +30,7 @@ extension ClusterOptions {
                 "\(scenario.name) has \(scenario.nodes) nodes and \(scenario.signers) signers; a cluster supports up to "
                     + "\(Self.maxNodes) nodes and \(Self.maxSigners) signers")
         }
+        try checkConflicts(with: scenario)
         (nodes, signers, blockTime) = (scenario.nodes, scenario.signers, UInt64(scenario.period))
         (consensus, maxPeers, links) = (scenario.consensus.title, scenario.maxPeers, scenario.links)
         if scenario.given.contains("discovery") {
@@ -40,6 +42,24 @@ extension ClusterOptions {
         try adoptChain(of: scenario)
         baseHTTPPort = baseHTTPPort ?? 0
         isQuiet = true
+    }
+
+    /// Refuses the options that a playbook would override or never use.
+    private func checkConflicts(with scenario: Scenario) throws(ClusterError) {
+        let hasForks = scenario.fork != nil || scenario.hardFork != nil
+        let conflicts = [
+            ("--topology", shape != nil && scenario.topology != .discovery),
+            ("--gas-limit", gasLimit != nil && scenario.given.contains("blocks.gas_limit")),
+            ("--fork", fork != nil && scenario.fork != nil), ("--genesis", recipe.template != nil && hasForks),
+            ("--schedule-fork", !recipe.forkDelays.isEmpty && hasForks),
+        ]
+        if let (option, _) = conflicts.first(where: \.1) {
+            throw .options(
+                "\(option) conflicts with the settings of \(scenario.name); remove the option, or edit the playbook")
+        }
+        guard upgrade == nil || scenario.faults.contains(where: { [.crash, .wipe, .churn].contains($0.kind) }) else {
+            throw .options("--upgrade-to: \(scenario.name) restarts no node; use a playbook such as rolling-restart")
+        }
     }
 
     /// The time that nodes usually need to start, in seconds. The clock of a playbook begins after it.

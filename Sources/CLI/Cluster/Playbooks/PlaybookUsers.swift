@@ -18,7 +18,7 @@ final class PlaybookUsers: Sendable {
     init(_ workload: Workload, _ status: ControlReply, start: ContinuousClock.Instant) {
         self.workload = Mutex(workload)
         self.start = start
-        clients = status.nodes.compactMap { URL(string: $0.rpc).map(RPCClient.init) }
+        clients = status.nodes.compactMap(\.client)
     }
 
     private var now: Double { (ContinuousClock.now - start).inSeconds }

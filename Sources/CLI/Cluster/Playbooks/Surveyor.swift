@@ -8,7 +8,7 @@ package struct Surveyor: Sendable {
     private let clients: [RPCClient]
 
     package init(_ status: ControlReply) {
-        clients = status.nodes.compactMap { URL(string: $0.rpc).map(RPCClient.init) }
+        clients = status.nodes.compactMap(\.client)
     }
 
     /// - Parameter status: says which nodes should answer.

@@ -28,6 +28,8 @@ struct ClusterMember {
     /// What faults have done to the process.
     private var life = NodeFault.Life.running
 
+    init(isRemoved: Bool = false) { if isRemoved { state = .stopped } }
+
     var isAlive: Bool { process?.termination == nil && process != nil }
     var pid: Int32? { isAlive ? process?.pid : nil }
     var isSuspended: Bool { isAlive && process?.isSuspended == true }

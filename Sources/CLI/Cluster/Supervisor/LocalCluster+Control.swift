@@ -1,15 +1,21 @@
+import EthCrypto
 import Faults
 import Foundation
+import Links
+import Primitives
 
 extension LocalCluster {
     /// Carries out a request of another terminal. If it is refused for one node, it has no effect on any.
     mutating func reply(to request: ControlRequest, at now: Date) async -> ControlReply {
         var reply = ControlReply(refusal: nil, folder: layout.root, nodes: [])
-        do throws(Misstatement) {
+        do {
             switch request.command {
             case .status: break
             case .info: reply.manifest = manifest.text
             case .stop, .start, .pause, .resume: try carryOut(request, now)
+            case .add: try await add(request.settings ?? NodeSettings())
+            case .remove, .configure:
+                for index in try indices(request) { try await change(index, to: request.settings) }
             case .disrupt: if let change = request.change { try laboratory.apply(change, at: now) }
             case .join:
                 let name = request.nodes.first ?? ""
@@ -22,10 +28,46 @@ extension LocalCluster {
         (reply.nodes, reply.stall, reply.page) = (controlNodes(assessment.rows), assessment.stall, pageURL)
         (reply.roster, reply.faults) = (laboratory.roster, laboratory.shown(at: now))
         reply.fork = assessment.fork
+        reply.consensus = layout.record.consensusName
+        reply.settings = layout.nodes.map(\.settings)
+        reply.blockTime = layout.record.blockTime
+        reply.topology = layout.record.wiring.description
         return reply
     }
 
-    private mutating func carryOut(_ request: ControlRequest, _ now: Date) throws(Misstatement) {
+    private mutating func add(_ settings: NodeSettings) async throws(ClusterError) {
+        guard layout.nodes.count < ClusterOptions.maxNodes, Machine.lack(nodes: 1) == nil else {
+            throw .control(
+                "a node needs 32 MB of free memory, and a cluster has at most \(ClusterOptions.maxNodes) nodes")
+        }
+        try adopt(layout.changing(layout.nodes.count, to: settings, options))
+        members.append(ClusterMember())
+        if let client = layout.nodes.last?.client { await observations.add(client) }
+        (latest, enrs) = await observations.all()
+        view.say("Added \(Roster.name(members.count - 1)).")
+        try writeFiles()
+    }
+
+    /// Replaces a node's settings, or removes the node and its database if `new` is nil.
+    mutating func change(_ index: Int, to new: NodeSettings?) async throws(ClusterError) {
+        let node = layout.nodes[index]
+        var settings = new ?? NodeSettings()
+        settings.isRemoved = new == nil
+        try adopt(layout.changing(index, to: settings, options))
+        guard settings.isRemoved else { return }
+        try await members[index].suffer(.wiped, datadir: node.datadir)
+        await observations.remove(index)
+        view.say("Removed \(node.name).")
+        try writeFiles()
+    }
+
+    private mutating func adopt(_ changed: ClusterLayout) {
+        layout = changed
+        laboratory.adopt(changed)
+        health.addresses = ClusterHealth(changed, pollInterval: 0).addresses
+    }
+
+    private func indices(_ request: ControlRequest) throws(Misstatement) -> [Int] {
         var indices: [Int] = []
         for name in request.nodes {
             guard let index = layout.nodes.firstIndex(where: { $0.name == name || $0.name == "node" + name }) else {
@@ -34,6 +76,11 @@ extension LocalCluster {
             if let refusal = refusal(of: request.command, index) { throw Misstatement(refusal) }
             indices.append(index)
         }
+        return indices
+    }
+
+    private mutating func carryOut(_ request: ControlRequest, _ now: Date) throws(Misstatement) {
+        let indices = try indices(request)
         for index in indices { carryOut(request.command, index, now) }
         view.say("Request: \(request.command.rawValue) \(indices.map(Roster.name).joined(separator: ", ")).")
     }
@@ -41,7 +88,8 @@ extension LocalCluster {
     /// The reason why a command can't be carried out for a node; nil if it can, or if it has no effect.
     private func refusal(of command: ControlRequest.Command, _ index: Int) -> String? {
         let (name, member) = (layout.nodes[index].name, members[index])
-        if let fault = laboratory.holder(of: index) {
+        guard !layout.nodes[index].isRemoved else { return "\(name) was removed" }
+        if command != .remove, let fault = laboratory.holder(of: index) {
             return "\(name) is held by an active fault; clear it with 'starling cluster disrupt clear \(fault)'"
         }
         switch command {
@@ -50,7 +98,7 @@ extension LocalCluster {
             return member.isSuspended ? "\(name) is paused; use 'starling cluster resume \(name)'" : nil
         case .pause, .resume:
             return member.isAlive ? nil : "\(name) isn't running; use 'starling cluster start \(name)'"
-        case .stop, .status, .info, .disrupt, .join: return nil
+        case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure: return nil
         }
     }
 
@@ -60,15 +108,18 @@ extension LocalCluster {
         case .start: if !members[index].isAlive { members[index].wait() }
         case .pause: members[index].process?.suspend()
         case .resume: members[index].process?.resume()
-        case .status, .info, .disrupt, .join: break
+        case .status, .info, .disrupt, .join, .add, .remove, .configure: break
         }
     }
 
     private func controlNodes(_ rows: [StatusTable.Row]) -> [ControlReply.Node] {
         zip(rows, members.map(\.pid) + [laboratory.geth?.pid]).map { row, pid in
-            ControlReply.Node(
+            let node = layout.nodes.first { $0.name == row.name }
+            return ControlReply.Node(
                 name: row.name, state: row.state, note: row.note, rpc: row.url, pid: pid, height: row.height,
-                peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue)
+                peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue,
+                hash: row.hash.isEmpty ? nil : row.hash, validator: node?.signerKey?.publicKey.address.checksummed,
+                ipc: node?.socket, executable: node.map { $0.executable(options) })
         }
     }
 }

@@ -7,17 +7,16 @@ import Primitives
 /// Starts the nodes of a cluster, monitors them, carries out requests of other terminals, and stops them.
 public struct LocalCluster {
     let options: ClusterOptions
-    let layout: ClusterLayout
-    let clients: [RPCClient]
+    var layout: ClusterLayout
     let observations: Observations
     var members: [ClusterMember]
     var latest: [Observations.Observation?]
     var enrs: [String]
     var view = StatusView()
     var laboratory: Laboratory
-    private var health: ClusterHealth
+    var health: ClusterHealth
     private var isIntroduced = false
-    private var hasPeered = false
+    private var goal: ClusterGoal
     /// The address of the dashboard; nil if no port was free.
     private(set) var pageURL: String?
     /// The values in the last manifest. It is written again only after a change.
@@ -35,9 +34,9 @@ public struct LocalCluster {
             layout.folder.remove()
             throw .options(lack)
         }
-        clients = layout.nodes.compactMap { URL(string: $0.rpcURL).map(RPCClient.init) }
-        observations = Observations(clients)
-        members = Array(repeating: ClusterMember(), count: count)
+        goal = ClusterGoal(untilBlock: options.untilBlock, untilPeered: options.untilPeered)
+        observations = Observations(layout.nodes.compactMap(\.client))
+        members = layout.nodes.map { ClusterMember(isRemoved: $0.isRemoved) }
         latest = Array(repeating: nil, count: count)
         enrs = Array(repeating: "", count: count)
         health = ClusterHealth(layout, pollInterval: observations.interval)
@@ -93,11 +92,8 @@ public struct LocalCluster {
     ) async throws(ClusterError) {
         let began = Date()
         var shown = Date.distantPast
-        view.say("Starting \(layout.nodes.count) nodes in \(layout.root)")
-        if let port = layout.lostPort {
-            view.say("Port \(port) is in use, so JSON-RPC uses different ports.")
-        }
-        if options.metrics { try introduction.prometheus.write() }
+        for line in introduction.opening { view.say(line) }
+        try writeFiles()
         if let geth = options.geth { try await laboratory.startGeth(geth) }
         while !stop(), !Console.isGone {
             let now = Date()
@@ -113,11 +109,13 @@ public struct LocalCluster {
                 await observations.pollQuorum(of: isOverdue ? health.consensus : nil)
                 let assessment: ClusterHealth.Assessment = assess(at: now)
                 laboratory.leadGeth(assessment.rows)
-                view.show(withPropagation(assessment.rows), stall: assessment.stall, command: options.command)
+                view.show(
+                    withPropagation(assessment.rows).filter { $0.state != "removed" }, stall: assessment.stall,
+                    command: options.command)
                 await show(assessment, on: page)
             }
-            let isAwaited = !isIntroduced || options.untilPeered != nil && !hasPeered
-            if isIntroduced, isAwaited || shown == now, try await isDone(began, now) { return }
+            let isAwaited = !isIntroduced || options.untilPeered != nil && !goal.hasPeered
+            if isIntroduced, isAwaited || shown == now, try await isDone(after: now.timeIntervalSince(began)) { return }
             try? await Task.sleep(for: .milliseconds(isAwaited ? 15 : 100))
         }
         view.end("Stopping.")
@@ -140,7 +138,7 @@ public struct LocalCluster {
     }
 
     private var introduction: Introduction {
-        Introduction(layout: layout, pageURL: pageURL, enrs: enrs, metrics: options.metrics, command: options.command)
+        Introduction(layout: layout, pageURL: pageURL, enrs: enrs, options: options)
     }
 
     /// Updates the states of nodes that have ended, and starts waiting nodes.
@@ -151,7 +149,7 @@ public struct LocalCluster {
         }
         for line in try await laboratory.enforce(on: &members, at: now) { view.say("Fault " + line) }
         if let first = members.indices.first(where: { members[$0].isDead }),
-            members.allSatisfy({ $0.isDead && !$0.isComingBack })
+            zip(members, layout.nodes).allSatisfy({ $1.isRemoved || $0.isDead && !$0.isComingBack })
         {
             throw .allEnded(obituary(of: first))
         }
@@ -159,11 +157,17 @@ public struct LocalCluster {
         for (index, node) in layout.nodes.enumerated() where members[index].state == .waiting {
             guard starting < maxStarting else { break }
             starting += 1
+            if let upgrade = options.upgrade, members[index].process != nil {
+                var settings = node.settings
+                settings.executable = upgrade
+                try await change(index, to: settings)
+            }
             await observations.forget(index)
             members[index].started(
                 try NodeProcess(
-                    executable: options.executable,
-                    arguments: layout.arguments(of: node, options) + laboratory.arguments(of: index), log: node.log),
+                    executable: layout.nodes[index].executable(options),
+                    arguments: layout.arguments(of: node, options, extra: laboratory.arguments(of: index)),
+                    log: node.log),
                 at: now)
         }
         if isIntroduced { try writeManifest() }
@@ -189,6 +193,12 @@ public struct LocalCluster {
         view.introduce { introduction.lines($0) }
         try writeManifest()
         if options.isDetached { try Background.leaveTerminal(folder: layout.root, command: options.command) }
+    }
+
+    /// Writes the Prometheus targets, and has the manifest written again.
+    mutating func writeFiles() throws(ClusterError) {
+        written = ([], [])
+        if options.metrics { try introduction.prometheus.write() }
     }
 
     private mutating func writeManifest() throws(ClusterError) {
@@ -231,61 +241,14 @@ public struct LocalCluster {
         return rows
     }
 
-    /// Whether the condition of the options is met. Throws at the timeout, for instance if the nodes have different
-    /// blocks.
-    private mutating func isDone(_ began: Date, _ now: Date) async throws(ClusterError) -> Bool {
-        guard options.untilBlock != nil || options.untilPeered != nil else { return false }
-        let counting = members.indices.filter { members[$0].counts }
-        let peers = counting.map { latest[$0]?.snapshot.peers ?? 0 }
-        let heights = counting.map { latest[$0]?.snapshot.number ?? 0 }
-        let isComplete = !counting.isEmpty && !members.contains { $0.isComingBack }
-        let isOver = now.timeIntervalSince(began) > timeout
-        if let wanted = options.untilPeered, !hasPeered {
-            hasPeered = isComplete && peers.allSatisfy { $0 >= wanted }
-            if hasPeered {
-                let seconds = String(format: "%.1f", now.timeIntervalSince(began))
-                view.say("Every node has at least \(wanted) peers, \(seconds) s after startup.")
-            } else if isOver {
-                throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers))
-            }
-        }
-        if let block = options.untilBlock {
-            guard isComplete, heights.allSatisfy({ $0 >= block }) else {
-                if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights)) }
-                return false
-            }
-            guard options.untilPeered == nil || hasPeered else { return false }
-            let hashes = await hashes(of: block, counting)
-            guard let hash = try Self.common(hashes, of: block, isOver: isOver) else { return false }
-            view.say("Every node has block \(block), \(hash).")
+    /// Whether the condition of the options is met. Throws at the timeout, or if it is met while a node is dead.
+    private mutating func isDone(after seconds: Double) async throws(ClusterError) -> Bool {
+        guard try await goal.isMet(layout, members, latest, after: seconds, timeout: timeout, &view) else {
+            return false
         }
         let dead = members.indices.filter { members[$0].isDead }.map(obituary)
         guard dead.isEmpty else { throw .died(dead) }
-        return options.untilBlock != nil || hasPeered
-    }
-
-    /// The hash that all nodes have for a block; nil if they differ, or if a node didn't respond. A difference is an
-    /// error only after the timeout, because a reorganization may still replace the block at some nodes.
-    static func common(_ hashes: [String?], of block: UInt64, isOver: Bool) throws(ClusterError) -> String? {
-        if Set(hashes).count == 1, let hash = hashes.first ?? nil { return hash }
-        guard isOver else { return nil }
-        throw .differentHashes(block, hashes.map { $0 ?? "?" })
-    }
-
-    private func why<Number: BinaryInteger>(_ words: String, _ numbers: [Number]) -> String {
-        let dead = members.count { !$0.counts }
-        return "\(words) \(numbers.map { "\($0)" }.joined(separator: ", "))"
-            + (dead > 0 ? "; \(dead) are not running" : "")
-    }
-
-    private func hashes(of block: UInt64, _ nodes: [Int]) async -> [String?] {
-        var hashes: [String?] = []
-        for node in nodes {
-            let reply = try? await clients[node].call(
-                "eth_getBlockByNumber", ["0x" + String(block, radix: 16)], flag: false)
-            hashes.append(reply?.object?["hash"] as? String)
-        }
-        return hashes
+        return true
     }
 
     /// Stops all nodes, and kills those that don't end in time.

@@ -29,7 +29,8 @@ struct Manifest: Encodable {
 
     struct Account: Encodable {
         let address: String
-        let privateKey: String
+        /// Missing for an account of `--mnemonic`.
+        let privateKey: String?
     }
 
     let chainId: UInt64
@@ -48,7 +49,7 @@ struct Manifest: Encodable {
         genesis = layout.genesisPath
         self.page = page
         disruptoor = page?.replacingOccurrences(of: "#key=", with: "")
-        nodes = layout.nodes.indices.map { index in
+        nodes = layout.nodes.indices.filter { !layout.nodes[$0].isRemoved }.map { index in
             let node = layout.nodes[index]
             return Node(
                 name: node.name, enode: node.enode, enr: enrs[index], rpc: node.rpcURL, pid: pids[index],
@@ -57,8 +58,8 @@ struct Manifest: Encodable {
                 sidecars: Dictionary(
                     node.sidecars.map { ($0.capability, $0.socket) }, uniquingKeysWith: { first, _ in first }))
         }
-        accounts = DevAccounts.funded.map {
-            Account(address: $0.publicKey.address.checksummed, privateKey: "0x" + Hex.encode($0.bytes))
+        accounts = (DevAccounts.funded.map { (address: $0.publicKey.address, key: $0) } + layout.mnemonicAccounts).map {
+            Account(address: $0.address.checksummed, privateKey: $0.key.map { "0x" + Hex.encode($0.bytes) })
         }
     }
 

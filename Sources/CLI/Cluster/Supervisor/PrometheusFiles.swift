@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import Primitives
 import StarlingAssets
 
 /// Configuration files for Prometheus to scrape every node of a cluster.
@@ -21,12 +22,12 @@ struct PrometheusFiles {
     /// In the same folder, and in Testnet/monitoring.
     private static let alerts = "starling-alerts.yml"
 
-    init(root: String, nodes: [(name: String, port: UInt16)]) {
+    init(root: String, nodes: [(name: String, port: UInt16)], host: IPAddress = .loopback) {
         self.root = root
         configurationPath = root + "/prometheus.yml"
         targetsPath = root + "/targets.json"
         let groups = nodes.map { node in
-            "  {\"targets\": [\"127.0.0.1:\(node.port)\"], \"labels\": {\"node\": \"\(node.name)\"}}"
+            "  {\"targets\": [\"\(Endpoint(ip: host, port: node.port))\"], \"labels\": {\"node\": \"\(node.name)\"}}"
         }
         targets = "[\n" + groups.joined(separator: ",\n") + "\n]\n"
         command =

@@ -5,14 +5,15 @@ extension StatusTable.Row {
     ///   - status: the node's latest status; nil if it has stopped responding.
     ///   - isClusterUp: whether all nodes have started once.
     init(_ node: ClusterLayout.Node, _ member: ClusterMember, status: PolledStatus?, isClusterUp: Bool) {
-        self.init(name: node.name, level: .up, state: "up", port: node.httpPort)
+        self.init(
+            name: node.name, level: .up, state: "up", port: node.httpPort, host: node.httpHost, socket: node.socket)
         switch member.state {
         case .waiting: (level, state) = (.starting, "waiting")
         case .starting where isClusterUp && member.isSuspended, .running where member.isSuspended:
             (level, state) = (.away, "paused")
         case .starting: (level, state) = (.starting, "starting")
         case .stopping: (level, state) = (.away, "stopping")
-        case .stopped: (level, state) = (.away, "stopped")
+        case .stopped: (level, state) = (.away, node.isRemoved ? "removed" : "stopped")
         case .dead(let termination, let lastLine): (level, state, note) = (.dead, "dead", "\(termination): \(lastLine)")
         case .running:
             guard let status else {

@@ -18,6 +18,9 @@ struct StatusTable {
         /// How a dead node ended. This replaces the other columns.
         var note: String?
         var port: UInt16
+        var host: IPAddress = .loopback
+        /// The path of its IPC socket.
+        var socket: String?
         var height: UInt64?
         var hash = ""
         var peers = 0
@@ -30,7 +33,7 @@ struct StatusTable {
 
         /// The text of the state column.
         var label: String { condition?.rawValue ?? state }
-        var url: String { "http://127.0.0.1:\(port)" }
+        var url: String { "http://\(Endpoint(ip: host, port: port))" }
     }
 
     let rows: [Row]

@@ -32,6 +32,23 @@ extension ClusterCommand {
         }
     }
 
+    struct Up: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .init(
+            abstract: "Start or resume a cluster, as 'cluster' does without a subcommand.",
+            discussion: "See '\(StarlingProgram.name) cluster --help' for the options.")
+
+        @Flag(name: .shortAndLong, help: "The same as --background.")
+        var detach: Bool = false
+
+        @ParentCommand var parent: ClusterCommand
+
+        func run() async throws {
+            var command = parent
+            if detach { command.background.background = true }
+            try await command.run()
+        }
+    }
+
     struct Down: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Stop a running cluster, like Ctrl-C in its terminal.")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import Faults
+import Files
 import Foundation
 
 // Subcommands that control a running cluster from another terminal.
@@ -42,6 +43,14 @@ extension ClusterCommand {
             return selected.filter { $0 < roster.ownCount }.map(Roster.name)
         }
 
+        /// Returns the names of the selected nodes of the running cluster.
+        func resolve(_ parent: ClusterCommand) throws -> [String] {
+            let roster = try target.ask(ControlRequest(.status), parent).names
+            do throws(Misstatement) { return try Self.names(node, in: roster) } catch {
+                throw CleanExit.failure("cluster: \(error)")
+            }
+        }
+
         /// Sends a command, waits until each node has reached its target state or is dead, and prints the states.
         ///
         /// - Parameters:
@@ -50,13 +59,7 @@ extension ClusterCommand {
         func perform(
             _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until states: Set<String>
         ) async throws {
-            let roster: Roster = try target.ask(ControlRequest(.status), parent).names
-            let names: [String]
-            do throws(Misstatement) {
-                names = try Self.names(node, in: roster)
-            } catch {
-                throw CleanExit.failure("cluster: \(error)")
-            }
+            let names = try resolve(parent)
             var nodes = try target.ask(ControlRequest(command, nodes: names), parent).nodes.filter {
                 names.contains($0.name)
             }
@@ -70,17 +73,57 @@ extension ClusterCommand {
         }
     }
 
+    /// The `--json [FILE]` of `status` and `info`. `InheritedOptions` renames it, because the parent has an option of that name.
+    struct JSONOutput: ParsableArguments {
+        static let option: String = "json-output"
+
+        /// `-` for standard output.
+        @Option(name: .customLong(option), help: .private)
+        var path: String?
+
+        func write(_ json: String, in datadir: String) throws {
+            guard let path, path != "-" else { return printJSON(json) }
+            let absolute = UserPath(path).absolute
+            guard !["/cluster.json", "/genesis.json"].contains(where: { datadir + $0 == absolute }) else {
+                throw ValidationError("--json \(path) is one of the cluster's own files; choose another name")
+            }
+            try AtomicFile.write((json + "\n").utf8, to: absolute, mode: 0o600)
+        }
+    }
+
     struct Status: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show the nodes of a running cluster.")
+        /// The output of `--json`. Unlike the reply, it lacks the dashboard's key.
+        private struct Document: Encodable {
+            let datadir: String
+            let nodes: [ControlReply.Node]
+            let faults: [ControlReply.Fault]
+            let stall: ChainStall?
+            let fork: ForkTree?
+        }
+
+        static let configuration = CommandConfiguration(
+            abstract: "Show the nodes of a running cluster, and any stall or fork.",
+            discussion: "--json prints the status as JSON, and --json FILE writes it to a file.")
 
         @OptionGroup var target: Target
+        @OptionGroup var output: JSONOutput
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
             let reply = try target.ask(ControlRequest(.status), parent)
+            let nodes = reply.nodes.filter { !$0.isRemoved }
+            if output.path != nil {
+                let encoder = JSONEncoder()
+                encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+                let document = Document(
+                    datadir: reply.folder, nodes: nodes, faults: reply.faults ?? [], stall: reply.stall,
+                    fork: reply.fork)
+                return try output.write(String(decoding: try encoder.encode(document), as: UTF8.self), in: reply.folder)
+            }
             if let stall = reply.stall { print("\(stall)") }
+            if let fork = reply.fork { print("\(fork)") }
             print(reply.folder)
-            for node in reply.nodes { print(Self.line(node)) }
+            for node in nodes { print(Self.line(node)) }
         }
 
         private static func line(_ node: ControlReply.Node) -> String {
@@ -95,13 +138,16 @@ extension ClusterCommand {
 
     struct Info: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the URLs, enodes, process IDs and test accounts of a running cluster as JSON.")
+            abstract: "Print the URLs, enodes, process IDs and test accounts of a running cluster as JSON.",
+            discussion: "--json FILE writes them to a file.")
 
+        @OptionGroup var output: JSONOutput
         @OptionGroup var target: Target
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            printJSON(try target.ask(ControlRequest(.info), parent).manifest ?? "")
+            let reply = try target.ask(ControlRequest(.info), parent)
+            try output.write(reply.manifest ?? "", in: reply.folder)
         }
     }
 

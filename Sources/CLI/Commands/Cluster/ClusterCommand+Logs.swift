@@ -50,7 +50,7 @@ extension ClusterCommand {
                 guard let given, let stored = StoredCluster(in: given) else {
                     throw CleanExit.failure("cluster: \(error)")
                 }
-                return (given, Roster(nodes: stored.nodes, signers: stored.signers ?? stored.nodes), nil)
+                return (given, Roster(nodes: stored.slotCount, signers: stored.signers ?? stored.nodes), nil)
             }
         }
     }

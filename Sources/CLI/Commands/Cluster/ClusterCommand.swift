@@ -5,6 +5,7 @@ import Files
 import Foundation
 import Links
 import NodeRecord
+import Primitives
 import Sidecar
 
 struct ClusterCommand: AsyncParsableCommand {
@@ -16,7 +17,7 @@ struct ClusterCommand: AsyncParsableCommand {
             \(StarlingProgram.name) cluster <subcommand>
             """,
         discussion: """
-            Each node is a separate process that listens on 127.0.0.1, or on ::1 with --ipv6. By default, each node \
+            Each node is a separate process. By default, it listens on loopback, \
             uses a few earlier nodes as bootnodes and finds the rest through discovery.
 
             The command prints each node's enode URL, ENR and JSON-RPC URL, and ten funded test accounts, and then \
@@ -26,7 +27,8 @@ struct ClusterCommand: AsyncParsableCommand {
             new cluster.
             """,
         subcommands: [
-            Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self, Disrupt.self,
+            Up.self, Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self,
+            Add.self, Remove.self, Restart.self, Disrupt.self,
             Assert.self, Run.self,
             Join.self, Down.self, Export.self,
         ])
@@ -35,11 +37,12 @@ struct ClusterCommand: AsyncParsableCommand {
         "nodes", value: "count", help: "Number of nodes. Default: 4, or three per validator with --topology sentries.")
     var nodes: Int?
 
-    @Option("block-time", value: "seconds", help: "Time between blocks, in whole seconds. Default: 2.")
+    @Option(
+        "block-time", value: "seconds", help: "Time between blocks, in whole seconds. Default: that of --genesis, or 2."
+    )
     var blockTime: String?
 
-    @Option("gas-limit", value: "gas", help: "Block gas limit; a transfer uses 21000. Default: 30000000.")
-    var gasLimit: UInt64?
+    @OptionGroup(section: nil) var chain: GenesisOptions
 
     @Option(
         "signers", value: "count",
@@ -53,7 +56,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         "consensus", value: "name",
-        help: "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: clique.",
+        help:
+            "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: that of --genesis, or clique.",
         completion: .list(StarlingProgram.pluginNames))
     var consensus: String?
 
@@ -138,6 +142,19 @@ struct ClusterCommand: AsyncParsableCommand {
             + "8545 if it is free, otherwise free ports.")
     var httpPort: Int?
 
+    @Option(
+        "addr", value: "ip",
+        help: "Private address of this host on which the nodes listen for peers. Default: loopback.",
+        transform: IPAddress.option)
+    var address: IPAddress?
+
+    @Option(
+        "http.addr", value: "ip",
+        help:
+            "Address for JSON-RPC, such as 0.0.0.0 for containers. The dashboard stays on loopback. Default: 127.0.0.1.",
+        transform: IPAddress.option)
+    var httpAddress: IPAddress?
+
     @OptionGroup(section: nil) var verbosity: VerbosityOption
 
     @Option(
@@ -161,6 +178,7 @@ struct ClusterCommand: AsyncParsableCommand {
     var nodeOptions: [String] = []
 
     func validate() throws {
+        try chain.validate(fork: fork)
         if let nodes, !(1...ClusterOptions.maxNodes).contains(nodes) {
             throw ValidationError("--nodes must be 1 to \(ClusterOptions.maxNodes)")
         }
@@ -183,7 +201,7 @@ struct ClusterCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--datadir \(datadir): the name isn't valid UTF-8; use another name, or a symbolic link")
         }
-        if let timeout, timeout <= 0 { throw ValidationError("--timeout must be more than 0 seconds") }
+        if let timeout, !(timeout > 0) { throw ValidationError("--timeout must be more than 0 seconds") }
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
             if let port, !(0...65535).contains(port) { throw ValidationError("\(option) must be 0 to 65535") }
         }
@@ -196,7 +214,9 @@ struct ClusterCommand: AsyncParsableCommand {
         guard !nodeOptions.isEmpty else { return }
         let names = nodeOptions.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
         if let own = names.first(where: ClusterOptions.ownOptions.contains) {
-            throw ValidationError("\(own) can't be used after --, because the cluster sets it for each node")
+            let remedy =
+                OptionTable(Self.self).entry(longName: String(own.dropFirst(2))) == nil ? "" : "; put it before the --"
+            throw ValidationError("\(own) can't be used after --, because the cluster sets it for each node\(remedy)")
         }
         do {
             _ = try NodeCommand.parse(nodeOptions)
@@ -234,10 +254,9 @@ struct ClusterCommand: AsyncParsableCommand {
         var options = ClusterOptions(executable: try program)
         options.nodes = nodes
         options.blockTime = try period
-        if let gasLimit, !(21_000...1_000_000_000_000).contains(gasLimit) {
-            throw ValidationError("--gas-limit: use 21000 to 1000000000000")
-        }
-        options.gasLimit = gasLimit
+        options.recipe = try chain.recipe()
+        options.address = address
+        options.httpAddress = httpAddress ?? .loopback
         options.signers = signers
         options.weights = weights?.values
         options.consensus = consensus
@@ -255,6 +274,8 @@ struct ClusterCommand: AsyncParsableCommand {
         options.applications = node.network.applications.names
         options.baseTorrentPort = node.usesTorrents ? Int(node.torrent.port ?? 0) : nil
         options.dhtBootstrap = HTTPOptions.list(node.torrent.bootstrap ?? "")
+        let ports = ["--browser.port": node.transports.browserPort, "--metrics.port": node.metrics.ownPort?.port]
+        options.countedPorts = ports.compactMapValues { $0 == 0 ? nil : $0.map(Int.init) }
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout
@@ -265,13 +286,25 @@ struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity.level
         options.command = ProgramPath.typed
-        options.takesFaults = executable == nil
+        options.takesFaults = executable.map(NodeBinary.takesFaults) ?? true
         try laboratory.apply(to: &options)
         options.isDetached = background.detached
         return options
     }
 
+    /// Refuses a path that all nodes would write to.
+    func checkSharedPaths() throws {
+        guard nodes != 1, !(namedNodeOptions + nodeOptions).isEmpty else { return }
+        let node = try NodeCommand.parse(namedNodeOptions + nodeOptions)
+        let shared =
+            node.http.ipcpath.contains("/") ? "--ipcpath" : node.recording.file?.first == "/" ? "--record" : nil
+        guard let shared else { return }
+        throw ValidationError(
+            "\(shared): all nodes would share this path; use a file name, which is in each node's directory")
+    }
+
     func run() async throws {
+        try checkSharedPaths()
         let options = try clusterOptions()
         let stored = datadir.flatMap { StoredCluster(in: $0) }
         try requirePlugin(of: consensus ?? stored?.consensus)
@@ -299,5 +332,14 @@ struct ClusterCommand: AsyncParsableCommand {
             }
             return path
         }
+    }
+}
+
+extension IPAddress {
+    fileprivate static func option(_ text: String) throws -> IPAddress {
+        guard let ip = text == "localhost" ? .loopback : IPAddress(text) else {
+            throw ValidationError("use an IP address")
+        }
+        return ip
     }
 }

@@ -9,6 +9,10 @@ struct StoredCluster: Decodable {
     let signers: Int?
     /// Nil in the files of the first release, which had only Clique.
     let consensus: String?
+    private let members: [Int: NodeSettings]?
+
+    /// The number of nodes, including those that were added or removed.
+    var slotCount: Int { nodes + (members ?? [:]).keys.count { $0 >= nodes } }
 
     /// Returns nil if the directory has no valid `cluster.json`.
     init?(in directory: String) {

@@ -15,6 +15,8 @@ struct DevCommand: AsyncParsableCommand {
             its own, and for the first ten accounts of anvil's and Hardhat's mnemonic. The chain has the standard \
             CREATE2 factory, and accepts transactions without a chain ID. The node has no peers. Forking a live chain \
             is out of scope. Ctrl-C stops the node.
+
+            With --mnemonic or --accounts, eth_accounts returns only the mnemonic's accounts, as in anvil.
             """)
 
     @Option("port", "http.port", value: "port", help: "Port for JSON-RPC; 0 for any free one.")
@@ -30,26 +32,20 @@ struct DevCommand: AsyncParsableCommand {
         help: "Time between blocks. With 0, a block is mined for each transaction (automine).")
     var blockTime: UInt32 = 0
 
-    @Option("chain-id", value: "id", help: "Chain ID.")
-    var chainID = Genesis.devnetChainID
+    @OptionGroup(section: nil) var chain: GenesisOptions
 
     @Option(
         "fork", "hardfork", value: "name",
         help: Fork.help(" Also accepts anvil's and Hardhat's names, such as latest, paris or muirGlacier."),
         completion: Fork.completion, transform: Self.fork(named:))
-    var fork = Fork.newest
+    var fork: Fork?
 
-    @Option(
-        "accounts", "a", value: "count",
-        help: "Number of the mnemonic's accounts to fund. With this option or --mnemonic, eth_accounts returns only "
-            + "the mnemonic's accounts, as in anvil. Default: 10.")
-    var accounts: Int?
+    // Not in `GenesisOptions`, where the parser of `cluster` would find -m in a subcommand's `--by -5m`.
+    @Option(name: .customShort("a"), help: ArgumentHelp("The same as --accounts.", valueName: "count"))
+    var shortAccounts: Int?
 
-    @Option(
-        "mnemonic", "m", value: "phrase",
-        help: "BIP-39 phrase from which accounts are derived, at m/44'/60'/0'/0/i. Its checksum isn't verified. "
-            + "Default: anvil's and Hardhat's phrase, 'test test … junk'.")
-    var mnemonic: String?
+    @Option(name: .customShort("m"), help: ArgumentHelp("The same as --mnemonic.", valueName: "phrase"))
+    var shortMnemonic: String?
 
     @Option(
         "code-size-limit", value: "bytes",
@@ -76,7 +72,9 @@ struct DevCommand: AsyncParsableCommand {
     @OptionGroup var shutdown: ShutdownOption
 
     var setupOptions: DevelopmentSetup.Options {
-        DevelopmentSetup.Options(mnemonic: mnemonic, accountCount: accounts, codeSizeLimit: codeSizeLimit)
+        DevelopmentSetup.Options(
+            mnemonic: shortMnemonic ?? chain.mnemonic, accountCount: shortAccounts ?? chain.accounts,
+            codeSizeLimit: codeSizeLimit)
     }
 
     private static func fork(named name: String) throws -> Fork {
@@ -88,9 +86,7 @@ struct DevCommand: AsyncParsableCommand {
         do throws(DevelopmentSetupError) { try setupOptions.validate() } catch {
             throw ValidationError(error.description)
         }
-        guard chainID > 0, chainID <= GenesisFile.maxChainID else {
-            throw ValidationError("--chain-id: choose a number from 1 to \(GenesisFile.maxChainID)")
-        }
+        try chain.validate(fork: fork)
     }
 
     func run() async throws {

@@ -1,5 +1,6 @@
 import Chain
 import EthCrypto
+import Foundation
 import Networks
 import Primitives
 
@@ -10,9 +11,11 @@ struct DevIntroduction {
 
     let command: DevCommand
     let setup: DevelopmentSetup
+    let genesis: Genesis
 
     func text(url: String) -> String {
-        var facts: [String] = ["chain id \(command.chainID)", command.fork.name]
+        let now = UInt64(max(0, Date().timeIntervalSince1970))
+        var facts: [String] = ["chain id \(genesis.config.chainID)", genesis.forkSummary(at: now)]
         if let limit = setup.settings.codeSizeLimit { facts.append("code size limit \(limit) bytes") }
         facts.append(command.blockTime == 0 ? "a block for each transaction" : "a block every \(command.blockTime) s")
         facts.append(command.datadir.map { "kept in \($0)" } ?? "in memory")
@@ -22,7 +25,7 @@ struct DevIntroduction {
             lines += ["", "Accounts with 1,000,000 test ether each. \(warning)"] + DevAccounts.funded.map(Self.line)
         }
         let heading: String =
-            command.mnemonic == nil
+            command.setupOptions.mnemonic == nil
             ? "Accounts of anvil's and Hardhat's mnemonic, with 10,000 test ether each. \(warning)"
             : "Accounts of --mnemonic, with 10,000 test ether each. Anyone who can connect can sign with these keys."
         lines += ["", heading] + setup.mnemonicKeys.prefix(Self.maxAccounts).map(Self.line)

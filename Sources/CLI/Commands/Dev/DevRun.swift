@@ -23,6 +23,7 @@ struct DevRun {
     private var directory: String? { command.datadir.map { UserPath.expandingTilde($0) } }
 
     func run(until signals: SignalTrap) async throws {
+        var recipe = try command.chain.recipe()
         guard let store = try openStore(until: signals) else { return }
         // A chain that is there keeps its first block.
         let first = try ChainStore(store).header(number: 0)
@@ -32,9 +33,13 @@ struct DevRun {
             } else {
                 try DevelopmentSetup(creating: command.setupOptions, in: directory)
             }
-        var genesis = Genesis.development(
-            chainID: command.chainID, timestamp: first?.timestamp ?? UInt64(max(0, Date().timeIntervalSince1970)),
-            fork: command.fork, settings: setup.settings)
+        let start =
+            first?.timestamp ?? max(UInt64(max(0, Date().timeIntervalSince1970)), recipe.template?.timestamp ?? 0)
+        recipe.template?.timestamp = start
+        let base = Genesis.development(
+            chainID: Genesis.devnetChainID, timestamp: start, fork: command.fork ?? recipe.baseFork,
+            settings: setup.settings)
+        var genesis = try recipe.apply(to: base, start: start)
         try genesis.addApplications(command.applications.names)
         var configuration = EthConfiguration.development(genesis)
         configuration.executor = try configuration.executor.map {
@@ -56,7 +61,7 @@ struct DevRun {
                     blockTime == 0
                     ? .init(isInstant: true, interval: nil) : .init(isInstant: false, interval: .seconds(blockTime))
             }
-            let introduction: DevIntroduction = DevIntroduction(command: command, setup: setup)
+            let introduction = DevIntroduction(command: command, setup: setup, genesis: genesis)
             OutputDescriptor.standardOutput.writeLine(introduction.text(url: server.url(port: port)))
             await signals.wait()
             await server.stop()

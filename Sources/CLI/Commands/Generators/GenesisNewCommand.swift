@@ -1,7 +1,9 @@
 import Applications
 import ArgumentParser
 import Chain
+import Cluster
 import Consensus
+import EthCrypto
 import Execution
 import Files
 import Foundation
@@ -16,37 +18,36 @@ extension GenesisCommand {
             discussion: """
                 A validator (a signer in Clique) is an account that may produce blocks. Create its key with \
                 'starling key generate <file>', which prints the address, and pass the file to its node with \
-                --miner.key.
+                --miner.key. A mnemonic's accounts are funded only with --mnemonic or --accounts.
                 """)
 
         @Option(help: ArgumentHelp("Comma-separated addresses of the validators.", valueName: "address,…"))
-        var signers: String
+        var signers: String?
 
         @Option("weights", value: "weight,…", help: WeightsOption.help)
         var weights: WeightsOption?
 
         @Option(
             help: ArgumentHelp(
-                "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")).", valueName: "name"),
+                "Consensus: \(StarlingProgram.pluginNames.joined(separator: ", ")). Default: that of --genesis, or clique.",
+                valueName: "name"),
             completion: .list(StarlingProgram.pluginNames))
-        var consensus = Clique.title
+        var consensus: String?
 
         @Option(
             help: ArgumentHelp(
-                "Time between blocks. With 0, which only Clique allows, blocks are sealed only when there are transactions.",
+                "Time between blocks. With 0, which only Clique allows, blocks are sealed only when there are transactions. "
+                    + "Default: that of --genesis, or 5.",
                 valueName: "seconds"
             ))
-        var period: UInt64 = 5
+        var period: UInt64?
 
         @Option(
             "fork", value: "name", help: Fork.help(" go-ethereum supports Clique up to london."), transform: Fork.option
         )
-        var fork = Fork.newest
+        var fork: Fork?
 
-        @Option(
-            name: .customLong("chain-id"),
-            help: ArgumentHelp("Chain ID and network ID. Choose one that no other network uses.", valueName: "id"))
-        var chainID: UInt64 = Genesis.devnetChainID
+        @OptionGroup var chain: GenesisOptions
 
         @Option(help: ArgumentHelp("Account with its initial balance. Can be repeated.", valueName: "address=wei"))
         var alloc: [String] = []
@@ -63,44 +64,49 @@ extension GenesisCommand {
         var output: String?
 
         /// Errors of `validate` come with the usage of this command, those of `run` with that of the whole program.
-        func validate() throws { _ = (try signerAddresses(), try balances()) }
+        func validate() throws {
+            _ = (try signerAddresses(), try balances())
+            try chain.validate(fork: fork)
+            if let consensus { try StarlingProgram.validate(consensus: consensus) }
+            guard period ?? 0 <= UInt64(UInt32.max) else {
+                throw ValidationError("--period must be at most \(UInt32.max)")
+            }
+        }
+
+        private func genesis() throws -> Genesis {
+            var recipe = try chain.recipe()
+            try recipe.balances.merge(try balances()) { _, _ in
+                throw ValidationError("--alloc and --fund name the same address; remove one of them")
+            }
+            let name = try consensus ?? NewGenesis.consensus(of: recipe, among: StarlingProgram.plugins)
+            let validators = try signerAddresses()
+            if name == NewGenesis.proofOfStake {
+                guard signers == nil, period == nil else {
+                    throw ValidationError("--signers and --period don't apply to pos, where the beacon chain sets them")
+                }
+            } else if validators.isEmpty {
+                throw ValidationError("--signers: name at least one address")
+            }
+            guard let plugin = StarlingProgram.plugins.first(where: { $0.title == name }) else {
+                throw ValidationError("this binary doesn't support the consensus \(name); set --consensus")
+            }
+            var new = NewGenesis(recipe, plugin: plugin, validators: validators, period: period ?? recipe.period ?? 5)
+            new.weights = weights?.values
+            new.fork = fork
+            new.timestamp = UInt64(max(0, Date().timeIntervalSince1970))
+            new.applications = application + StarlingProgram.applications.map(\.name)
+            if chain.mnemonic != nil || chain.accounts != nil {
+                if chain.mnemonic == nil {
+                    warn("--accounts without --mnemonic funds anvil's accounts, whose keys are public")
+                }
+                new.accounts = try recipe.mnemonicKeys().map { GenesisRecipe.testAllocation($0.publicKey.address) }
+            }
+            do throws(ClusterError) { return try new.build() } catch { throw ValidationError("\(error)") }
+        }
 
         func run() throws {
-            let addresses = try signerAddresses()
-            guard period <= UInt64(UInt32.max) else { throw ValidationError("--period must be at most \(UInt32.max)") }
-            guard chainID > 0, chainID <= GenesisFile.maxChainID else {
-                throw ValidationError("--chain-id: choose a number from 1 to \(GenesisFile.maxChainID)")
-            }
-            var genesis = Genesis.devnet(
-                signers: addresses, period: period, chainID: chainID,
-                timestamp: UInt64(max(0, Date().timeIntervalSince1970)))
-            guard let plugin = StarlingProgram.plugins.first(where: { $0.title == consensus }) else {
-                throw ValidationError(
-                    "--consensus \(consensus) is unknown; this binary supports "
-                        + StarlingProgram.pluginNames.joined(separator: ", "))
-            }
-            plugin.configure(&genesis, producers: addresses.sorted(), period: period)
-            guard plugin.init(genesis: genesis, key: nil) != nil else {
-                throw ValidationError("--period \(period) isn't possible with \(consensus)")
-            }
-            if let weights, let why = plugin.weigh(addresses, by: weights.values, in: &genesis) {
-                throw ValidationError("--weights: \(why)")
-            }
-            genesis.setAlloc(
-                try balances().map { GenesisAllocation(address: $0.key, account: GenesisAccount(balance: $0.value)) })
-            genesis.begin(with: fork)
-            do throws(ApplicationSetupError) {
-                try genesis.addApplications(application + StarlingProgram.applications.map(\.name))
-            } catch {
-                throw ValidationError("--application: \(error)")
-            }
+            let genesis = try genesis()
             let json = GenesisFile.json(genesis)
-            do throws(GenesisFileError) {
-                // A genesis that a node would refuse isn't written.
-                _ = try GenesisFile.parse(Array(json.utf8), file: "the genesis")
-            } catch {
-                throw CleanExit.failure("genesis: \(error)")
-            }
             guard let output else { return printJSON(json) }
             do throws(FileError) {
                 try AtomicFile.write(json.utf8, to: output, replacing: false)
@@ -112,7 +118,7 @@ extension GenesisCommand {
 
         private func signerAddresses() throws -> [Address] {
             var addresses: [Address] = []
-            for text in signers.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
+            for text in (signers ?? "").split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
                 let address = try Self.address(text, "--signers")
                 guard address != .zero else {
                     throw ValidationError("--signers: the zero address has no key")
@@ -120,7 +126,9 @@ extension GenesisCommand {
                 guard !addresses.contains(address) else { throw ValidationError("--signers: \(text) is given twice") }
                 addresses.append(address)
             }
-            guard !addresses.isEmpty else { throw ValidationError("--signers: name at least one address") }
+            guard !addresses.isEmpty || signers == nil else {
+                throw ValidationError("--signers: name at least one address")
+            }
             return addresses
         }
 

@@ -57,6 +57,7 @@ extension ClusterCommand {
                 }
             }
             let (surveyor, progress, start) = (Surveyor(status), ProgressLine(), ContinuousClock.now)
+            let names = status.nodes.map(\.name)
             defer { progress.end() }
             while true {
                 let second = (ContinuousClock.now - start).inSeconds
@@ -66,6 +67,8 @@ extension ClusterCommand {
                 if second >= 2 { progress.show("\(Int(second)) s: \(open.verdict.found.prefix(70))") }
                 try await Task.sleep(for: .milliseconds(400))
                 status = try client.ask(ControlRequest(.status))
+                // A node that is added meanwhile would shift the indices of other clients.
+                status.nodes.removeAll { !names.contains($0.name) }
             }
         }
     }

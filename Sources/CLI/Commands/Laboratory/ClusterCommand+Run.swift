@@ -25,6 +25,12 @@ extension ClusterCommand {
         @Argument(help: "A file, or the name of a playbook. Default: list the playbooks.", completion: .file())
         var playbook: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "Binary on which the nodes restart after the playbook has killed them.", valueName: "file"),
+            completion: .file())
+        var upgradeTo: String?
+
         @OptionGroup var report: JUnitOption
         @ParentCommand var parent: ClusterCommand
 
@@ -54,7 +60,10 @@ extension ClusterCommand {
             if scenario.needsPublicAddresses { PublicAddresses.enter() }
             if parent.executable == nil { DebugBuild.warnAboutSpeed() }
             let view = PlaybookView(scenario)
-            let run = try PlaybookRun(scenario, parent.clusterOptions(), tell: view.show)
+            try parent.checkSharedPaths()
+            var options = try parent.clusterOptions()
+            options.upgrade = try upgradeTo.map { try NodeBinary.checked($0, option: "--upgrade-to") }
+            let run = try PlaybookRun(scenario, options, tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")
             let (signals, began) = (SignalTrap(alsoAtHangUp: true), Date())
             guard let outcome = try await run.run(stop: { signals.wasCaught }) else {

@@ -42,7 +42,9 @@ struct NodeRun {
         setup = try NodeSetup(command)
         http = command.http
         (engine, transports) = (command.engine, command.transports)
-        faults = command.clusterMember.flatMap { FaultReceiver(place: $0, datadir: command.network.folder) }
+        faults = command.clusterMember.flatMap {
+            FaultReceiver(place: $0, datadir: command.network.folder, address: command.peers.addr)
+        }
         metrics = command.metrics
         recording = command.recording
         database = command.database.options(

@@ -107,8 +107,11 @@ extension RootCommand {
     /// - Throws: the errors of `Settings.command`.
     static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
         if arguments.first == DevCommand.configuration.commandName { try ForkingFlags.check(arguments) }
-        let arguments: [String] =
+        var arguments: [String] =
             arguments.first == NodeCommand.configuration.commandName ? try GethFlags.translate(arguments) : arguments
+        if arguments.first == ClusterCommand.configuration.commandName {
+            arguments = try InheritedOptions.check(arguments)
+        }
         let needsSettings =
             SettingVariables.areSet(in: environment)
             || arguments.contains {

@@ -26,7 +26,7 @@ struct ClusterHealth {
     /// The time between blocks in seconds.
     let blockTime: UInt64
     /// The lowercase validator address of each node; nil for a node without a validator key.
-    let addresses: [String?]
+    var addresses: [String?]
     /// The number of blocks by which a healthy node may trail the highest head.
     var toleratedLag: UInt64 = 2
     var progress: ChainProgress = ChainProgress()
@@ -57,7 +57,7 @@ struct ClusterHealth {
         }
         for (index, row) in rows.enumerated() {
             guard let height = row.height else { continue }
-            if row.peers == 0, rows.count > 1 {
+            if row.peers == 0, rows.count(where: { $0.state != "removed" }) > 1 {
                 result.rows[index].condition = .noPeers
             } else if !main.contains(index) {
                 result.rows[index].condition = .cutOff

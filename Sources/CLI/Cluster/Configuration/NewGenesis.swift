@@ -1,0 +1,85 @@
+import Applications
+package import Chain
+package import Consensus
+import Foundation
+package import Networks
+package import Primitives
+
+/// Builds the genesis of a cluster, an export or `genesis new`: the user's recipe with a consensus and its validators.
+package struct NewGenesis {
+    /// The name of the consensus that has no validators in its genesis.
+    package static let proofOfStake: String = "pos"
+
+    private let recipe: GenesisRecipe
+    private let plugin: any ConsensusPlugin.Type
+    private let validators: [Address]
+    private let period: UInt64
+    /// In the order of the validators.
+    package var weights: [UInt64]?
+    /// Nil for the recipe's default.
+    package var fork: Fork?
+    /// Seconds since the Unix epoch. A template keeps its own.
+    package var timestamp: UInt64 = 0
+    package var accounts: [GenesisAllocation] = []
+    package var applications: [String] = []
+
+    package init(_ recipe: GenesisRecipe, plugin: any ConsensusPlugin.Type, validators: [Address], period: UInt64) {
+        self.recipe = recipe
+        self.plugin = plugin
+        self.validators = validators
+        self.period = period
+    }
+
+    /// Returns the name of the consensus that the recipe's template configures, by default Clique.
+    package static func consensus(
+        of recipe: GenesisRecipe, among plugins: [any ConsensusPlugin.Type]
+    ) throws(ClusterError) -> String {
+        guard let config = recipe.template?.config, config.clique == nil else { return Clique.title }
+        if let plugin = plugins.first(where: { config.section($0.title) != nil }) { return plugin.title }
+        if let name = config.initialSections.keys.min() {
+            throw .options(
+                "--genesis: this binary doesn't support config.\(name); choose a replacement with --consensus")
+        }
+        return config.terminalTotalDifficulty == nil ? Clique.title : proofOfStake
+    }
+
+    /// - Throws: if a node would refuse the genesis.
+    package func build() throws(ClusterError) -> Genesis {
+        var genesis = Genesis.devnet(signers: validators, period: period, timestamp: timestamp)
+        genesis.setAlloc(accounts)
+        plugin.configure(&genesis, producers: validators.sorted(), period: period)
+        if let weights {
+            guard !genesis.isPostMerge else { throw .options("--weights: \(plugin.title) has no weights; remove it") }
+            if let why = plugin.weigh(validators, by: weights, in: &genesis) { throw .options("--weights: \(why)") }
+        }
+        genesis.begin(with: fork ?? recipe.baseFork)
+        do {
+            genesis = try recipe.apply(to: genesis, start: UInt64(max(0, Date().timeIntervalSince1970)))
+            try genesis.addApplications(applications)
+        } catch {
+            throw .options("\(error)")
+        }
+        try check(genesis)
+        return genesis
+    }
+
+    private func check(_ genesis: Genesis) throws(ClusterError) {
+        if genesis.isPostMerge {
+            guard genesis.config.londonBlock == 0 else {
+                throw .options(
+                    "proof of stake needs London at genesis: "
+                        + (recipe.template == nil ? "use --fork london or later" : "set config.londonBlock to 0"))
+            }
+        } else if plugin.init(genesis: genesis, key: nil) == nil {
+            guard recipe.template != nil, let why = plugin.validate(genesis: genesis) else {
+                throw .options("a block time of \(period) s isn't possible with \(plugin.title)")
+            }
+            throw .options("--genesis: config.\(plugin.title) isn't supported: \(why)")
+        }
+        do throws(GenesisFileError) {
+            _ = try GenesisFile.parse(Array(GenesisFile.json(genesis).utf8), file: "the genesis")
+        } catch {
+            throw .options("\(error)")
+        }
+    }
+}

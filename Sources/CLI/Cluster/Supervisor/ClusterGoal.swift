@@ -1,0 +1,67 @@
+import Foundation
+
+/// The condition of `--until-block` and `--until-peered`, on which a cluster exits.
+struct ClusterGoal {
+    let untilBlock: UInt64?
+    let untilPeered: Int?
+    private(set) var hasPeered: Bool = false
+
+    /// Whether the condition of the options is met. Throws at the timeout, for instance if the nodes have different
+    /// blocks.
+    mutating func isMet(
+        _ layout: ClusterLayout, _ members: [ClusterMember], _ latest: [Observations.Observation?],
+        after elapsed: Double, timeout: Double, _ view: inout StatusView
+    ) async throws(ClusterError) -> Bool {
+        guard untilBlock != nil || untilPeered != nil else { return false }
+        let counting = members.indices.filter { members[$0].counts }
+        let peers = counting.map { latest[$0]?.snapshot.peers ?? 0 }
+        let heights = counting.map { latest[$0]?.snapshot.number ?? 0 }
+        let isComplete = !counting.isEmpty && !members.contains { $0.isComingBack }
+        let isOver = elapsed > timeout
+        if let wanted = untilPeered, !hasPeered {
+            hasPeered = isComplete && peers.allSatisfy { $0 >= wanted }
+            if hasPeered {
+                let seconds = String(format: "%.1f", elapsed)
+                view.say("Every node has at least \(wanted) peers, \(seconds) s after startup.")
+            } else if isOver {
+                throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers, members))
+            }
+        }
+        if let block = untilBlock {
+            guard isComplete, heights.allSatisfy({ $0 >= block }) else {
+                if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, members)) }
+                return false
+            }
+            guard untilPeered == nil || hasPeered else { return false }
+            let hashes = await hashes(of: block, counting.map { layout.nodes[$0] })
+            guard let hash = try Self.common(hashes, of: block, isOver: isOver) else { return false }
+            view.say("Every node has block \(block), \(hash).")
+        }
+        return untilBlock != nil || hasPeered
+    }
+
+    /// The hash that all nodes have for a block; nil if they differ, or if a node didn't respond. A difference is an
+    /// error only after the timeout, because a reorganization may still replace the block at some nodes.
+    static func common(_ hashes: [String?], of block: UInt64, isOver: Bool) throws(ClusterError) -> String? {
+        if Set(hashes).count == 1, let hash = hashes.first ?? nil { return hash }
+        guard isOver else { return nil }
+        throw .differentHashes(block, hashes.map { $0 ?? "?" })
+    }
+
+    private func why<Number: BinaryInteger>(_ words: String, _ numbers: [Number], _ members: [ClusterMember]) -> String
+    {
+        let dead = members.count { !$0.counts }
+        return "\(words) \(numbers.map { "\($0)" }.joined(separator: ", "))"
+            + (dead > 0 ? "; \(dead) are not running" : "")
+    }
+
+    private func hashes(of block: UInt64, _ nodes: [ClusterLayout.Node]) async -> [String?] {
+        var hashes: [String?] = []
+        for node in nodes {
+            let reply = try? await node.client?.call(
+                "eth_getBlockByNumber", ["0x" + String(block, radix: 16)], flag: false)
+            hashes.append(reply?.object?["hash"] as? String)
+        }
+        return hashes
+    }
+}

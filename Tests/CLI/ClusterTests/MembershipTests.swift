@@ -1,0 +1,47 @@
+import Consensus
+import Faults
+import Foundation
+import Testing
+
+@testable import Cluster
+
+extension ClusterControlTests {
+    /// HTTP serves only `eth`, so the status and the votes must go over IPC.
+    @Test(arguments: ["clique", "qbft"])
+    func aNewValidatorReplacesTheFirstOne(_ consensus: String) async throws {
+        let cluster = try await Running(1) {
+            $0.plugins = [Clique.self, QBFT.self]
+            $0.consensus = consensus
+            $0.nodeOptions = ["--http.api", "eth"]
+        }
+        let change = MembershipChange(cluster.client, timeout: nil) { _ in }
+        await #expect(throws: ClusterError.self) { try await change.remove(["node1"], skipsVote: true) }
+        try await change.add(NodeSettings(isValidator: true))
+        try await change.remove(["node1"], skipsVote: false)
+        let roster = try cluster.client.ask(ControlRequest(.status)).names
+        #expect(try roster.select("all") == [1] && roster.select("signers") == [1])
+        #expect(throws: ClusterError.self) { try cluster.client.ask(ControlRequest(.start, nodes: ["1"])) }
+
+        var upgrade = NodeSettings()
+        upgrade.executable = "/bin/false"
+        await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
+        #expect(try cluster.nodes[1].executable == LocalClusterTests.executable)
+        let link = cluster.folder.path + "/next"
+        symlink(LocalClusterTests.executable, link)
+        upgrade.executable = link
+        try await change.restart(["node2"], with: upgrade)
+        let pid = try #require(try cluster.nodes[1].pid)
+        #expect(try FileHandle(forReadingAtPath: "/proc/\(pid)/cmdline")?.readToEnd()?.starts(with: link.utf8) == true)
+        try await cluster.goesOn([1])
+        let stored = try #require(try ClusterRecord(folder: cluster.folder.path))
+        #expect(stored[node: 0].isRemoved && stored[node: 1].executable == link)
+
+        // The dashboard's proxy must not open the administrative methods of the IPC socket.
+        let client = try #require(try cluster.nodes[1].client)
+        for (method, isServed) in [("starling_status", true), ("debug_setHead", false)] {
+            let response = try await client.forward(Data(#"{"jsonrpc":"2.0","id":1,"method":"\#(method)"}"#.utf8))
+            #expect(String(decoding: response, as: UTF8.self).contains("-32601") != isServed)
+        }
+        #expect(await cluster.end() == nil)
+    }
+}
