@@ -67,6 +67,14 @@ WRONG_BODY = """
     const eth = { transactions: async () => [Uint8Array.of(2, 0xc0)] };
     return fetchTransactionHashes(createSuite(), eth, peer.headers.find((header) => header.gasUsed)).catch((error) => error.message);"""
 
+# Reads an account from a mock node whose proof belongs to another trie.
+WRONG_PROOF = """
+    const [{ Snap }, { createSuite }, { encode }] = await Promise.all(["snap", "suite", "rlp"].map((name) => import(`/${name}.js`)));
+    const [snap, suite, address] = [new Snap(), createSuite(), new Uint8Array(20)];
+    const leaf = encode([Uint8Array.of(0x20, ...suite.hash(address)), encode([5, 5, 0, 0])]);
+    snap.opened((id, [requestID]) => snap.received(id + 1, encode([requestID, [], [leaf]])));
+    return snap.account(suite, peer.head.stateRoot, address).catch((error) => error.message);"""
+
 # Returns whether an offer is attributed to its signer: unchanged, with another description, for another tab, on another chain.
 SIGNALS = """
     const [{ SignalCodec, OFFER }, { createSuite }, { randomBytes, fromText }, { encode, decode }] = await Promise.all(
@@ -151,7 +159,7 @@ def check_follows(tab, node):
 def check_transfer(tab, node):
     nonce = int(node.call("eth_getTransactionCount", SENDER, "latest"), 16)
     recipient = f"0x{0xAA00 + nonce:040x}"
-    tab.submit("#transfer", privateKey=SENDER_KEY, to=recipient, amount="1.5", nonce=nonce)
+    tab.submit("#transfer", privateKey=SENDER_KEY, to=recipient, amount="1.5")
     number = int(re.search(r"mined in block (\d+)", tab.expect("#transactions", "mined in block")).group(1))
     receipt = node.receipt(tab.run("return document.querySelector('#transactions .hex').title"))
     assert int(receipt["blockNumber"], 16) == number, receipt
@@ -211,6 +219,37 @@ def check_bodies(tab, node):
     transaction, number = tab.run(DEMO_PEER + SEND_MANY, privateKey=SENDER_KEY, to=addresses("E")[0])
     assert int(node.receipt(transaction)["blockNumber"], 16) == number
     assert "doesn't match its transactions root" in tab.run(DEMO_PEER + WRONG_BODY)
+
+
+def check_accounts(tab, node):
+    """After a reload, the page continues with the account's nonce, also for two transfers at once."""
+    nonce = int(node.call("eth_getTransactionCount", SENDER, "latest"), 16)
+    assert nonce > 0
+    open_demo(tab, node.url)
+    for amount in ("1", "2"):
+        tab.submit("#transfer", privateKey=SENDER_KEY, amount=amount)
+    wait_for(lambda: tab.text("#transactions").count("mined in block") == 2, "both transfers are mined", 60, 0.05)
+    read = DEMO_PEER + "const { nonce, balance } = await peer.getAccount(address); return [nonce, `0x${balance.toString(16)}`]"
+    assert tab.run(read, address=SENDER) == [nonce + 2, node.call("eth_getBalance", SENDER, "latest")]
+    for number in range(16):
+        assert tab.run(read, address=f"0x{0xBB00 + number:040x}") == [0, "0x0"]
+    tab.submit("#transfer", amount="1000")
+    tab.expect("#transactions", "insufficient funds")
+    assert "doesn't match the state root" in tab.run(DEMO_PEER + WRONG_PROOF)
+
+
+def check_saved_checkpoint(tab, node):
+    key = f"checkpoint {node.info['genesisHash']}"
+    lowest = DEMO_PEER + "return peer.headers.at(-1).number"
+    saved = wait_for(lambda: tab.run("return JSON.parse(localStorage.getItem(key))", key=key), "a checkpoint is saved")
+    assert open_demo(tab, node.url).run(lowest) >= saved["number"] > 0
+    tab.expect("#anchor", "Resumed at block")
+    # Damaged storage, and a checkpoint from before a reset of the chain.
+    for text, note in [("{", "Trusted genesis"), (json.dumps(saved | {"hash": "0x" + "11" * 32}), "checkpoint was discarded")]:
+        assert open_demo(tab, node.url + "?checkpoint=off").run(lowest) == 0
+        tab.run("localStorage.setItem(key, text)", key=key, text=text)
+        assert open_demo(tab, node.url).run(lowest) == 0
+        tab.expect("#anchor", note)
 
 
 def check_validator_change(network, tab, node):
@@ -287,6 +326,9 @@ def run(network, browser, transports, screenshot):
         check_options(tab, node)
         check_validator_change(network, tab, node)
         network.ok(f"{node.name}: injected cryptography, a checkpoint and a validator change")
+    check_saved_checkpoint(tab, node)
+    check_accounts(tab, node)
+    network.ok("resumes from a saved checkpoint, and reads nonces with proofs")
     check_bodies(tab, node)
     network.ok("checks a body against its transactions root")
     check_topic_messages(tab)

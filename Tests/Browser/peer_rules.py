@@ -33,6 +33,22 @@ REORG = """
     }
     return heads;"""
 
+# Takes a checkpoint after each header, and verifies the rest of the chain from it. Returns the results as VERIFY does.
+RESUME = """
+    const [{ HeaderChain }, { createSuite }, { decode }, { fromHex }] = await Promise.all(
+        ["chain", "suite", "rlp", "bytes"].map((name) => import(`/${name}.js`)));
+    const create = () => new HeaderChain(createSuite(), { name, period: 1, epoch: 30000 });
+    const chain = create();
+    const parsed = headers.map((header) => chain.parse(decode(fromHex(header))));
+    chain.trust(parsed[0], parsed[0]);
+    return parsed.map((header) => {
+        chain.add(header);
+        const [checkpoint, resumed] = [JSON.parse(JSON.stringify(chain.checkpoint)), create()];
+        resumed.trust(parsed[checkpoint.number], checkpoint);
+        for (const next of parsed.slice(checkpoint.number)) resumed.add(next);
+        return [resumed.head.hash, resumed.validators];
+    });"""
+
 # From the test cases of EIP-225: the initial signers, the blocks, and the final signers or an error. The epoch is 3 if a block has a *.
 CLIQUE_VOTES = [
     ("A", "A+B B A+C", "AB"),
@@ -62,6 +78,12 @@ def hex_hash(header):
     return "0x" + header.hash.hex()
 
 
+def check_resumption(tab, name, headers, validators):
+    """A checkpoint keeps the pending votes."""
+    results = tab.run(RESUME, name=name, headers=[header.encoded for header in headers])
+    assert results == [[hex_hash(headers[-1]), addresses(validators)]] * len(headers), results
+
+
 def check_clique_votes(tab):
     for initial, blocks, expected in CLIQUE_VOTES:
         epoch = 3 if "*" in blocks else 30000
@@ -74,6 +96,8 @@ def check_clique_votes(tab):
             signers = result[1] if isinstance(result, list) else signers
         if expected.isupper():
             assert result == [hex_hash(headers[-1]), addresses(expected)], (blocks, result)
+            if len(initial) <= 2 and "*" not in blocks:
+                check_resumption(tab, "clique", headers, expected)
         else:
             assert f"block {number} was rejected" in result and expected in result, (blocks, result)
 
@@ -132,3 +156,4 @@ def check_qbft(tab):
     for proposer in "BCE":
         headers.append(qbft(headers[-1], "ABCDE", "BCDE", proposer, "-A"))
     assert verify(tab, "qbft", headers) == [hex_hash(headers[-1]), addresses("BCDE")]
+    check_resumption(tab, "qbft", headers, "BCDE")

@@ -58,6 +58,9 @@ static const uint8_t browser_peer_js[] = {
 static const uint8_t browser_qbft_js[] = {
 #embed "../../RPC/StarlingBrowserPeers/Browser/qbft.js"
 };
+static const uint8_t browser_requests_js[] = {
+#embed "../../RPC/StarlingBrowserPeers/Browser/requests.js"
+};
 static const uint8_t browser_rlp_js[] = {
 #embed "../../RPC/StarlingBrowserPeers/Browser/rlp.js"
 };
@@ -72,6 +75,9 @@ static const uint8_t browser_sha256_js[] = {
 };
 static const uint8_t browser_signal_js[] = {
 #embed "../../RPC/StarlingBrowserPeers/Browser/signal.js"
+};
+static const uint8_t browser_snap_js[] = {
+#embed "../../RPC/StarlingBrowserPeers/Browser/snap.js"
 };
 static const uint8_t browser_style_css[] = {
 #embed "../../RPC/StarlingBrowserPeers/Browser/style.css"
@@ -393,11 +399,13 @@ static const starling_embedded_file files[] = {
     FILE_AT("Browser/links.js", browser_links_js),
     FILE_AT("Browser/peer.js", browser_peer_js),
     FILE_AT("Browser/qbft.js", browser_qbft_js),
+    FILE_AT("Browser/requests.js", browser_requests_js),
     FILE_AT("Browser/rlp.js", browser_rlp_js),
     FILE_AT("Browser/secp256k1.js", browser_secp256k1_js),
     FILE_AT("Browser/session.js", browser_session_js),
     FILE_AT("Browser/sha256.js", browser_sha256_js),
     FILE_AT("Browser/signal.js", browser_signal_js),
+    FILE_AT("Browser/snap.js", browser_snap_js),
     FILE_AT("Browser/style.css", browser_style_css),
     FILE_AT("Browser/suite.js", browser_suite_js),
     FILE_AT("Browser/topics.js", browser_topics_js),

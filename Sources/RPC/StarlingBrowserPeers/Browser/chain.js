@@ -48,6 +48,13 @@ export class HeaderChain {
     return [...(this.#best?.state.validators ?? [])];
   }
 
+  /** A recent block with the consensus state after it, from which `trust` can resume. */
+  get checkpoint() {
+    // Clique has no finality, but a minority of the signers can't build a branch of this length.
+    const header = this.#engine.isFinal ? this.head : this.recent().slice(0, this.validators.length + 1).at(-1);
+    return header ? structuredClone({ hash: header.hash, number: header.number, ...this.#entries.get(header.hash).state }) : null;
+  }
+
   /** The lowest block number whose parent is still kept. */
   get firstReplaceable() {
     return Math.max(this.#trustedNumber, this.head.number - HISTORY) + 1;
@@ -70,10 +77,11 @@ export class HeaderChain {
     return { ...header, hash: this.#engine.hash(header) };
   }
 
-  /** Starts the chain at a header, which must have the trusted hash. */
-  trust(header, { hash, validators }) {
+  /** Starts the chain at a header, which must have the trusted hash. With `votes`, the consensus state is given in full. */
+  trust(header, { hash, validators, votes, recents = [] }) {
     if (header.hash !== hash) throw new InvalidHeaderError(header, `its hash is not the trusted hash ${hash}`);
-    this.#best = { header, state: this.#transitioned(header, this.#engine.trustedState(header, validators)), weight: 0n };
+    const state = validators && votes ? { validators, votes, recents } : this.#engine.trustedState(header, validators);
+    this.#best = { header, state: this.#transitioned(header, state), weight: 0n };
     this.#entries.set(hash, this.#best);
     this.#trustedNumber = header.number;
   }

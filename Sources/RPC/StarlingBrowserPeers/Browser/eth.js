@@ -1,7 +1,7 @@
 // The eth/69 capability of a client that serves no data (devp2p caps/eth.md).
 
-import { withTimeout } from "./async.js";
 import { equal, fromHex, toHex } from "./bytes.js";
+import { Requests } from "./requests.js";
 import { asBytes, asList, asNumber, decode } from "./rlp.js";
 
 const STATUS = 0x00;
@@ -15,7 +15,6 @@ const NEW_BLOCK = 0x07;
 const GET_POOLED_TRANSACTIONS = 0x09;
 const GET_RECEIPTS = 0x0f;
 const BLOCK_RANGE_UPDATE = 0x11;
-const REQUEST_TIMEOUT = 15_000;
 
 const blockID = (hash, number) => ({ hash: toHex(asBytes(hash, 32)), number: asNumber(number) });
 
@@ -33,9 +32,8 @@ export class Eth {
   #genesisHash;
   #send = null;
   #hasStatus = false;
-  /** The expected responses by request ID. Status has the ID 0. */
-  #pending = new Map();
-  #lastRequestID = 0;
+  /** Status has the request ID 0. */
+  #requests = new Requests();
   #status;
 
   constructor(genesisHash) {
@@ -44,14 +42,14 @@ export class Eth {
 
   opened(send) {
     this.#send = send;
-    this.#status = this.#expect(0, STATUS, "the eth handshake");
+    this.#status = this.#requests.expect(0, STATUS, "the eth handshake");
     // The rejection is reported by `status()`.
     this.#status.catch(() => {});
   }
 
   closed(error) {
     this.error = error;
-    for (const { reject } of this.#pending.values()) reject(error);
+    this.#requests.close(error);
     this.onClosed();
   }
 
@@ -77,8 +75,7 @@ export class Eth {
       case BLOCK_HEADERS:
       case BLOCK_BODIES: {
         const [requestID, items] = asList(decode(payload), 2);
-        const request = this.#pending.get(asNumber(requestID));
-        return request?.responseID === id ? request.resolve(items) : undefined;
+        return this.#requests.resolve(asNumber(requestID), id, items);
       }
       // The node penalizes a peer that doesn't respond. The message ID of a response follows that of its request.
       case GET_BLOCK_HEADERS:
@@ -96,19 +93,11 @@ export class Eth {
     this.#hasStatus = true;
     // The tab doesn't know the fork schedule, so it repeats the node's fork ID. It claims to have only the genesis block.
     this.#send(STATUS, [this.version, networkID, genesisHash, forkID, 0, 0, genesisHash]);
-    this.#pending.get(0)?.resolve(blockID(hash, number));
-  }
-
-  #expect(requestID, responseID, operation) {
-    if (this.error) return Promise.reject(this.error);
-    const response = new Promise((resolve, reject) => this.#pending.set(requestID, { responseID, resolve, reject }));
-    return withTimeout(response, REQUEST_TIMEOUT, operation).finally(() => this.#pending.delete(requestID));
+    this.#requests.resolve(0, STATUS, blockID(hash, number));
   }
 
   async #request(id, query, limit, operation) {
-    const response = this.#expect(++this.#lastRequestID, id + 1, operation);
-    this.#send(id, [this.#lastRequestID, query]);
-    return asList(await response, 0, limit);
+    return asList(await this.#requests.send(this.#send, id, [query], operation), 0, limit);
   }
 
   /** Requests up to `limit` consecutive headers from a block number or hash. Resolves to decoded RLP items. */

@@ -9,6 +9,11 @@ const POLL_INTERVAL = 10_000;
 /** The time after which verification yields to the page. */
 const TIME_SLICE = 25;
 
+/** The node's chain doesn't contain the trusted block, or has left the verified blocks. */
+export class DivergedChainError extends Error {
+  name = "DivergedChainError";
+}
+
 export class Follower {
   #eth;
   #chain;
@@ -34,7 +39,7 @@ export class Follower {
     const claimed = await this.#eth.status();
     if (!this.#chain.head) {
       const [item] = await this.#eth.headers(anchor.hash, 1);
-      if (!item) throw new Error(`the node doesn't have the trusted block ${anchor.hash}`);
+      if (!item) throw new DivergedChainError(`the node doesn't have the trusted block ${anchor.hash}`);
       this.#chain.trust(this.#chain.parse(item), anchor);
       this.#emit("head", this.#chain.head);
     }
@@ -74,7 +79,7 @@ export class Follower {
         this.#emit("progress", { current: chain.head.number, highest: Math.max(chain.head.number, target.number) });
         if (items.length < BATCH_SIZE && start > target.number) return;
       } else if (hasRewound) {
-        throw new Error(`the node's chain doesn't connect to the last ${HISTORY} verified blocks`);
+        throw new DivergedChainError(`the node's chain doesn't connect to the last ${HISTORY} verified blocks`);
       } else {
         // The node is on another branch, so the common ancestor is further back.
         hasRewound = true;

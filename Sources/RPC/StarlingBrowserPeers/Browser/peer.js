@@ -5,25 +5,29 @@ import { Condition } from "./async.js";
 import { concat, fromHex, fromText, randomBytes, toHex, toText } from "./bytes.js";
 import { HeaderChain } from "./chain.js";
 import { Eth } from "./eth.js";
-import { Follower } from "./follower.js";
+import { DivergedChainError, Follower } from "./follower.js";
 import { InvalidHeaderError } from "./header.js";
 import { DirectLinks } from "./links.js";
 import { Session } from "./session.js";
 import { SignalCodec } from "./signal.js";
+import { Snap } from "./snap.js";
 import { createSuite } from "./suite.js";
 import { Topics } from "./topics.js";
 import { fetchTransactionHashes, signTransaction } from "./transactions.js";
 import { openStream } from "./transport.js";
 
-export { InvalidHeaderError };
+export { DivergedChainError, InvalidHeaderError };
 
 /** The node that served this module. */
 const DEFAULT_URL = new URL(".", import.meta.url);
 const MAX_NODE_INFO_BYTES = 64 << 10;
 const [MIN_BACKOFF, MAX_BACKOFF] = [500, 30_000];
 const DEFAULT_PRIORITY_FEE = 10n ** 9n;
+/** How long the node may take to execute a block that it has announced. */
+const STATE_TIMEOUT = 10_000;
 
 const normalizeHex = (text, length, name) => toHex(fromHex(text, length, name));
+const normalizeValidator = (address) => normalizeHex(address, 20, "a validator's address");
 
 /** Fetches a node's node.json. Its content is the node's own claim, and is not verified. */
 export async function fetchNodeInfo(url = DEFAULT_URL) {
@@ -56,6 +60,7 @@ export class BrowserPeer extends EventTarget {
   #chainId;
   #session = null;
   #eth = null;
+  #snap = null;
   #status = { state: "disconnected", transport: null, error: null };
   /** Notified at each event. */
   #changed = new Condition();
@@ -70,7 +75,9 @@ export class BrowserPeer extends EventTarget {
     genesisHash = normalizeHex(genesisHash, 32, "genesisHash");
     const anchor = {
       hash: checkpoint ? normalizeHex(checkpoint.hash, 32, "checkpoint.hash") : genesisHash,
-      validators: checkpoint?.validators?.map((address) => normalizeHex(address, 20, "a validator's address")),
+      validators: checkpoint?.validators?.map(normalizeValidator),
+      recents: checkpoint?.recents?.map(normalizeValidator),
+      votes: checkpoint?.votes?.map((vote) => ({ ...vote, voter: normalizeValidator(vote.voter), subject: normalizeValidator(vote.subject) })),
     };
     this.#options = { url: new URL(url, globalThis.location?.href), genesisHash, anchor, transport, consensus };
     this.#chainId = chainId;
@@ -103,6 +110,11 @@ export class BrowserPeer extends EventTarget {
   /** The addresses of the validators of the next block. */
   get validators() {
     return this.#chain?.validators ?? [];
+  }
+
+  /** A value for the `checkpoint` option that resumes near the head, or null. It can be stored as JSON. */
+  get checkpoint() {
+    return this.#chain?.checkpoint ?? null;
   }
 
   /** The addresses of the tabs with an open direct link. */
@@ -142,6 +154,17 @@ export class BrowserPeer extends EventTarget {
     return Number(this.#topics.publish(topic, content)) + (this.#links?.broadcast(topic, content) ?? 0);
   }
 
+  /** Resolves to an account's `{nonce, balance}` at the head, verified with a Merkle proof. Pending transactions don't count. */
+  async getAccount(address) {
+    const bytes = fromHex(address, 20, "the address");
+    for (const deadline = performance.now() + STATE_TIMEOUT; performance.now() < deadline; await this.#changed.wait(250)) {
+      if (this.#status.state !== "following") throw new Error(`can't read an account while the peer is ${this.#status.state}`);
+      const account = await this.#snap.account(this.#suite, this.head.stateRoot, bytes);
+      if (account) return account;
+    }
+    throw new Error(`the node doesn't serve the state of block ${this.head.number}; wait until it has synced, or specify the nonce`);
+  }
+
   /** Signs and broadcasts an EIP-1559 transaction. Returns `{hash, from, nonce, wait}`. */
   sendTransaction({ privateKey, to, value = 0, data = "0x", gas = 21_000, nonce, maxFeePerGas, maxPriorityFeePerGas }) {
     if (this.#status.state !== "following") throw new Error(`can't send a transaction while the peer is ${this.#status.state}`);
@@ -150,7 +173,7 @@ export class BrowserPeer extends EventTarget {
     const key = fromHex(privateKey, 32, "the private key");
     const from = this.#suite.addressOf(this.#suite.secp256k1.publicKey(key));
     nonce ??= this.#nonces.get(from);
-    if (nonce === undefined) throw new TypeError(`the first transaction from ${from} needs a nonce, because a tab has no account state`);
+    if (nonce === undefined) throw new TypeError(`the first transaction from ${from} needs a nonce; read it with getAccount`);
     maxPriorityFeePerGas ??= DEFAULT_PRIORITY_FEE;
     maxFeePerGas ??= 2n * baseFeePerGas + BigInt(maxPriorityFeePerGas);
     const fields = { chainId: this.#chainId, nonce, maxPriorityFeePerGas, maxFeePerGas, gas, to, value, data };
@@ -192,8 +215,9 @@ export class BrowserPeer extends EventTarget {
     const session = (this.#session = new Session(stream));
     this.#requireOpen();
     const eth = new Eth(genesisHash);
+    this.#snap = new Snap();
     const follower = new Follower(eth, this.#chain, (type, detail) => this.#emit(type, detail));
-    await session.open(this.#suite, this.#nodeKey, remoteKey, [eth, this.#topics]);
+    await session.open(this.#suite, this.#nodeKey, remoteKey, [eth, this.#snap, this.#topics]);
     this.#setStatus("syncing", stream.transport);
     await follower.catchUp(anchor);
     this.#requireOpen();

@@ -1,7 +1,9 @@
-// The root hash of a Merkle Patricia trie that maps list indices to values, such as a block's transactions.
+// Merkle Patricia tries: the root hash of a list, such as a block's transactions, and the verification of a proof.
 
-import { EMPTY } from "./bytes.js";
-import { encode } from "./rlp.js";
+import { EMPTY, toHex } from "./bytes.js";
+import { asBytes, asList, decode, encode } from "./rlp.js";
+
+const toNibbles = (bytes) => [...bytes].flatMap((byte) => [byte >> 4, byte & 15]);
 
 /** The hex-prefix encoding of a path of nibbles (Yellow Paper, appendix C). */
 function packPath(nibbles, isLeaf) {
@@ -28,6 +30,29 @@ function buildNode(suite, entries, depth) {
 }
 
 export function listRoot(suite, values) {
-  const entries = values.map((value, index) => ({ path: [...encode(index)].flatMap((byte) => [byte >> 4, byte & 15]), value }));
+  const entries = values.map((value, index) => ({ path: toNibbles(encode(index)), value }));
   return suite.hash(encode(buildNode(suite, entries, 0)));
+}
+
+/** Returns the value of a 32-byte key, or null if the proof shows that the trie lacks it. Throws if the proof is incomplete. */
+export function provenValue(suite, root, key, proof) {
+  const nodes = new Map(proof.map((node) => [toHex(suite.hash(node)), node]));
+  let path = toNibbles(key);
+  for (let reference = root; reference.length; ) {
+    // A node of less than 32 bytes is embedded in its parent.
+    const isEmbedded = Array.isArray(reference);
+    if (!isEmbedded && !nodes.has(toHex(reference))) throw new Error("the node's proof doesn't match the state root");
+    const node = asList(isEmbedded ? reference : decode(nodes.get(toHex(reference))), 2, 17);
+    if (node.length === 17) {
+      reference = node[path.shift()];
+      continue;
+    }
+    const [flag, ...rest] = toNibbles(asBytes(node[0]));
+    const part = rest.slice(flag & 1 ? 0 : 1);
+    if (part.some((nibble, index) => nibble !== path[index])) return null;
+    if (flag & 2) return asBytes(node[1]);
+    path = path.slice(part.length);
+    reference = node[1];
+  }
+  return null;
 }
