@@ -101,7 +101,7 @@ def tree(number: int, branch: str, nodes: list[int], *branches: Object) -> Objec
 def check_forks(browser: Browser, snapshot: Object) -> None:
     fork = tree(10, "a", [], tree(25, "a", [], tree(30, "a", [1, 2]), tree(26, "c", [3])), tree(30, "b", [4]))
     snapshot.update(nodes=[node(1), node(2), node(3, 26, "c"), node(4, 30, "b")], forkTree=fork, forks=contested("b", 11, 30))
-    page = browser.see("Chain forked after block 10", "node3 and node4 are on another branch", "Forks 2 2 unresolved")
+    page = browser.see("Chain forked after block 10", "node3 and node4 are on another branch", "Forks 2 unresolved")
     browser.see("Block 10 0xa00000…000a common ancestor 15 blocks", "001e node1 node2 1 block", "20 blocks Block 30 0xb00000…001e node4")
     assert f"#/block/{block_hash(30, 'b')}?at=node4" in page.links, "a branch's block is read from a node that has it"
     browser.ask("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)

@@ -54,10 +54,10 @@ const line = (cluster, refused) => (node) => {
   return element;
 };
 
-/** The block that all panels describe: the newest that all healthy nodes have, or during a fork the head of the speaker. */
-function shownHead({ nodes, top }, speaker, isForked) {
-  const lowest = !isForked && nodes.find((node) => node.standing === "well" && node.height === top);
-  const { height, hash } = lowest || speaker;
+/** The block that all panels describe: the newest that all healthy nodes have, or during a fork the head of the main branch. */
+function shownHead({ nodes, top, branch }, speaker) {
+  const holder = nodes.find((node) => (branch ? node.hash === branch : node.standing === "well" && node.height === top));
+  const { height, hash } = holder ?? speaker;
   return { number: height, hash };
 }
 
@@ -109,7 +109,7 @@ export async function open({ cluster, connectionTo }) {
     const judged = judge(nodes);
     const { speaker: name } = cluster;
     const speaker = nodes.find((node) => node.name === name);
-    const head = shownHead(judged, speaker, Boolean(fork));
+    const head = shownHead(judged, speaker);
     const chain = await readChain(name, { ...head, pending: speaker.pending, queued: speaker.queued, contested: snapshot.forks });
     // Nothing below waits, so all panels change together.
     for (const part of chainParts) {

@@ -42,7 +42,7 @@ function forks({ forks, forkTree, blocks }) {
   const open = splits(forkTree);
   // All heights above an open split are contested because of it.
   const past = forks.filter(({ last }) => last >= (blocks.at(-1)?.height ?? 0) && last < Math.min(...open));
-  if (open.length) return [number(past.length + open.length), `${number(open.length)} unresolved`, "forked"];
+  if (open.length) return [number(open.length), past.length ? `unresolved, ${number(past.length)} earlier` : "unresolved", "forked"];
   const latest = past.at(-1);
   return [number(past.length), latest ? `latest at ${number(latest.first)}, depth ${number(latest.last - latest.first + 1)}` : `last ${count(blocks.length, "block")}`];
 }
