@@ -204,7 +204,7 @@ extension ChainReader {
 
 extension JSON {
     /// The response to engine_getPayload.
-    static func payload(_ payload: Payload, version: Int) -> JSON {
+    static func payload(_ payload: BuiltPayload, version: Int) -> JSON {
         let block = self.payload(payload.built.block, accessList: payload.built.execution.outcome.accessList)
         guard version > 1 else { return block }
         var members = [Member("executionPayload", block), Member("blockValue", .quantity(payload.tips))]

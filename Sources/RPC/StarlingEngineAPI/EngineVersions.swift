@@ -1,4 +1,5 @@
 import Chain
+import EthNode
 import Primitives
 import StarlingJSONRPC
 

@@ -15,7 +15,7 @@ actor PayloadBuilder {
         let id: [UInt8]
         let draft: BlockDraft
         /// The best payload until now, or why there is none.
-        var result: Result<Payload, BuildError>?
+        var result: Result<BuiltPayload, BuildError>?
         /// Whether the pool's transactions were tried.
         var isFull = false
         /// Whether the client has it. The same id gets the same block from then on.
@@ -55,7 +55,7 @@ actor PayloadBuilder {
     /// The best payload until now.
     ///
     /// - Throws: `unknownPayload`, or why none could be built.
-    func payload(_ id: [UInt8]) async throws(RPCError) -> Payload {
+    func payload(_ id: [UInt8]) async throws(RPCError) -> BuiltPayload {
         let end = ContinuousClock.now + patience
         while true {
             guard let index = drafts.firstIndex(where: { $0.id == id }) else { throw .unknownPayload }
@@ -93,16 +93,16 @@ actor PayloadBuilder {
 
     private nonisolated func build(
         _ draft: BlockDraft, _ pool: [PoolEntry], _ configuration: EthConfiguration
-    ) async -> Result<Payload, BuildError> {
+    ) async -> Result<BuiltPayload, BuildError> {
         let chain = node.chain
         let result = try? await NIOThreadPool.singleton.runIfActive {
-            Result { () throws(BuildError) in try Payload(draft, of: pool, chain, configuration) }
+            Result { () throws(BuildError) in try BuiltPayload(draft, of: pool, chain, configuration) }
         }
         return result ?? .failure(.queueFull)
     }
 
     /// Replaces the payload by a better one. What the client has stays.
-    private func adopt(_ new: Result<Payload, BuildError>, for id: [UInt8]) {
+    private func adopt(_ new: Result<BuiltPayload, BuildError>, for id: [UInt8]) {
         guard let index = drafts.firstIndex(where: { $0.id == id }), !drafts[index].isFetched else { return }
         switch (drafts[index].result, new) {
         case (.success(let old)?, .success(let payload)) where payload.worth <= old.worth: break

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import EthNode
 import Execution
 import Primitives
 import RLP
@@ -29,7 +30,7 @@ extension RPCMethod {
             return try await context.readCancellably(.scan) { (chain, isOver) throws(RPCError) in
                 let head = try chain.head()
                 guard head.hash == parent else { throw .failed("parentHash is not current head") }
-                let payload = try Payload(
+                let payload = try BuiltPayload(
                     final, on: head, transactions, isExact: wanted != nil, chain, executor, isCancelled: isOver)
                 return .payload(payload, version: 4)
             }
@@ -44,7 +45,7 @@ extension Transaction {
     }
 }
 
-extension Payload {
+extension BuiltPayload {
     /// Builds a block for a test, without the blobs of its transactions.
     ///
     /// - Parameter isExact: whether a transaction that can't be in the block is an error.

@@ -1,25 +1,24 @@
-import Chain
-import Consensus
-import EthNode
+package import Chain
+package import Consensus
 import Execution
-import Gossip
-import Primitives
-import Storage
+package import Gossip
+package import Primitives
+package import Storage
 
 /// A block that the consensus client may ask for, with the blobs of its transactions.
-package struct Payload: Sendable {
-    let built: BuiltBlock
-    let sidecars: [BlobSidecar]
+package struct BuiltPayload: Sendable {
+    package let built: BuiltBlock
+    package let sidecars: [BlobSidecar]
     /// What the fee recipient gets, in wei.
-    let tips: UInt256
+    package let tips: UInt256
 
     /// Transactions may be free on a private chain.
-    var worth: (UInt256, Int) { (tips, built.block.transactions.count) }
+    package var worth: (UInt256, Int) { (tips, built.block.transactions.count) }
 
     /// Builds a payload. This takes up to a second, and changes nothing.
     ///
     /// - Parameter pool: the transactions that it may have, the best first.
-    init(
+    package init(
         _ draft: BlockDraft, of pool: [PoolEntry], _ chain: ChainStore, _ configuration: EthConfiguration
     ) throws(BuildError) {
         guard let executor = configuration.executor else { throw .execution(.notExecuting) }
@@ -43,7 +42,7 @@ package struct Payload: Sendable {
         self.init(built, sidecars: built.block.transactions.compactMap { sidecars[$0.hash] ?? nil })
     }
 
-    init(_ built: BuiltBlock, sidecars: [BlobSidecar]) {
+    package init(_ built: BuiltBlock, sidecars: [BlobSidecar]) {
         (self.built, self.sidecars, tips) = (built, sidecars, built.tips)
     }
 }

@@ -1,9 +1,8 @@
-import Primitives
-import StarlingJSONRPC
+package import Primitives
 
 /// What a node says about a payload (Engine API, `PayloadStatusV1`).
-struct PayloadStatus: Hashable, Sendable {
-    enum Status: String, Sendable {
+package struct PayloadStatus: Hashable, Sendable {
+    package enum Status: String, Sendable {
         /// The block and all of its ancestors were executed here.
         case valid = "VALID"
         case invalid = "INVALID"
@@ -13,25 +12,18 @@ struct PayloadStatus: Hashable, Sendable {
         case accepted = "ACCEPTED"
     }
 
-    let status: Status
+    package let status: Status
     /// The latest ancestor that was executed here; nil if that isn't known.
-    var latestValid: Hash32?
+    package var latestValid: Hash32?
     /// Why the payload is invalid.
-    var error: String?
+    package var error: String?
 
-    static let syncing = PayloadStatus(status: .syncing)
+    package static let syncing = PayloadStatus(status: .syncing)
     static let accepted = PayloadStatus(status: .accepted)
 
     static func valid(_ hash: Hash32) -> PayloadStatus { PayloadStatus(status: .valid, latestValid: hash) }
 
-    static func invalid(_ error: String, latestValid: Hash32? = nil) -> PayloadStatus {
+    package static func invalid(_ error: String, latestValid: Hash32? = nil) -> PayloadStatus {
         PayloadStatus(status: .invalid, latestValid: latestValid, error: error)
-    }
-
-    var json: JSON {
-        [
-            "status": .string(status.rawValue), "latestValidHash": .optional(latestValid) { .data($0) },
-            "validationError": .optional(error) { .string($0) },
-        ]
     }
 }

@@ -2,7 +2,15 @@ import Chain
 import Consensus
 import Primitives
 
-/// The payloads that can't be stored yet, because their parents are unknown: the latest ones, up to a number and a size.
+/// The payloads that the Engine API keeps between calls.
+package struct PayloadMemory: Sendable {
+    var waiting: WaitingPayloads = .init()
+    var invalid: InvalidPayloads = .init()
+
+    package init() {}
+}
+
+/// The payloads that can't be stored yet, because their parents are unknown or the disk fails: the latest ones, up to a number and a size.
 struct WaitingPayloads: Sendable {
     /// As many as a node takes at once (`NodeService.follow`).
     static let maxCount = 32

@@ -1,0 +1,145 @@
+import Chain
+package import Consensus
+package import Execution
+import KeyValue
+import Primitives
+import Storage
+
+/// The sans-IO logic of the Engine API calls that change the chain (execution-apis, src/engine).
+///
+/// A payload is `VALID` only if this node has executed it. While the state is behind the chain, the status is `SYNCING`, and the
+/// consensus client stays in optimistic mode.
+package struct EngineProcedures: Sendable {
+    /// Whether this node executes blocks. Then every block in its store is valid, unless its state is behind.
+    private let isExecuting: Bool
+    private let hasBuiltInEVM: Bool
+
+    package init(executor: (any BlockExecutor)?) {
+        isExecuting = executor != nil
+        hasBuiltInEVM = executor is EVMExecutor
+    }
+
+    // MARK: engine_newPayload
+
+    /// Stores a block with a known parent, and executes it if the node can. Other blocks wait in memory.
+    package func newPayload(_ handed: HandedBlock) -> EngineStep {
+        .useMemory { memory in
+            let status = memory.invalid.status(of: handed.block.hash, parent: handed.block.header.parentHash)
+            if let status { return .respond(status) }
+            return .read { (store) throws(StorageError) in try place(handed, in: store) }
+        }
+    }
+
+    private func place(_ handed: HandedBlock, in store: ChainStore) throws(StorageError) -> EngineStep {
+        let hash = handed.block.hash
+        let parentHash = handed.block.header.parentHash
+        let unverified: PayloadStatus = try store.isCanonical(parentHash) ? .syncing : .accepted
+        if try store.contains(hash) {
+            if try hasExecuted(hash, store) { return .respond(.valid(hash)) }
+            if try store.hasRecord(in: .bodies, number: handed.block.number, hash: hash) { return .respond(unverified) }
+        }
+        guard let parent = try store.header(parentHash) else {
+            return .readInvalidChains { chains, memory in
+                memory.waiting.add(handed)
+                return .respond(invalidAncestor(of: hash, chains, &memory) ?? .syncing)
+            }
+        }
+        // The latest valid ancestor of a block after the merge isn't one of proof of work.
+        let latestValid: Hash32? =
+            try hasExecuted(parentHash, store) ? parent.difficulty.isZero ? parentHash : .zero : nil
+        return .request(.insert(handed)) { response in
+            guard case .inserted(_, let isVerified, let error)? = response else { return .stopping }
+            guard let error else { return .respond(isVerified ? .valid(hash) : unverified) }
+            return .useMemory { memory in
+                guard isInvalid(error) else {
+                    // The consensus client won't send it again, and peers may not have it.
+                    memory.waiting.add(handed)
+                    return .respond(unverified)
+                }
+                let status = PayloadStatus.invalid("\(error)", latestValid: latestValid)
+                memory.invalid.add(hash, status)
+                return .respond(status)
+            }
+        }
+    }
+
+    /// Returns INVALID if a block that isn't stored is known to descend from an invalid one, which may have come from a peer.
+    private func invalidAncestor(of hash: Hash32, _ chains: [InvalidChain], _ memory: inout PayloadMemory)
+        -> PayloadStatus?
+    {
+        for chain in chains where isInvalid(chain.error) {
+            let status: PayloadStatus = .invalid("\(chain.error)", latestValid: chain.latestValid)
+            for hash in [chain.error.hash, chain.tip] { memory.invalid.add(hash, status) }
+        }
+        // Each payload inherits the status of its parent.
+        for handed in memory.waiting.path(to: hash) {
+            if let status = memory.invalid.status(of: handed.block.hash, parent: handed.block.header.parentHash) {
+                memory.invalid.add(hash, status)
+                return status
+            }
+        }
+        return memory.invalid.status(of: hash)
+    }
+
+    /// Whether an error shows that the block is invalid, and isn't this node's own.
+    private func isInvalid(_ error: ImportError) -> Bool {
+        switch (error.reason, error.cause) {
+        // An external plugin may be wrong about contracts.
+        case (.execution(.systemContract), _): hasBuiltInEVM
+        case (_, .sender): true
+        case (_, .clock), (_, .local): false
+        }
+    }
+
+    // MARK: engine_forkchoiceUpdated
+
+    /// Makes a stored block the head. For any other block, starts downloading its chain.
+    package func forkchoiceUpdated(_ state: ForkchoiceState) -> EngineStep {
+        guard !state.head.isZero else { return .respond(.invalid("the head is zero")) }
+        return .read { (store) throws(StorageError) in
+            guard let head = try store.header(state.head) else {
+                return .readInvalidChains { chains, memory in
+                    if let status = invalidAncestor(of: state.head, chains, &memory) { return .respond(status) }
+                    return .follow(state.head, memory.waiting.path(to: state.head))
+                }
+            }
+            // Before anything changes, because a rejected call must have no effect.
+            if let misplaced = try state.misplaced(below: head, in: store, knowsAllAncestors: isExecuting) {
+                return .invalidForkchoice("the \(misplaced.rawValue) block isn't an ancestor of the head")
+            }
+            return .request(.setHead(state.head)) { response in
+                guard case .headSet(_, let error)? = response else { return .stopping }
+                if let error { return headRefused(state.head, error) }
+                let respond = EngineStep.read { (store) throws(StorageError) in
+                    try hasExecuted(state.head, store) ? .respond(.valid(state.head), head: head) : .respond(.syncing)
+                }
+                return declare(.finalized, state.finalized, then: declare(.safe, state.safe, then: respond))
+            }
+        }
+    }
+
+    private func headRefused(_ hash: Hash32, _ error: ImportError) -> EngineStep {
+        switch error.reason {
+        // The specification allows ignoring an ancestor of the head: here one that is finalized, or whose state or body is pruned.
+        case .finalized, .execution(.stateNotKept):
+            .read { (store) throws(StorageError) in
+                guard try store.isCanonical(hash) else { return .invalidForkchoice(error.reorgRefusal ?? "\(error)") }
+                return .respond(try hasExecuted(hash, store) ? .valid(hash) : .syncing)
+            }
+        default: .internalError("\(error)")
+        }
+    }
+
+    private func declare(_ finality: Finality, _ hash: Hash32, then next: EngineStep) -> EngineStep {
+        guard !hash.isZero else { return next }
+        return .request(.declare(finality, hash)) { response in
+            guard case .declared(_, _, let error)? = response else { return .stopping }
+            if let error, case .storage = error.reason { return .internalError("\(error)") }
+            return next
+        }
+    }
+
+    private func hasExecuted(_ hash: Hash32, _ store: ChainStore) throws(StorageError) -> Bool {
+        isExecuting ? try store.hasReachedState(after: hash) : false
+    }
+}

@@ -1,0 +1,73 @@
+package import Chain
+package import Consensus
+import KeyValue
+package import Primitives
+import Storage
+
+/// The blocks that a consensus client has chosen (Engine API, `ForkchoiceStateV1`). Zero stands for none.
+package struct ForkchoiceState: Hashable, Sendable {
+    package let head: Hash32
+    package let safe: Hash32
+    package let finalized: Hash32
+
+    package init(head: Hash32, safe: Hash32, finalized: Hash32) {
+        self.head = head
+        self.safe = safe
+        self.finalized = finalized
+    }
+
+    /// Returns which of the safe and the finalized block isn't an ancestor of the head; nil if both are.
+    ///
+    /// - Parameter knowsAllAncestors: if false, an unknown block passes.
+    func misplaced(below header: Header, in store: ChainStore, knowsAllAncestors: Bool) throws(StorageError)
+        -> Finality?
+    {
+        // Such a call is ignored.
+        if try header.number < store.newest(.finalized)?.number ?? 0, try store.isCanonical(head) { return nil }
+        for (finality, hash) in [(Finality.finalized, finalized), (.safe, safe)] where !hash.isZero {
+            guard try isAncestor(hash, in: store) ?? !knowsAllAncestors else { return finality }
+        }
+        return nil
+    }
+
+    /// Returns nil for an unknown block.
+    private func isAncestor(_ hash: Hash32, in store: ChainStore) throws(StorageError) -> Bool? {
+        guard let number = try store.number(of: hash) else { return nil }
+        var cursor: Hash32 = head
+        while cursor != hash {
+            guard let header = try store.header(cursor), header.number > number else { return false }
+            if try store.canonicalHash(header.number) == cursor { return try store.canonicalHash(number) == hash }
+            cursor = header.parentHash
+        }
+        return true
+    }
+}
+
+/// What the next block must have (Engine API, `PayloadAttributesV1` to `V4`).
+package struct PayloadAttributes: Sendable {
+    package let timestamp: UInt64
+    package let prevRandao: Hash32
+    package let feeRecipient: Address
+    package var withdrawals: [Withdrawal]?
+    package var parentBeaconBlockRoot: Hash32?
+    package var slotNumber: UInt64?
+    package var targetGasLimit: UInt64?
+
+    package init(timestamp: UInt64, prevRandao: Hash32, feeRecipient: Address) {
+        self.timestamp = timestamp
+        self.prevRandao = prevRandao
+        self.feeRecipient = feeRecipient
+    }
+}
+
+extension BlockDraft {
+    /// The draft of the block that a consensus client wants.
+    package init(_ attributes: PayloadAttributes, on parent: Hash32) {
+        self.init(parent: parent, timestamp: attributes.timestamp, author: attributes.feeRecipient)
+        difficulty = .zero
+        mixHash = attributes.prevRandao
+        withdrawals = attributes.withdrawals ?? []
+        parentBeaconBlockRoot = attributes.parentBeaconBlockRoot ?? .zero
+        slotNumber = attributes.slotNumber ?? 0
+    }
+}
