@@ -33,8 +33,21 @@ struct OperatorOptionsTests {
         #expect(command.history.states.length == .max && command.pool.priceLimit == 7)
         #expect(command.http.socketPath(in: "data") == "/run/a.ipc" && command.engine.virtualHosts == "cl")
         #expect(command.database.options(isPublic: true, isClusterMember: false).cacheBytes == 512 << 20)
-        let error = try #require(throws: ValidationError.self) { try node("--ws.port 8546") }
-        #expect(error.message.contains("--http.port"))
+        let error = try #require(throws: ValidationError.self) { try node("--log.json") }
+        #expect(error.message.contains("--log-format"))
+    }
+
+    @Test func theWebSocketAndDiscoveryFlagsAreHonouredOrRefused() throws {
+        #expect(try node("--ws.api engine,eth").ports.contains(ChosenPort(option: "--ws.port", port: 8546)))
+        #expect(try !node("--ws.port 8545").ports.contains { $0.option == "--ws.port" })
+        #expect(try node("--discovery.v4=false --discovery.v5=true").peers.discovery == .v5)
+        #expect(try node("--discovery.v5").peers.discovery == .both)
+        #expect(try node("--discovery.v4=false --discovery.v5=false").peers.nodiscover)
+        for line in [
+            "--ws.port 8545 --ws.api admin", "--ws.api mev", "--discovery.v4=no", "--discovery v4 --discovery.v5",
+        ] {
+            #expect(throws: (any Error).self, "\(line)") { try node(line) }
+        }
     }
 
     @Test func bitTorrentNeverBypassesARestrictionSilently() throws {

@@ -4,6 +4,8 @@ import Cluster
 import EthNode
 import Files
 import Foundation
+import Networks
+import Primitives
 import StarlingAssets
 import Storage
 
@@ -34,6 +36,7 @@ struct NodeCommand: AsyncParsableCommand {
     @OptionGroup(section: "Database") var database: CacheOptions
     @OptionGroup(section: "Transaction pool") var pool: PoolOptions
     @OptionGroup(section: "JSON-RPC") var http: HTTPOptions
+    @OptionGroup(section: "WebSocket") var webSocket: WebSocketOptions
     @OptionGroup(section: "Metrics") var metrics: MetricsOptions
     @OptionGroup(section: "Sealing") var sealing: SealingOptions
     @OptionGroup(section: "Recording") var recording: RecordingOptions
@@ -51,6 +54,7 @@ struct NodeCommand: AsyncParsableCommand {
     func validate() throws {
         try recording.validate(self)
         try sentry.validate(self)
+        try webSocket.validate(beside: http)
         try transports.validate(self)
         guard !usesTorrents || reach.proxy == nil else {
             throw ValidationError("--proxy can't be used with BitTorrent, which would bypass it")
@@ -75,6 +79,7 @@ struct NodeCommand: AsyncParsableCommand {
         if let port = transports.browserPort { ports.append(ChosenPort(option: "--browser.port", port: port)) }
         if let port = engine.port { ports.append(ChosenPort(option: "--engine-port", port: port)) }
         if let port = metrics.ownPort?.port { ports.append(ChosenPort(option: "--metrics.port", port: port)) }
+        if let port = webSocket.ownPort(beside: http) { ports.append(ChosenPort(option: "--ws.port", port: port)) }
         if http.isEnabled { ports.append(ChosenPort(option: "--http.port", port: http.port)) }
         return ports
     }
@@ -123,6 +128,14 @@ struct NetworkOptions: ParsableArguments {
             "Data directory for the database and the node key. Default: \(DefaultDirectory.root), or \(DefaultDirectory.root)/NETWORK "
             + "for a public network.", completion: .directory)
     var givenDatadir: String?
+
+    /// As in go-ethereum, `--override.genesis` alone selects a proof-of-stake network.
+    mutating func validate() {
+        guard isDevnet, let path = overrides.newerGenesis, let (file, _) = try? GenesisFile.loadWithNotes(path) else {
+            return
+        }
+        if file.config.terminalTotalDifficulty != nil { genesis = path }
+    }
 
     var datadir: String { givenDatadir ?? DefaultDirectory.path(of: isPublic ? network : nil) }
 

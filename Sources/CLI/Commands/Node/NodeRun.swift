@@ -22,6 +22,7 @@ import Storage
 struct NodeRun {
     private let setup: NodeSetup
     private let http: HTTPOptions
+    private let webSocket: WebSocketOptions
     private let engine: EngineOptions
     private let transports: TransportFlags
     /// Nil unless the node uses BitTorrent.
@@ -41,6 +42,7 @@ struct NodeRun {
     init(_ command: NodeCommand) throws {
         setup = try NodeSetup(command)
         http = command.http
+        webSocket = command.webSocket
         (engine, transports) = (command.engine, command.transports)
         faults = command.clusterMember.flatMap {
             FaultReceiver(place: $0, datadir: command.network.folder, address: command.peers.addr)
@@ -82,10 +84,12 @@ struct NodeRun {
             let node: RunningNode = try await runningNode(service)
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
+            let second = try await startWebSocket(service, node, allowlists)
             // Last, because health checks and scripts take a response on this port to mean that the node is ready.
             let server = try await startRPC(service, node, allowlists)
             log.started(
                 setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
+            if let second { log.logger.info("WebSocket on \(second.url)") }
             transports.log(to: log.logger)
             if let content { log.logger.info("BitTorrent on \(content.portsText)") }
             if network.isPublic, let warning = DebugBuild.warning { log.logger.warning("\(warning)") }
@@ -101,8 +105,7 @@ struct NodeRun {
             log.stopping()
             sharing?.cancel()
             await sharing?.value
-            await engine?.server.stop()
-            await server?.server.stop()
+            for case let server? in [engine?.server, second?.server, server?.server] { await server.stop() }
             await metrics?.close()
         } catch {
             await service.stop()
@@ -229,12 +232,38 @@ struct NodeRun {
         options.allowedOrigins = http.cors.origins
         options.namespaces = http.namespaces
         options.servesMetrics = metrics.metrics
+        let server = makeServer(service, node, allowlists, at: (http.address, http.port), options)
+        let port = try await server.start()
+        do throws(SocketPathError) {
+            try await server.openSocket(at: http.socketPath(in: setup.folder))
+        } catch {
+            log.logger.warning("no IPC: \(error)")
+        }
+        return (server, server.url(port: port))
+    }
+
+    private func startWebSocket(
+        _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists
+    ) async throws -> (server: RPCServer, url: String)? {
+        guard let port = webSocket.ownPort(beside: http) else { return nil }
+        var options = RPCOptions()
+        options.allowedOrigins = webSocket.origins.map(HTTPOptions.list) ?? []
+        options.namespaces = webSocket.api.map(HTTPOptions.list)
+        let server = makeServer(service, node, allowlists, at: (webSocket.address ?? "127.0.0.1", port), options)
+        return (server, "ws" + server.url(port: try await server.start()).trimmingPrefix("http"))
+    }
+
+    private func makeServer(
+        _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists, at address: (host: String, port: UInt16),
+        _ options: RPCOptions
+    ) -> RPCServer {
+        var options = options
         options.allowedHosts = HTTPOptions.list(http.virtualHosts)
         options.gasCap = http.gasCap
         options.callTime = http.evmTimeout.duration
         let (logger, most) = (log.logger, options.maxConnections)
-        let server = RPCServer(
-            access: node, host: http.address, port: Int(http.port), options: options,
+        return RPCServer(
+            access: node, host: address.host, port: Int(address.port), options: options,
             methods: RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods
                 + AdmissionMethods(service: service, allowlists: allowlists).all,
             logger: logger,
@@ -246,13 +275,6 @@ struct NodeRun {
                     has been idle longest
                     """)
             })
-        let port = try await server.start()
-        do throws(SocketPathError) {
-            try await server.openSocket(at: http.socketPath(in: setup.folder))
-        } catch {
-            logger.warning("no IPC: \(error)")
-        }
-        return (server, server.url(port: port))
     }
 }
 

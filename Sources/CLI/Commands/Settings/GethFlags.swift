@@ -15,18 +15,19 @@ enum GethFlags {
 
     /// What to use in place of the flags that aren't accepted.
     private static let equivalents: [String: String] = [
-        "--ws.addr": "--http.addr; WebSocket shares the HTTP port",
-        "--ws.port": "--http.port; WebSocket shares the HTTP port",
-        "--ws.api": "--http.api", "--ws.origins": "--http.corsdomain", "--dev": "'starling dev'",
+        "--dev": "'starling dev'",
         "--dev.period": "'starling dev --block-time'", "--history.state": "--state-history",
         "--history.chain": "--history",
         "--history.transactions": indexAdvice, "--txlookuplimit": indexAdvice, "--log.format": "--log-format",
-        "--log.json": "--log-format json", "--discovery.v4": "--discovery", "--discovery.v5": "--discovery",
-        "--v5disc": "--discovery", "--discovery.dns": "--dns", "--unlock": "--miner.key",
+        "--log.json": "--log-format json", "--discovery.dns": "--dns", "--unlock": "--miner.key",
         "--keystore": "--miner.key", "--miner.etherbase": "--miner.key", "--synctarget": "--checkpoint",
         "--cache.database": "--cache", "--cache.trie": "--cache", "--cache.gc": "--cache",
         "--cache.snapshot": "--cache",
         "--datadir.ancient": "--datadir, which holds all data", "--ipcdisable": "--no-http, which also turns off IPC",
+    ]
+
+    private static let discoveryVersions: [String: String] = [
+        "--discovery.v4": "v4", "--discovery.v5": "v5", "--v5disc": "v5",
     ]
 
     /// Returns the arguments of `node` with Starling's options in place of aliases.
@@ -34,10 +35,18 @@ enum GethFlags {
     /// - Throws: for a flag of go-ethereum that has an equivalent under another name.
     static func translate(_ arguments: [String]) throws(ValidationError) -> [String] {
         var (rest, words): (ArraySlice<String>, [String]) = (arguments[...], [])
+        var discovery: [String: Bool] = [:]
         while let word = rest.popFirst() {
             let parts: [String] = word.split(separator: "=", maxSplits: 1).map(String.init)
             if let equivalent = parts.first.flatMap({ equivalents[$0] }) {
                 throw ValidationError("\(parts[0]) is a go-ethereum option; use \(equivalent)")
+            }
+            if let version = parts.first.flatMap({ discoveryVersions[$0] }) {
+                guard let isOn = parts.count == 2 ? Bool(parts[1]) : true else {
+                    throw ValidationError("\(parts[0]) must be true or false")
+                }
+                discovery[version] = isOn
+                continue
             }
             guard parts.first == "--gcmode" else {
                 words += aliases[word] ?? [word]
@@ -49,6 +58,11 @@ enum GethFlags {
             default: throw ValidationError("--gcmode must be full or archive")
             }
         }
-        return words
+        guard !discovery.isEmpty else { return words }
+        guard !words.contains(where: { $0 == "--discovery" || $0.hasPrefix("--discovery=") }) else {
+            throw ValidationError("--discovery can't be combined with --discovery.v4 or --discovery.v5; use one form")
+        }
+        let enabled = ["v4", "v5"].filter { discovery[$0] ?? true }
+        return words + (enabled.isEmpty ? ["--nodiscover"] : ["--discovery", enabled.count == 2 ? "both" : enabled[0]])
     }
 }

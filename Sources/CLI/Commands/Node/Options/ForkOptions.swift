@@ -6,7 +6,8 @@ import Networks
 struct ForkOptions: ParsableArguments {
     @Option(
         "override.genesis", value: "file",
-        help: "Take the fork schedule from this newer genesis file of the same network.", completion: .file())
+        help: "Take the fork schedule from this newer genesis file of the same network. Without --network, a "
+            + "proof-of-stake genesis acts as --genesis.", completion: .file())
     var newerGenesis: String?
 
     @Option("override.shanghai", value: "time", help: "Activate Shanghai at this Unix timestamp.")

@@ -52,10 +52,13 @@ struct HTTPOptions: ParsableArguments {
         text.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }
     }
 
-    func validate() throws {
-        if let unknown = namespaces?.first(where: { !StarlingProgram.namespaces.contains($0) }) {
+    func validate() throws { try Self.validate(api: api, of: "--http.api") }
+
+    /// As in go-ethereum, `engine` is accepted, but served only on the authenticated port.
+    static func validate(api: String?, of option: String) throws {
+        if let unknown = api.map(list)?.first(where: { $0 != "engine" && !StarlingProgram.namespaces.contains($0) }) {
             throw ValidationError(
-                "--http.api: '\(unknown)' is unknown; use \(StarlingProgram.namespaces.joined(separator: ", "))")
+                "\(option): '\(unknown)' is unknown; use \(StarlingProgram.namespaces.joined(separator: ", "))")
         }
     }
 }
