@@ -6,6 +6,7 @@ public import DevP2P
 import EthService
 import Foundation
 import NodeRPC
+import Scenarios
 import Synchronization
 
 /// The program `starling`: nodes, local clusters, the simulator and the tools around them.
@@ -51,7 +52,8 @@ public enum StarlingProgram {
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {
-        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ConsensusProgram.plugins + ownPlugins
+        [Clique.self, QBFT.self, External.self, ProofOfWork.self] + ConsensusProgram.plugins + [ProofOfStake.self]
+            + ownPlugins
     }
 
     /// The consensus types that were passed to `main`.
@@ -66,6 +68,12 @@ public enum StarlingProgram {
         throw ValidationError(
             "--consensus \(consensus) is unknown; this binary supports \(pluginNames.joined(separator: ", ")). "
                 + "See docs/guides/extending.md to add your own")
+    }
+
+    /// Refuses proof of stake for the commands that tamper with validators' messages.
+    static func requireValidatorMessages(_ consensus: String?) throws {
+        guard consensus == ProofOfStake.title else { return }
+        throw ValidationError("--consensus pos has no validator messages to fuzz; use '\(name) chaos --consensus pos'")
     }
 
     /// The namespaces of JSON-RPC, those of `plugins` included.

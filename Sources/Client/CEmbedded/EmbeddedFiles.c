@@ -277,6 +277,9 @@ static const uint8_t playbook_full_disk_json5[] = {
 static const uint8_t playbook_lost_disks_json5[] = {
 #embed "../../../Testnet/playbooks/lost-disks.json5"
 };
+static const uint8_t playbook_lost_finality_json5[] = {
+#embed "../../../Testnet/playbooks/lost-finality.json5"
+};
 static const uint8_t playbook_no_quorum_json5[] = {
 #embed "../../../Testnet/playbooks/no-quorum.json5"
 };
@@ -472,6 +475,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/playbooks/bad-region.json5", playbook_bad_region_json5),
     FILE_AT("Testnet/playbooks/full-disk.json5", playbook_full_disk_json5),
     FILE_AT("Testnet/playbooks/lost-disks.json5", playbook_lost_disks_json5),
+    FILE_AT("Testnet/playbooks/lost-finality.json5", playbook_lost_finality_json5),
     FILE_AT("Testnet/playbooks/no-quorum.json5", playbook_no_quorum_json5),
     FILE_AT("Testnet/playbooks/rolling-restart.json5", playbook_rolling_restart_json5),
     FILE_AT("Testnet/playbooks/split-validators.json5", playbook_split_validators_json5),

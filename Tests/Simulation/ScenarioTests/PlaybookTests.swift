@@ -11,6 +11,7 @@ struct PlaybookTests {
     static func report(_ scenario: Scenario, seed: UInt64 = 1) throws -> Report {
         var scenario = scenario
         if scenario.consensusName == QBFT.title { scenario.consensus = QBFT.self }
+        if scenario.consensusName == ProofOfStake.title { scenario.consensus = ProofOfStake.self }
         let run = try ScenarioRun(scenario, seed: seed, crypto: .plain)
         try run.run()
         return run.report(realSeconds: 1)

@@ -146,6 +146,7 @@ struct SimulateCommand: ParsableCommand {
             throw ValidationError("the name of a scenario is missing; --list shows all")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
+        if scenario == TwinsOptions.name { try StarlingProgram.requireValidatorMessages(consensus) }
         guard consensusProgram == nil || ![TwinsOptions.name, CrawlOptions.name].contains(scenario) else {
             throw ValidationError(
                 "--consensus-program needs a scenario; '\(StarlingProgram.name) verdict' tests a plugin with twins")

@@ -86,6 +86,7 @@ struct VerdictCommand: ParsableCommand {
         guard plugin.title != ProofOfWork.title else {
             throw ValidationError("--consensus \(plugin.title) has no validators, and the fuzzer tests their agreement")
         }
+        try StarlingProgram.requireValidatorMessages(plugin.title)
         try external.check(plugin.title, inVirtualTime: true)
         return plugin
     }

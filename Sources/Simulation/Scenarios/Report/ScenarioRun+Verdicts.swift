@@ -18,6 +18,7 @@ extension ScenarioRun {
     private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
         var verdicts = judge.safety + [tables(running), hearsay()]
+        if let beacon { verdicts.append(.noRejection(beacon.firstRejection)) }
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
         verdicts.append(.safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
         if let limit = limits.reorganization {

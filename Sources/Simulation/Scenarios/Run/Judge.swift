@@ -23,7 +23,8 @@ package struct Judge {
         self.scenario = scenario
         let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
         earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
-        agreement = Agreement(roster, depth: scenario.finalDepth)
+        // With proof of stake, any block that isn't finalized can be reorganized.
+        agreement = Agreement(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
     }
 
@@ -83,7 +84,23 @@ package struct Judge {
                     lag <= limit && last.silent.isEmpty
                 })
         }
-        return verdicts
+        return verdicts + finality
+    }
+
+    /// With proof of stake, every node must finalize a block from after the last fault.
+    private var finality: [Verdict] {
+        guard scenario.isProofOfStake, scenario.windows.allSatisfy({ $0.time.upperBound <= scenario.livesFrom }) else {
+            return []
+        }
+        let wanted = (heightWhenHealed ?? last.highest) + 1
+        let lowest = last.readings.values.map { $0.final ?? 0 }.min() ?? 0
+        let least =
+            lowest >= wanted ? 0 : scenario.livesFrom + Double(6 * Int(SlotSchedule.slotsPerEpoch) * scenario.period)
+        return [
+            live("every node finalizes new blocks", least: least, found: "block \(lowest)", limit: "\(wanted)") {
+                lowest >= wanted
+            }
+        ]
     }
 
     /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they

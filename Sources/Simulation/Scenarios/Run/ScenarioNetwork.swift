@@ -73,7 +73,7 @@ struct ScenarioNetwork {
                         address: $0.publicKey.address, account: GenesisAccount(balance: PoolSquatter.balance))
                 } + Self.unused(scenario.newcomers))
         (genesis.timestamp, genesis.gasLimit) = (start - 10, scenario.gasLimit)
-        if let fork = scenario.fork { genesis.begin(with: fork) }
+        if let fork = scenario.simulatedFork { genesis.begin(with: fork) }
         if let (fork, second) = scenario.hardFork { genesis.schedule(fork, at: start + UInt64(second)) }
         self.genesis = genesis
         let hidden: Int = sentryPlan?.publicNodes.lowerBound ?? 0
@@ -135,7 +135,11 @@ struct ScenarioNetwork {
 
     func configuration(_ index: Int, executor: any BlockExecutor) -> ChainNodeConfiguration {
         let key = index < scenario.signers ? keys[index] : nil
-        guard let consensus = (scenario.contender ?? Contender(scenario.consensus)).driver(genesis, key) else {
+        let contender = scenario.contender ?? Contender(scenario.consensus)
+        guard
+            let consensus = scenario.isProofOfStake
+                ? Follow(genesis: genesis, key: nil) : contender.driver(genesis, key)
+        else {
             preconditionFailure("a consensus takes the genesis that it has configured")
         }
         var configuration = ChainNodeConfiguration(
@@ -148,7 +152,9 @@ struct ScenarioNetwork {
         configuration.node.admission = admission(of: index)
         configuration.node.privatePeers = sentryPlan?.validators(behind: index).map { keys[$0].publicKey } ?? []
         configuration.chain.blobVerifier = blobVerifier
-        if scenario.isNewcomer(index) { configuration.chain.sync = .snap }
+        if scenario.isProofOfStake { configuration.chain.trust = .nobody }
+        // With a consensus client, snap sync is the default.
+        if scenario.isNewcomer(index) || scenario.isProofOfStake { configuration.chain.sync = .snap }
         if let slots = scenario.poolSlots(of: index) { configuration.chain.pool = Self.pool(slots) }
         (configuration.chain.targetGasLimit, configuration.chain.buildsWithBlobs) = (
             scenario.gasLimit, scenario.hasBlobs

@@ -28,6 +28,7 @@ extension ScenarioRun {
         }
         simulation.lifeObserver = { [unowned self] node in
             tally.disrupted(at: elapsed)
+            beacon?.lifeChanged(of: node.index)
             users?.lifeChanged(of: node.index, at: elapsed)
             node.isRunning ? started(node.index) : stopped(node.index)
         }

@@ -29,6 +29,8 @@ public final class ScenarioRun {
     var tally: Tally
     /// Nil if the scenario has no transactions.
     var users: Users?
+    /// Nil unless the consensus is proof of stake.
+    let beacon: SimulatedBeacon?
     var judge: Judge
     let disturbances: [ClosedRange<Double>]
     var samples: [Report.Sample] = []
@@ -63,6 +65,7 @@ public final class ScenarioRun {
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
         transactions = Ledger(nodes: scenario.nodes)
         blocks = Ledger(nodes: scenario.nodes, keepsEarly: true)
+        beacon = scenario.isProofOfStake ? SimulatedBeacon(network, simulation, blocks: blocks) : nil
         tally = Tally(nodes: scenario.nodes)
         users = Workload(scenario, seed: seed, keys: network.accounts, config: network.genesis.config).map {
             [transactions] in
@@ -107,6 +110,7 @@ public final class ScenarioRun {
 
     func advance(to second: Double) {
         let end = start + .nanoseconds(Int64(second * 1e9))
+        beacon?.run(until: end, faults: director.disruptions)
         if end > simulation.now { simulation.run(for: end - simulation.now) }
     }
 
@@ -150,7 +154,7 @@ public final class ScenarioRun {
     // MARK: Nodes
 
     func startNode(_ index: Int) throws(ScenarioError) {
-        let plain: any BlockExecutor = scenario.fork ?? .london > .london ? EVMExecutor() : TransferExecutor()
+        let plain: any BlockExecutor = scenario.simulatedFork ?? .london > .london ? EVMExecutor() : TransferExecutor()
         let executor = ObservedExecutor(executor: plain, ledger: transactions, node: index)
         let disk = SimulatedDisk(
             sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: !scenario.faults.isEmpty)
