@@ -49,6 +49,19 @@ import Testing
         #expect(rounds.map(\.pause) == [.milliseconds(500), .milliseconds(500), .seconds(2)])
     }
 
+    @Test(arguments: [0, 12], [50, 100]) func onlyDemandInALargeNetworkStartsLookups(demand: Int, nodes: UInt64) {
+        var (sample, random, now) = (CandidateSample(), NodeRandom(seed: 1), Sample.start)
+        sample.demand = demand
+        for number in 0..<nodes {
+            let contact = NodeContact(publicKey: Sample.key(number).publicKey, ip: .loopback, udpPort: 1, tcpPort: 1)
+            sample.add(.init(contact: contact, version: .v4), isVerified: false, random: &random)
+        }
+        while sample.draw(now: now, random: &random) != nil { now = now + .seconds(2) }
+        // The second call follows a lookup that has found nothing new.
+        let refills = [sample.beginRefill(), sample.beginRefill()]
+        #expect(refills == [demand > 0 && nodes == 100, false])
+    }
+
     @Test func aSatisfiedOwnerHearsOfFewNodesAndADemandingOneOfAll() throws {
         var network = VirtualNetwork(seed: 3)
         try network.addNode(bootnodes: [])

@@ -112,6 +112,16 @@ import Testing
         #expect(node.table.liveCount == 1)
     }
 
+    @Test(arguments: [false, true]) mutating func aShortPingIsAnsweredWithoutAmplification(hasTarget: Bool) throws {
+        let empty = EndpointV4(ip: nil, udpPort: 0, tcpPort: 0)
+        let to = hasTarget ? EndpointV4(ip: Self.localEndpoint.ip, udpPort: 30303, tcpPort: 0) : empty
+        _ = receive(.ping(PacketV4.Ping(from: empty, to: to, expiration: expiration, enrSeq: nil)))
+        let returned = try #require(try sent().first)
+        #expect(node.counters.bytesSent <= node.counters.bytesReceived)
+        receive(pongPacket(returned.hash))
+        #expect(try sent().contains { if case .pong = $0.packet { true } else { false } })
+    }
+
     /// go-ethereum's test suite expects both at once, and is run on loopback.
     @Test mutating func inALocalNetworkBothComeAtOnce() throws {
         let source = Endpoint(ip: .v4(0x0a00_0001), port: 30303)

@@ -3,7 +3,8 @@ import SansIO
 /// When to start lookups: immediately at the start, every half second while they find nodes for a sparse table, and
 /// with growing pauses after that.
 ///
-/// A small network is complete within seconds, and an idle node of a large one starts a lookup every 30 s.
+/// A small network is complete within seconds, and an idle node of a large one starts a lookup every 30 s. A node that
+/// needs peers runs one after the other (`CandidateSample.beginRefill`).
 struct LookupSchedule: Sendable {
     static let shortest = Duration.milliseconds(500)
     static let longest = Duration.seconds(30)
@@ -76,6 +77,12 @@ struct LookupSchedule: Sendable {
     /// Reports that the owner needs more nodes.
     mutating func demanded(now: Instant) {
         next = min(next, max(now, lastEnd.map { $0 + Self.demandInterval } ?? now))
+    }
+
+    /// Starts the next lookup almost at once, and resets the back-off.
+    mutating func hurry(now: Instant) {
+        pause = Self.shortest
+        next = min(next, now + Self.shortest / 5)
     }
 
     /// Reports new contacts to start from: a refresh is due immediately.

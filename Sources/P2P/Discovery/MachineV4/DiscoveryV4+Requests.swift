@@ -26,7 +26,13 @@ extension DiscoveryV4 {
             from: isStranger ? local.endpoint.asPort : local.endpoint.inPing,
             to: EndpointV4(ip: contact.ip, udpPort: contact.udpPort, tcpPort: 0),
             expiration: expiration(local, now), enrSeq: isStranger ? nil : local.record.seq)
-        let (datagram, hash) = seal(.ping(packet))
+        var (datagram, hash) = seal(.ping(packet))
+        if datagram.count > maxByteCount {
+            // Without endpoints, it fits in any valid ping. The peer has addressed this node, so it needs neither.
+            let empty = EndpointV4(ip: nil, udpPort: 0, tcpPort: 0)
+            (datagram, hash) = seal(
+                .ping(PacketV4.Ping(from: empty, to: empty, expiration: packet.expiration, enrSeq: nil)))
+        }
         guard datagram.count <= maxByteCount else { return false }
         outcomes.append(
             isStranger && !isReturn
@@ -124,8 +130,9 @@ extension DiscoveryV4 {
 }
 
 extension LocalEndpoint {
-    /// The TCP port alone, as the `from` field of a ping.
-    fileprivate var asPort: EndpointV4 { EndpointV4(ip: nil, udpPort: 0, tcpPort: tcpPort) }
+    /// The TCP port alone, as the `from` field of a ping. If it encodes in fewer bytes than usual, the UDP port makes up
+    /// for that: earlier releases ignore a stranger's ping that is shorter than their own.
+    fileprivate var asPort: EndpointV4 { EndpointV4(ip: nil, udpPort: tcpPort < 256 ? udpPort : 0, tcpPort: tcpPort) }
 
     /// The endpoint in the `from` field of our pings, of which peers use only the TCP port.
     fileprivate var inPing: EndpointV4 {

@@ -25,6 +25,13 @@ package struct CandidateSample: Sendable {
     /// Otherwise one node is drawn at this interval, so that the owner's candidates keep growing.
     private static let idleInterval: Duration = .seconds(2)
 
+    /// Lookups refill a sample that is smaller than this, which lasts about five seconds.
+    private static let lowWatermark: Int = 128
+    /// With fewer draws on demand than this, the network may be small, and scheduled lookups find all of it.
+    private static let minDrawsForRefill: Int = 64
+    /// If a lookup adds fewer nodes than this, the network is nearly exhausted.
+    private static let minRefill: Int = 4
+
     /// The number of further dial candidates that the owner needs.
     package var demand: Int = Self.maxRound
 
@@ -35,6 +42,8 @@ package struct CandidateSample: Sendable {
     private var drawn: BoundedMap<NodeID, Bool> = BoundedMap(capacity: 256)
     /// The number of draws left in the current round.
     private var allowance: Int = 0
+    private var drawsOnDemand: Int = 0
+    private var addedSinceRefill: Int = 0
     private var nextRound: Instant = Instant(nanoseconds: .min)
 
     /// Creates an empty sample.
@@ -46,6 +55,15 @@ package struct CandidateSample: Sendable {
     var deadline: Instant? { entries.isEmpty ? nil : nextRound }
 
     func wasDrawn(_ id: NodeID) -> Bool { drawn[id] != nil }
+
+    /// Returns whether to start a lookup now: the owner is using up the sample, and the last lookup still found new nodes.
+    mutating func beginRefill() -> Bool {
+        guard demand > 0, count < Self.lowWatermark, drawsOnDemand >= Self.minDrawsForRefill,
+            addedSinceRefill >= Self.minRefill
+        else { return false }
+        addedSinceRefill = 0
+        return true
+    }
 
     /// Adds a node. In a full sample it replaces a random one, preferably of a large network group.
     ///
@@ -60,6 +78,7 @@ package struct CandidateSample: Sendable {
             )
             remove(at: groupSize(at: one) >= groupSize(at: other) ? one : other)
         }
+        if !isVerified { addedSinceRefill += 1 }
         positions[entry.contact.id] = count
         groupSizes[NetworkGroup(entry.contact.ip), default: 0] += 1
         entries.append(entry)
@@ -76,6 +95,7 @@ package struct CandidateSample: Sendable {
         }
         guard allowance > 0 else { return nil }
         allowance -= 1
+        if demand > 0 { drawsOnDemand += 1 }
         while true {
             // Rejection sampling gives each network group the same weight.
             let position: Int = .random(in: 0..<count, using: &random)

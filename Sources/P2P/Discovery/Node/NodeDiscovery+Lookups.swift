@@ -50,6 +50,7 @@ extension NodeDiscovery {
             handleOutcomes(now)
         }
         if lookups.endIfFinished(liveCount: knownCount, now: now, random: &random) { counters.lookups += 1 }
+        if lookups.deadline < .distantFuture, sample?.beginRefill() == true { lookups.schedule.hurry(now: now) }
     }
 
     /// Handles nodes that the peer at `relay` has relayed, as far as it may relay them.
