@@ -62,6 +62,15 @@ extension GossipRounds {
         #expect(sent?.announced[1] == [transactions[1].hash])
     }
 
+    @Test(arguments: ["Nethermind/v1", "besu/v26", "Geth/v1", "starling/v1"], [false, true])
+    func pushesStayBelowTheFloodLimitUnlessTheyAreReallyLost(client: String, areCheap: Bool) {
+        var rounds = rounds((0..<700).map { wallet.transfer($0) }, client: client)
+        let sent = run(&rounds, blocks: 1...9, areCheap ? [Wallet(2).transfer(0, tip: 2 * gwei)] : [])[9]
+        let (pushed, announced) = (sent?.transactions[1]?.count ?? 0, sent?.announced[1]?.count ?? 0)
+        #expect(pushed + announced == 700)
+        #expect(areCheap || ["Nethermind/v1", "besu/v26"].contains(client) ? pushed <= 200 : pushed == 700)
+    }
+
     @Test func aMinedTransactionResetsTheBackOff() {
         var rounds = rounds([wallet.transfer(0), wallet.transfer(1)])
         _ = run(&rounds, blocks: 1...20)

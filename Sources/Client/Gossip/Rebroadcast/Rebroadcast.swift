@@ -20,12 +20,12 @@ package struct StalledTransaction: Hashable, Sendable {
 /// byte budget.
 ///
 /// If announcements don't help, the transactions are pushed: go-ethereum ignores announcements for five minutes after
-/// its full pool has refused a transaction, but it does validate pushes.
+/// its full pool has refused a transaction, but it does validate pushes. `PushAllowance` limits them.
 struct Rebroadcast: Sendable {
     /// The transactions to send again at one time, each sender's in nonce order.
     struct Round: Sendable {
         let number: UInt64
-        var transactions: [(hash: Hash32, isPushed: Bool)] = []
+        var transactions: [(hash: Hash32, isPushed: Bool, isCheap: Bool)] = []
     }
 
     private struct Sender: Sendable {
@@ -60,6 +60,8 @@ struct Rebroadcast: Sendable {
     /// When the last two heads arrived.
     private var arrivals: (previous: Instant, last: Instant)
     private var wasIdle: Bool = false
+    /// The median tips of the last two blocks; zero for an empty one. The higher one is the going tip.
+    private var medianTips: (previous: UInt256, last: UInt256) = (.zero, .zero)
     /// In bytes, for all peers together.
     private var budget: TokenBucket
     private var rounds: UInt64 = 0
@@ -95,6 +97,7 @@ struct Rebroadcast: Sendable {
         wasIdle = false
         let isAnyOld: Bool = pool.firstReady.contains { $0.added <= cutoff }
         let tips: (lowest: UInt256, median: UInt256)? = isAnyOld ? block?.tips : nil
+        medianTips = (medianTips.last, tips?.median ?? .zero)
         let leftOut: [Address] = update(pool, now: now) { entry in
             guard entry.added <= cutoff, let block, let tip = block.tip(of: entry.transaction) else { return nil }
             let fits: Bool = block.hasSpareGas(for: entry.transaction)
@@ -147,7 +150,8 @@ struct Rebroadcast: Sendable {
                 let isPushed: Bool = isPushed && entry.transaction.type != .blob
                 let bytes: Int = Self.announcementBytes * peers + (isPushed ? entry.transaction.size * pushPeers : 0)
                 guard budget.take(Double(bytes), now: now) else { return nil }
-                round.transactions.append((entry.hash, isPushed))
+                let tip = entry.transaction.effectiveTip(baseFee: pool.head.baseFee) ?? .zero
+                round.transactions.append((entry.hash, isPushed, tip < max(medianTips.previous, medianTips.last)))
                 if rest.startIndex == 0 { backOff(entry.sender, now: now) }
                 return (rest.dropFirst(), isPushed)
             }

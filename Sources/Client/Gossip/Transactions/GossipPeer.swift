@@ -11,6 +11,8 @@ struct GossipPeer: Sendable {
         let hash: Hash32
         /// Whether it is sent even if the peer knows it.
         var isRebroadcast: Bool = false
+        /// Whether it is a rebroadcast that pays less than the going tip, so that proposers may omit it on purpose.
+        var isCheap: Bool = false
         /// Whether it has just become ready in the pool.
         var isNew: Bool = false
     }
@@ -40,6 +42,7 @@ struct GossipPeer: Sendable {
     var needsSync: Bool = true
     /// Nil if the peer needs no flow control.
     var window: SendWindow?
+    var pushes: PushAllowance
     var served: TokenBucket
 
     /// The allowance for announcements that are processed.
@@ -56,6 +59,7 @@ struct GossipPeer: Sendable {
 
     init(_ peer: Peer, column: PeerKnowledge.Column, limits: TransactionGossipLimits, now: Instant) {
         (self.peer, self.column) = (peer, column)
+        pushes = PushAllowance(clientID: peer.clientID, now: now)
         served = TokenBucket(burst: Double(limits.servedBurst), perSecond: Double(limits.servedPerSecond), now: now)
         announced = TokenBucket(
             burst: Double(limits.announcementBurst), perSecond: Double(limits.announcementsPerSecond), now: now)

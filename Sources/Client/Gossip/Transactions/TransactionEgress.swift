@@ -86,9 +86,10 @@ struct TransactionEgress: Sendable {
         for index in peers.states.indices where peers.states[index].sync == nil && isOpen(peers.states[index], now: now)
         {
             let isDirect: Bool = chosen.prefix(Rebroadcast.maxPushPeers).contains(index)
-            for (hash, isPushed) in round.transactions {
+            for (hash, isPushed, isCheap) in round.transactions {
                 peers.states[index].enqueue(
-                    .init(hash: hash, isRebroadcast: true), inFull: isDirect && isPushed, limit: limits.queuePerPeer)
+                    .init(hash: hash, isRebroadcast: true, isCheap: isCheap), inFull: isDirect && isPushed,
+                    limit: limits.queuePerPeer)
             }
         }
     }
@@ -304,7 +305,8 @@ struct TransactionEgress: Sendable {
             lastBroadcast = now
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].transactions.isEmpty {
                 packets.add(
-                    nextTransactions(&peers.states[index], &peers.knowledge, pool), to: peers.states[index].peer)
+                    nextTransactions(&peers.states[index], &peers.knowledge, pool, now: now),
+                    to: peers.states[index].peer)
             }
         }
         for (hashes, receivers) in packets.groups {
@@ -315,9 +317,9 @@ struct TransactionEgress: Sendable {
 
     /// Takes transactions from a peer's queue up to the size of a packet. Those that may not be pushed move to its
     /// announcements, which keeps their order.
-    private func nextTransactions(_ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool)
-        -> [Hash32]
-    {
+    private func nextTransactions(
+        _ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool, now: Instant
+    ) -> [Hash32] {
         var hashes: [Hash32] = []
         var bytes: Int = 0
         while bytes < EthLimits.packetBytes, let item = peer.transactions.popFirst() {
@@ -327,7 +329,8 @@ struct TransactionEgress: Sendable {
             let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
             // Starling fetches any announced transaction that it lacks, so pushing a large one would only congest the link.
             let isForced = item.isRebroadcast && !peer.peer.clientID.hasPrefix("starling/")
-            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed else {
+            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed, peer.pushes.admits(item, now: now)
+            else {
                 peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
                 continue
             }
