@@ -245,6 +245,7 @@ public struct EthNode: CapabilityHosting {
         var progress = HostProgress(
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
+        progress.unhelpfulPeers = sync.unhelpfulPeers(downloads, node)
         if progress != sync.report.reported { node.emit(.progress(progress)) }
         sync.report.reported = progress
     }

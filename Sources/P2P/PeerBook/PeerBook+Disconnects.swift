@@ -83,7 +83,9 @@ extension PeerBook {
         let wasReached = link.phase != .opening
         var readyAt = backoff.recordFailure(
             failure, of: id, at: link.endpoint, wasReached: wasReached, random: &random, now: now)
-        if hasRestarted(link, id, failure, now: now) { readyAt = min(readyAt, now + limits.restartDelay) }
+        if contacts.contribution(of: id) == .blocks, failure.suggestsRestart(of: link, limits, now: now) {
+            readyAt = min(readyAt, now + limits.restartDelay)
+        }
         if let ban = standings.ban(of: id, now: now) { readyAt = max(readyAt, ban.until) }
         let isStatic = isStatic(id)
         let failures = backoff.failures(of: id)
@@ -101,18 +103,15 @@ extension PeerBook {
             candidates.release(id, at: !wasReached && hasMoved ? nil : readyAt)
         }
     }
-
-    /// Whether a useful dialed peer is gone without a reason: most likely it has restarted, and others will take its
-    /// slots soon. The session must have lasted for `inboundThrottle`, else the node would refuse a dial so soon.
-    private func hasRestarted(
-        _ link: ConnectionTable.Link, _ id: NodeID, _ failure: DialFailure, now: Instant
-    ) -> Bool {
-        failure == .closed && !link.isInbound && contacts.contribution(of: id) == .blocks
-            && link.isReady(for: limits.inboundThrottle, now: now)
-    }
 }
 
 extension DialFailure {
+    /// Whether a dialed peer is gone without a reason: most likely it has restarted, and others will take its slots soon.
+    /// The session must have lasted for `inboundThrottle`, else the node would refuse a dial so soon.
+    fileprivate func suggestsRestart(of link: ConnectionTable.Link, _ limits: PeerLimits, now: Instant) -> Bool {
+        self == .closed && !link.isInbound && link.isReady(for: limits.inboundThrottle, now: now)
+    }
+
     /// Whether the delay applies even if the node isn't a candidate.
     fileprivate var isLasting: Bool {
         switch self {

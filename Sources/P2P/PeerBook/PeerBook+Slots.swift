@@ -32,7 +32,7 @@ extension PeerBook {
         close(peer.connection, .uselessPeer, now: now)
     }
 
-    /// Replaces dialed peers that are idle, and ends trials.
+    /// Replaces dialed peers that are idle or unhelpful, and ends trials.
     mutating func replaceIdlers(now: Instant) {
         let peers = slotHolders(now: now)
         rotation.scheduleIdlerCheck(peers, now: now)
@@ -42,7 +42,9 @@ extension PeerBook {
             dropIdler(idler, .uselessPeer, now: now)
         }
         let rest = slotHolders(now: now)
-        for peer in rotation.endingTrials(among: rest, readyCandidates: candidates.readyCount, now: now) {
+        let trials = rotation.endingTrials(among: rest, readyCandidates: candidates.readyCount, now: now)
+        let unhelpful = rotation.unhelpfulDialed(among: rest, now: now).prefix(candidates.readyCount)
+        for peer in trials.isEmpty && !lacksDialedPeers ? Array(unhelpful) : trials {
             close(peer.connection, .tooManyPeers, event: .rotated(peer.id), now: now)
         }
     }

@@ -102,7 +102,7 @@ package struct PeerBook: Sendable {
 
     // MARK: Progress of the chain
 
-    /// Whether the chain is being synced. While it is, no peer is rotated out.
+    /// Whether the chain is being synced. While it is, only peers that can't serve the sync are rotated out.
     package var isSyncing: Bool {
         get { rotation.isSyncing }
         set { rotation.isSyncing = newValue }
@@ -115,6 +115,11 @@ package struct PeerBook: Sendable {
     /// whatever the present ones have contributed. Those that announce may be honest and busy, so it costs them no more
     /// than a slot. Nil means that a consensus client delivers the blocks, so no peer is replaced for delivering none.
     package mutating func setHeldUp(_ isHeldUp: Bool?, now: Instant) { rotation.setHeldUp(isHeldUp, now: now) }
+
+    package mutating func setProgress(_ progress: HostProgress, now: Instant) {
+        (isSyncing, rotation.unhelpful) = (progress.isSyncing, progress.unhelpfulPeers)
+        setHeldUp(progress.expectsDeliveries ? progress.isHeldUp : nil, now: now)
+    }
 
     // MARK: Time and effects
 

@@ -11,12 +11,13 @@ extension RPCMethod {
         + ApplicationMethods.all + page
 
     /// The methods on the port of the Engine API: its own, and those of `eth` that the specification names.
-    static let enginePort = engine + all.filter { engineNeighbours.contains($0.name) }
+    static let enginePort =
+        engine + all.filter { engineNeighbours.contains($0.name) } + [SyncingMethod.method(reportsBackfill: false)]
 
     /// execution-apis, src/engine/common.md, "Underlying protocol".
     private static let engineNeighbours: Set = [
         "eth_blockNumber", "eth_call", "eth_chainId", "eth_getBlockByHash", "eth_getBlockByNumber", "eth_getCode",
-        "eth_getLogs", "eth_sendRawTransaction", "eth_syncing",
+        "eth_getLogs", "eth_sendRawTransaction",
     ]
 
     /// The built-in namespaces, in the order of `all`.

@@ -154,7 +154,7 @@ struct RecordDownloaderTests {
         }
     }
 
-    @Test("false records are an offence, and others are asked; an unfinished block without receipts is one, too")
+    @Test("false records are an offence, and others are asked; an unfinished block with too many receipts is one, too")
     func liars() throws {
         for isCut in [false, true] {
             let records = try Records((1...5).map { [receipt($0)] })
@@ -164,7 +164,8 @@ struct RecordDownloaderTests {
             machine.wantedChanged(to: WantedBlocks(last: 5), now: now)
             let offences = settle(&machine, records) { _, message in
                 guard case .receipts(let id, _) = message else { return message }
-                var false_ = EncodedReceipts([isCut ? [] : [receipt(77)]], form: .withoutBloom)
+                var false_ = EncodedReceipts(
+                    isCut ? [[], [], [], [], (1...6_667).map { receipt($0) }] : [[receipt(77)]], form: .withoutBloom)
                 false_.isLastIncomplete = isCut
                 return .receipts(requestID: id, false_)
             }
@@ -173,6 +174,35 @@ struct RecordDownloaderTests {
             #expect(settle(&machine, records).isEmpty)
             let hash = try #require(try records.bare.canonicalHash(5))
             #expect(try records.bare.receipts(hash) == records.receipts[4])
+        }
+    }
+
+    @Test(arguments: ["omitted", "placeholder", "empty last list", "only an empty list", "part of a later block"])
+    func honestPartialReceiptsAreNoOffence(form: String) throws {
+        let records = try Records((1...5).map { [receipt($0), receipt($0 + 10)] })
+        let all = records.receipts
+        let lists: [[Receipt]] =
+            switch form {
+            case "omitted": [all[0], all[2], all[4]]
+            case "placeholder": [all[0], [], all[2]]
+            case "empty last list": [all[0], all[1], []]
+            case "only an empty list": [[]]
+            default: [all[0], [all[2][0]]]
+            }
+        var first: EncodedReceipts? = EncodedReceipts(lists, form: .withoutBloom)
+        first?.isLastIncomplete = !["omitted", "placeholder"].contains(form)
+        var machine = RecordDownloader(.receipts)
+        machine.wantedChanged(to: WantedBlocks(last: 5), now: now)
+        for number: UInt64 in 1...2 {
+            machine.peerJoined(peer(number), now: now)
+            let offences = settle(&machine, records) { _, message in
+                first.take().map { .receipts(requestID: message.requestID ?? 0, $0) } ?? message
+            }
+            #expect(offences.isEmpty)
+        }
+        for number in 1...5 {
+            let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
+            #expect(try records.bare.receipts(hash) == all[number - 1])
         }
     }
 

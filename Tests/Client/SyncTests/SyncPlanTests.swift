@@ -158,6 +158,33 @@ struct SyncPlanTests {
         #expect(status.progress == nil && status.history == DownloadProgress(current: 70, target: 100))
     }
 
+    @Test func backfillCountsAsSyncingOnlyUntilTheNodeHasAllHistoryOnOffer() {
+        var (facts, clocks, now) = (SyncFacts(), SyncClocks(), Instant(unixSeconds: 1_760_000_000))
+        facts.head = 300
+        facts.gaps.insert(1..<100)
+        func isSyncing(offered: UInt64?, after seconds: Int = 1) -> Bool {
+            (facts.oldestOffered, now) = (offered, now + .seconds(seconds))
+            clocks.update(facts, now: now)
+            let status = SyncPlan(facts, clocks).status
+            return status.history != nil && !status.isBackfillResumed
+        }
+        #expect([50, 100, 0, nil].map { isSyncing(offered: $0) } == [true, false, false, false])
+        // A new gap, which a peer claims to have and never delivers.
+        facts.gaps.insert(200..<250)
+        #expect([1, 59, 1].map { isSyncing(offered: 0, after: $0) } == [true, true, false])
+    }
+
+    @Test func thePlanNamesThePeersThatItNeeds() {
+        var (facts, clocks) = (SyncFacts(), SyncClocks())
+        (facts.linked, facts.proven, facts.oldestOffered) = (1_000, 1_000, 500)
+        #expect(SyncPlan(facts, clocks).peerNeed == .none)
+        facts.mayDownloadState = true
+        #expect(SyncPlan(facts, clocks).peerNeed == .stateServers)
+        facts.mayDownloadState = false
+        for second: UInt64 in [0, 60] { clocks.update(facts, now: Instant(unixSeconds: second)) }
+        #expect(SyncPlan(facts, clocks).peerNeed == .others)
+    }
+
     @Test func aClaimAloneNeverDiscardsTheState() {
         var facts = SyncFacts()
         (facts.mayDownloadState, facts.hasStatePeers, facts.oldestOffered) = (true, true, 9_000)

@@ -2,12 +2,12 @@ import Chain
 import EthNode
 import Execution
 import KeyValue
-import NodeRPC
 import Primitives
 import Storage
 import TestVectors
 import Testing
 
+@testable import NodeRPC
 @testable import Sync
 
 @Suite("Blocks whose history was dropped, and the stages of a download")
@@ -82,6 +82,18 @@ struct HistoryMethodTests {
         try await withServer(node) { (client) async throws in
             let sync = try await client.result("eth_syncing")
             #expect(sync["currentBlock"]?.string == "0x3" && sync["highestBlock"]?.string == "0x5")
+        }
+    }
+
+    @Test func backfillIsHiddenFromConsensusClientsAndOnceItHasResumed() async throws {
+        let node = try TestNode()
+        node.change { $0.chain.bodies = DownloadProgress(current: 3, target: 5) }
+        let engine = try #require(RPCMethod.enginePort.first { $0.name == "eth_syncing" })
+        try await withServer(node, methods: [RPCMethod("eth_engineSyncing", [], "", engine.body)]) {
+            (client) async throws in
+            #expect(try await client.result("eth_engineSyncing") == .bool(false))
+            node.change { $0.chain.sync.isBackfillResumed = true }
+            #expect(try await client.result("eth_syncing") == .bool(false))
         }
     }
 

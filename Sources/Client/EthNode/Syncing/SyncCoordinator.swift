@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import DevP2P
 import KeyValue
 import Primitives
 import SansIO
@@ -69,6 +70,12 @@ struct SyncCoordinator: Sendable {
         bodiesFrom = plan.bodiesFrom
         recordsChanged(&downloads, chain, &node)
         return true
+    }
+
+    /// The peers that can't serve the current stage.
+    func unhelpfulPeers(_ downloads: Downloads, _ node: ChainContext) -> Set<ConnectionID> {
+        guard plan.peerNeed != .none else { return [] }
+        return Set(node.members.map(\.connection).filter { plan.peerNeed == .others || !downloads.states.mayServe($0) })
     }
 
     private func facts(_ downloads: Downloads, _ chain: ChainQueue, _ node: ChainContext) -> SyncFacts {

@@ -78,12 +78,12 @@ extension BlockDownloader {
         let isCut = count < numbers.count
         peers[peer.connection]?.bodiesPerRequest = isCut ? earned : min(max(before, earned), limits.bodiesPerRequest)
         // Another peer may have been faster.
-        let lacking = zip(numbers, bodies.items()).filter { queue.lacksBody($0.0) }
-        guard !lacking.isEmpty else { return }
-        let answered = lacking.map(\.0)
+        let answered = numbers.prefix(count).filter { queue.lacksBody($0) }
+        guard !answered.isEmpty else { return }
         queue.markUnderway(answered)
+        let headers = queue.headers(numbers).map(\.header)
         run(
-            .bodies(EncodedList(encoded: lacking.map(\.1)), queue.headers(answered).map(\.header)),
+            .bodies(bodies, headers, hasAllHeaders: headers.count == numbers.count),
             context: .bodies(numbers: answered, from: peer))
     }
 
@@ -92,6 +92,7 @@ extension BlockDownloader {
     ) {
         for (block, size) in blocks { queue.fill(block, bytes: size) }
         queue.markMissing(numbers)
+        if blocks.isEmpty { peers[peer.connection]?.lacksBodies = true }
         if !areAllValid { exclude(peer, .invalidResponse) }
     }
 

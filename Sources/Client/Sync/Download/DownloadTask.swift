@@ -1,5 +1,4 @@
 import Chain
-import Consensus
 import DevP2P
 import EthWire
 import KeyValue
@@ -15,8 +14,9 @@ public struct DownloadTask: Sendable {
         case find(Hash32)
         /// Decodes and hashes headers, and finds the last one that the store has.
         case headers(EncodedList<Header>)
-        /// Decodes bodies, checks each against its header, and creates the blocks.
-        case bodies(EncodedList<BlockBody>, [Header])
+        /// Decodes bodies, matches them to the headers, and creates the blocks. Without `hasAllHeaders`, some of the requested
+        /// blocks have been imported since, and a body that matches no header may be theirs.
+        case bodies(EncodedList<BlockBody>, [Header], hasAllHeaders: Bool)
     }
 
     let id: UInt64
@@ -43,16 +43,20 @@ public struct DownloadTask: Sendable {
             var known = hashes.count - 1
             while known >= 0, !(try chain.contains(hashes[known])) { known -= 1 }
             return .headers(headers, hashes, known: known < 0 ? nil : known)
-        case .bodies(let list, let headers):
+        case .bodies(let list, let headers, let hasAllHeaders):
+            var matcher = ResponseMatcher<BodyRoots>(headers.map(BodyRoots.init(of:)))
             var blocks: [(Block, bytes: Int)] = []
             // One by one: decoded transactions take more memory than encoded ones, so no unchecked body is kept while
             // the next one is decoded.
-            for (item, header) in zip(list.items(), headers) {
+            for item in list.items() where !item.isPlaceholder {
                 guard let body = try? list.decode(item) else { return .malformed }
-                guard BodyRules.brokenRule(of: body, header: header) == nil else { break }
-                blocks.append((Block(header: header, body: body), item.count))
+                if let index = matcher.match(BodyRoots(hashing: body)) {
+                    blocks.append((Block(header: headers[index], body: body), item.count))
+                } else if hasAllHeaders {
+                    return .blocks(blocks, areAllValid: false)
+                }
             }
-            return .blocks(blocks, areAllValid: blocks.count == list.count)
+            return .blocks(blocks, areAllValid: true)
         }
     }
 }
@@ -62,7 +66,7 @@ public struct DownloadTaskResult: Sendable {
     enum Outcome: Sendable {
         case found(Bool)
         case headers([Header], [Hash32], known: Int?)
-        /// The blocks before the first body that doesn't match its header.
+        /// The blocks before the first body that matches no header.
         case blocks([(Block, bytes: Int)], areAllValid: Bool)
         case malformed
         case failed(StorageError)

@@ -96,6 +96,14 @@ package struct SyncFacts: Sendable {
     /// Whether many known blocks have yet to join the chain.
     var isCatchingUp: Bool { isDownloadingBlocks || linked ?? 0 > head + SyncPlan.minBlocks }
 
+    /// Whether the head or the state needs the bandwidth of history backfill.
+    var pausesHistory: Bool { cursor(of: .state) != nil || isCatchingUp }
+
+    /// Whether a state is being downloaded, or would be if a peer served one.
+    var wantsStateServers: Bool {
+        cursor(of: .state) != nil || mayDownloadState && SyncPlan.isFar(stateBlock ?? 0, from: proven)
+    }
+
     /// The position of a stage; nil if it has no work.
     func cursor(of stage: SyncStatus.Stage) -> UInt64? {
         switch (stage, state) {
@@ -106,7 +114,7 @@ package struct SyncFacts: Sendable {
         // Whether to execute or to download a state is decided near the head.
         case (.execution, _): isExecuting && !(mayDownloadState && isCatchingUp) ? stateBlock ?? 0 : nil
         // It stops quietly at the oldest block that peers offer.
-        case (.history, _): wantedGap.last.flatMap { $0 >= oldestOffered ?? 0 ? $0 : nil }
+        case (.history, _): pausesHistory ? nil : wantedGap.last.flatMap { $0 >= oldestOffered ?? 0 ? $0 : nil }
         }
     }
 }
@@ -115,6 +123,8 @@ package struct SyncFacts: Sendable {
 package struct SyncClocks: Sendable {
     private var stages: [(cursor: UInt64, since: Instant)?] = SyncStatus.Stage.allCases.map { _ in nil }
     private var hasPeersSince: Instant?
+    /// The end of the missing history when a node at the head last had all blocks that its peers deliver.
+    private(set) var settledGapEnd: UInt64 = 0
     private var now: Instant = Instant(nanoseconds: .min)
 
     package init() {}
@@ -125,6 +135,10 @@ package struct SyncClocks: Sendable {
         for (index, stage) in SyncStatus.Stage.allCases.enumerated() {
             let cursor: UInt64? = facts.cursor(of: stage)
             if cursor != stages[index]?.cursor { stages[index] = cursor.map { ($0, now) } }
+        }
+        guard facts.progress == nil, !facts.pausesHistory else { return }
+        if facts.cursor(of: .history) == nil || wait(of: .history) >= SyncPlan.stallTime {
+            settledGapEnd = facts.gaps.end
         }
     }
 

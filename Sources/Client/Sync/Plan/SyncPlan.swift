@@ -1,3 +1,5 @@
+import Storage
+
 /// The sync planner: a pure function from `SyncFacts` to the next work and a status.
 ///
 /// - The head never waits for history. Blocks whose bodies aren't needed or available join the chain as headers, and leave a
@@ -11,6 +13,14 @@ package struct SyncPlan: Hashable, Sendable {
         case inquire
         /// With `keepsOld`, only the differences from the stored state are downloaded.
         case download(keepsOld: Bool)
+    }
+
+    /// The peers that the current stage needs.
+    package enum PeerNeed: Hashable, Sendable {
+        case none
+        case stateServers
+        /// The sync has stalled with the present ones.
+        case others
     }
 
     /// The time without progress after which a stage is reported, and missing bodies count as unavailable.
@@ -31,6 +41,7 @@ package struct SyncPlan: Hashable, Sendable {
     package private(set) var state: StateWork = .none
     /// The blocks to backfill; empty while the head or the state needs the bandwidth.
     package private(set) var backfill: Range<UInt64> = 0..<0
+    package private(set) var peerNeed: PeerNeed = .none
     package private(set) var status: SyncStatus = SyncStatus()
 
     package init() {}
@@ -42,11 +53,10 @@ package struct SyncPlan: Hashable, Sendable {
         }
         state = Self.stateWork(facts, clocks)
         (status.progress, status.pivot, status.isExecuting) = (facts.progress, facts.pivot, facts.isExecuting)
-        let isBusy: Bool = facts.cursor(of: .state) != nil || facts.isCatchingUp
-        backfill = isBusy ? 0..<0 : facts.wantedGap
-        let active: [SyncStatus.Stage] = SyncStatus.Stage.allCases.filter {
-            facts.cursor(of: $0) != nil && ($0 != .history || !isBusy)
-        }
+        if state != .none || facts.wantsStateServers { peerNeed = .stateServers }
+        backfill = facts.pausesHistory ? 0..<0 : facts.wantedGap
+        status.isBackfillResumed = facts.gaps.end <= clocks.settledGapEnd
+        let active = SyncStatus.Stage.allCases.filter { facts.cursor(of: $0) != nil }
         let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
         status.stage = stalled ?? active.first
         if status.stage == .history {
@@ -55,6 +65,7 @@ package struct SyncPlan: Hashable, Sendable {
         }
         guard let stalled else { return }
         status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
+        if status.isHeadStalled, status.obstacle?.isCausedByPeers == true { peerNeed = .others }
         switch status.obstacle {
         case .pruned, .stateUnreachable:
             status.needsSnap = !facts.mayDownloadState

@@ -41,6 +41,8 @@ package struct SyncStatus: Hashable, Sendable {
     package var progress: DownloadProgress?
     /// The number of blocks with complete history, of those up to the head; nil unless the stage is `history`.
     package var history: DownloadProgress?
+    /// Whether the node has been synced with all history on offer, so that further backfill doesn't count as syncing.
+    package var isBackfillResumed: Bool = false
     /// The block whose state is being downloaded.
     package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
@@ -72,6 +74,14 @@ package struct SyncStatus: Hashable, Sendable {
 }
 
 extension SyncStatus.Obstacle {
+    /// Whether other peers could remove it.
+    var isCausedByPeers: Bool {
+        switch self {
+        case .notDelivered, .pruned, .noStatePeers, .stateNotServed, .noRepairMethod: true
+        case .noPeers, .localWork, .stateUnreachable, .failure: false
+        }
+    }
+
     fileprivate var cause: String {
         switch self {
         case .noPeers: "this node has no peers"

@@ -35,6 +35,7 @@ public struct RecordDownloader: Sendable {
         /// The number of reorganizations before it. After another one, its blocks may be those of a branch that was left.
         var round = 0
         var sentAt = Instant(nanoseconds: 0)
+        var latency: Duration = .zero
         /// Whether nobody else is asked for what is missing in the response: its blocks were requested by `fetch`.
         var isUrgent = false
         /// Whether other peers were asked for its blocks meanwhile, because it took long.
@@ -64,6 +65,8 @@ public struct RecordDownloader: Sendable {
     private static let lowMark = 1_024
     /// The maximum number of peers that are asked at once. A response has some 2 MB.
     private static let maxActive = 16
+    /// How far a peer's announced head may lag. Updates are due every 32 blocks, but reth checks that only once per epoch.
+    private static let rangeLag: UInt64 = 2 * EthLimits.rangeUpdateBlocks
     private static let timeout = Duration.seconds(10)
     /// How long a peer isn't asked that had no records, or false ones.
     private static let pause = Duration.seconds(30)
@@ -139,7 +142,7 @@ public struct RecordDownloader: Sendable {
     /// The oldest block offered by a peer that has announced `block`, or by any peer if none has; nil without peers.
     func oldestOffered(reaching block: UInt64) -> UInt64? {
         let ranges = peers.values.lazy.map(\.range)
-        return ranges.filter { $0.upperBound - EthLimits.rangeUpdateBlocks >= block }.map(\.lowerBound).min()
+        return ranges.filter { $0.upperBound - Self.rangeLag >= block }.map(\.lowerBound).min()
             ?? ranges.map(\.lowerBound).min()
     }
 
@@ -165,8 +168,7 @@ public struct RecordDownloader: Sendable {
 
     private static func numbers(_ range: BlockRange?) -> ClosedRange<UInt64> {
         guard let range, range.isValid else { return 0...UInt64.max }
-        // It tells of new blocks after 32 of them.
-        return range.earliest...(range.latest + min(EthLimits.rangeUpdateBlocks, .max - range.latest))
+        return range.earliest...(range.latest + min(rangeLag, .max - range.latest))
     }
 
     /// Removes a peer that has disconnected. Others are asked for its pending request.
@@ -218,16 +220,15 @@ public struct RecordDownloader: Sendable {
         case .late: break
         case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
         case .expected:
-            guard let request = peers[peer.connection]?.request else { break }
+            guard var request = peers[peer.connection]?.request else { break }
             guard records.count > 0, records.count <= request.blocks.count else {
                 if records.count > 0 { outbox.append(.report(.protocolBreach, by: peer)) }
                 release(peer, until: now + Self.pause)
                 giveBack(request, request.blocks)
                 break
             }
-            let latency = now - request.sentAt
-            peers[peer.connection]?.size.responded(records.count, of: request.blocks.count, after: latency)
-            outbox.append(.credit(.usefulResponse, to: peer, bytes: records.byteCount, latency: latency))
+            request.latency = now - request.sentAt
+            peers[peer.connection]?.size.responded(records.count, of: request.blocks.count, after: request.latency)
             if request.isGivenUp {
                 let blocks = Set(request.blocks)
                 missing.removeAll(where: blocks.contains)
@@ -251,6 +252,9 @@ public struct RecordDownloader: Sendable {
         case .checked(let checked, let request, let peer):
             if !checked.isValid { outbox.append(.report(.invalidResponse, by: peer)) }
             let isUseful = checked.isValid && checked.rest.count < request.blocks.count || checked.partial != nil
+            if isUseful {
+                outbox.append(.credit(.usefulResponse, to: peer, bytes: checked.byteCount, latency: request.latency))
+            }
             let isHere = peers[peer.connection] != nil
             if !isHere, let index = orphans.firstIndex(of: request.blocks[0].number) { orphans.remove(at: index) }
             release(peer, until: isUseful ? now : now + Self.pause)

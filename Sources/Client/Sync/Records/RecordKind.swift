@@ -79,6 +79,8 @@ public enum EncodedRecords: Sendable {
 struct PartialReceipts: Sendable {
     let block: BlockID
     let receipts: [Receipt]
+    /// False if the peer may have omitted blocks before them, so that they may be those of a later block.
+    let isCertain: Bool
 }
 
 /// The blocks whose records a node keeps.

@@ -1,12 +1,8 @@
 import Chain
-import Consensus
 import DevP2P
-import EthCrypto
-import EthWire
 import KeyValue
 import Primitives
 public import Storage
-import Trie
 
 /// Work for a worker thread: looks up blocks without a record, or checks and stores records.
 ///
@@ -39,6 +35,7 @@ public struct RecordTask: Sendable {
         /// Whether all records match the headers.
         var isValid = true
         var partial: PartialReceipts?
+        var byteCount: Int = 0
     }
 
     /// The maximum number of blocks that one task looks up and finds.
@@ -46,9 +43,6 @@ public struct RecordTask: Sendable {
     private static let maxFound = 1_024
     /// After a crash, the chain may have another branch below the last block that was noted as complete.
     private static let overlap: UInt64 = 256
-    /// No transaction uses less gas (21,000 before Amsterdam). This bounds the receipts that are kept of an incomplete
-    /// block.
-    private static let minTransactionGas: UInt64 = 4_500
 
     let kind: RecordKind
     let work: Work
@@ -65,12 +59,8 @@ public struct RecordTask: Sendable {
         switch work {
         case .lookUp(let wanted, let first, let done): try lookUp(wanted, from: first, done: done, chain)
         case .lookDown(let numbers): try lookDown(numbers, chain)
-        case .check(.bodies(let bodies), let request, let peer):
-            .checked(try check(bodies, request, chain), request, peer)
-        case .check(.receipts(let receipts), let request, let peer):
-            .checked(try check(receipts, request, chain), request, peer)
-        case .check(.accessLists(let lists), let request, let peer):
-            .checked(try check(lists, request, chain), request, peer)
+        case .check(let records, let request, let peer):
+            .checked(try RecordCheck.run(records, request, chain), request, peer)
         }
     }
 
@@ -139,77 +129,5 @@ public struct RecordTask: Sendable {
             return false
         case .accessLists: return header.blockAccessListHash != nil
         }
-    }
-
-    private func check(
-        _ bodies: EncodedList<BlockBody>, _ request: RecordDownloader.Request, _ chain: ChainStore
-    ) throws(StorageError) -> Checked {
-        var result = Checked(rest: request.blocks)
-        var batch = WriteBatch()
-        // One by one: decoded transactions take more memory than encoded ones.
-        for (item, block) in zip(bodies.items(), request.blocks) {
-            guard let header = try chain.header(number: block.number, hash: block.hash) else { break }
-            guard let body = try? bodies.decode(item), BodyRules.brokenRule(of: body, header: header) == nil else {
-                result.isValid = false
-                break
-            }
-            batch.put(body: Array(item), number: block.number, hash: block.hash)
-            result.rest.removeFirst()
-        }
-        try chain.store.write(batch, durable: false)
-        return result
-    }
-
-    private func check(
-        _ receipts: EncodedReceipts, _ request: RecordDownloader.Request, _ chain: ChainStore
-    ) throws(StorageError) -> Checked {
-        var result = Checked(rest: request.blocks)
-        guard let lists = try? receipts.decoded() else {
-            result.isValid = false
-            return result
-        }
-        var batch = WriteBatch()
-        for (index, (list, block)) in zip(lists, request.blocks).enumerated() {
-            let all = (index == 0 ? request.partial?.receipts ?? [] : []) + list
-            guard let header = try chain.header(number: block.number, hash: block.hash) else { break }
-            if receipts.isLastIncomplete, index == lists.count - 1 {
-                result.isValid = !list.isEmpty && UInt64(all.count) <= header.gasUsed / Self.minTransactionGas
-                if result.isValid { result.partial = PartialReceipts(block: block, receipts: all) }
-                break
-            }
-            guard OrderedTrie.root(of: all.map(\.consensusEncoding)) == header.receiptsRoot else {
-                result.isValid = false
-                break
-            }
-            batch.put(receipts: all, number: block.number, hash: block.hash)
-            result.rest.removeFirst()
-        }
-        try chain.store.write(batch, durable: false)
-        return result
-    }
-
-    private func check(
-        _ lists: EncodedItems, _ request: RecordDownloader.Request, _ chain: ChainStore
-    ) throws(StorageError) -> Checked {
-        var result = Checked()
-        var batch = WriteBatch()
-        let items = lists.items()
-        for (index, block) in request.blocks.enumerated() {
-            // The empty string stands for a list that the peer doesn't have.
-            guard index < items.count, items[index] != [0x80] else {
-                result.rest.append(block)
-                continue
-            }
-            if try chain.header(number: block.number, hash: block.hash)?.blockAccessListHash
-                == Keccak256.hash(items[index])
-            {
-                batch.put(accessList: Array(items[index]), number: block.number, hash: block.hash)
-            } else {
-                result.isValid = false
-                result.rest.append(block)
-            }
-        }
-        try chain.store.write(batch, durable: false)
-        return result
     }
 }

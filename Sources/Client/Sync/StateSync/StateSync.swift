@@ -1,3 +1,4 @@
+package import DevP2P
 package import SansIO
 package import Storage
 
@@ -76,6 +77,12 @@ package struct StateSync: Sendable {
         let isNear = target - head <= Self.pivotDistance || age >= Self.targetPatience
         guard downloader.isActive, !isChoosing, head >= oldest, isNear else { return nil }
         return head - min(head - 1, Self.pivotDistance)
+    }
+
+    /// Whether a peer supports `snap`, and hasn't failed to serve the wanted state.
+    package func mayServe(_ connection: ConnectionID) -> Bool {
+        guard let peer = downloader.peers[connection] else { return false }
+        return downloader.isActive ? !peer.isFailing : inquiry.pivot == nil || inquiry.isOffered
     }
 
     /// The header of a new pivot is being read.

@@ -109,9 +109,10 @@ public struct TrustedHeadersTask: Sendable {
         for item in headers.items() {
             let hash = Keccak256.hash(item)
             guard hash == linker.next else {
-                // A header follows from the one before it. Only the first can be that of another branch.
+                // A header follows from the one before it. Only the first can be that of another branch, or the second after
+                // a hash: Besu continues from there by number on its canonical chain.
                 let isHeader = (try? headers.decode(item)) != nil
-                end = count == 0 && !isByHash && isHeader ? .otherBranch : .invalid
+                end = count == (isByHash ? 1 : 0) && isHeader ? .otherBranch : .invalid
                 break
             }
             guard let header = try? headers.decode(item) else {

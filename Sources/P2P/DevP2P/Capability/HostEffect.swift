@@ -62,6 +62,8 @@ public struct HostProgress: Hashable, Sendable {
     public var isHeldUp: Bool
     /// Whether new blocks come from peers. Under proof of stake they come from the consensus client.
     package var expectsDeliveries: Bool = true
+    /// The peers that can't serve the current sync stage. They give way to other nodes, without a penalty.
+    package var unhelpfulPeers: Set<ConnectionID> = []
 
     /// Creates a progress report, which a host passes to the node with `HostEffect.progress`.
     public init(isSyncing: Bool, isHeldUp: Bool) {

@@ -3,7 +3,7 @@ import SansIO
 
 // Which inbound peer gives way when a node dials this one and all inbound slots are taken. A slot goes to a node that
 // has contributed more, or that is from a network group with fewer peers. Neither can go round in circles, so neither
-// needs a budget. Otherwise an idle peer gives way, within a budget, or a guest.
+// needs a budget. Otherwise an idle or unhelpful peer gives way, within a budget, or a guest.
 extension Rotation {
     /// A node that has dialed this one and needs a slot.
     struct Newcomer: Sendable {
@@ -48,11 +48,10 @@ extension Rotation {
         {
             return Replacement(peer: crowded.peer, isBudgeted: false)
         }
-        guard !isSyncing else { return nil }
         let age = idleAge(peers)
         let idler = ranked.first { entry in
             let other = entry.peer.ip
-            return isIdle(entry.peer, for: age, now: now)
+            return (isUnhelpful(entry.peer, now: now) || !isSyncing && isIdle(entry.peer, for: age, now: now))
                 && (ip.isLAN || other.isLAN || entry.crowd > crowd || NetworkGroup(other) == NetworkGroup(ip))
         }
         if let idler, ip.isLAN || !idledSubnets.contains(Subnet(ip)) {

@@ -14,6 +14,8 @@ import SansIO
 ///   After `trialAge` another candidate gets the slot (`endingTrials`).
 /// - **idle**: a peer that has contributed nothing for `idleAge`. An inbound one gives way to a newcomer
 ///   (`replacement`); of the dialed ones a quarter is replaced at each check (`takeDialedIdlers`). Both have a budget.
+/// - **unhelpful**: a peer that can't serve the current sync stage. After `trialAge` it gives way to a newcomer
+///   (`replacement`) or to a candidate (`unhelpfulDialed`).
 /// - **protected**: the best peers by each criterion of usefulness (`protected`). Like exempt ones, they make room for
 ///   nobody, except as trials while the chain is held up.
 /// - **regular**: all others. They lose their slots to a newcomer that has contributed more or is from a network group
@@ -25,8 +27,10 @@ struct Rotation: Sendable {
     let limits: PeerLimits
     private let table: ReputationTable
 
-    /// While the node syncs, peers have nothing new to deliver. Then only trials end, and only if the chain is held up.
+    /// While the node syncs, peers have nothing new to deliver. Then none counts as idle.
     var isSyncing = false
+    /// The peers that can't serve the current sync stage.
+    var unhelpful: Set<ConnectionID> = []
     /// Peers announce blocks, but the chain doesn't advance.
     private(set) var isHeldUp = false
     /// False where a consensus client delivers the blocks.
@@ -90,7 +94,7 @@ struct Rotation: Sendable {
             let peers = peers.filter { $0.kind == kind }
             var chosen: [ConnectionID] = []
             for criterion in Usefulness.Criterion.allCases {
-                let ranked = peers.filter { !$0.isIgnored }
+                let ranked = peers.filter { !$0.isIgnored && !unhelpful.contains($0.connection) }
                     .map { (peer: $0, rank: $0.usefulness.rank(by: criterion, table, now: now)) }
                     .filter { $0.rank > 0 }
                     .sorted { ($1.rank, $0.peer.connection) < ($0.rank, $1.peer.connection) }
@@ -127,7 +131,7 @@ struct Rotation: Sendable {
             nextIdlerCheck = nil
             return
         }
-        let isSoon = isHeldUp || isQuiet(peers)
+        let isSoon = isHeldUp || !unhelpful.isEmpty || isQuiet(peers)
         nextIdlerCheck = now + (isSoon ? limits.quietIdlerInterval : limits.idlerInterval)
     }
 
@@ -173,6 +177,20 @@ struct Rotation: Sendable {
             .sorted { ($1.since, $1.connection) < ($0.since, $0.connection) }
             .prefix(min(limits.maxTrials, readyCandidates))
             .filter { $0.isOpen(for: limits.trialAge, now: now) }
+    }
+
+    /// The oldest unhelpful dialed peers, for up to a quarter of the slots. They may keep half of the slots, because they
+    /// can serve later stages.
+    func unhelpfulDialed(among peers: [SlotHolder], now: Instant) -> ArraySlice<SlotHolder> {
+        let dialed = peers.filter { $0.kind == .dialed }
+        let excess = dialed.count { unhelpful.contains($0.connection) } - dialed.count / 2
+        return dialed.filter { !$0.isExempt && isUnhelpful($0, now: now) }
+            .sorted { ($0.since, $0.connection) < ($1.since, $1.connection) }
+            .prefix(max(0, min(excess, (dialed.count + 3) / 4)))
+    }
+
+    func isUnhelpful(_ peer: SlotHolder, now: Instant) -> Bool {
+        unhelpful.contains(peer.connection) && peer.isOpen(for: limits.trialAge, now: now)
     }
 
     // MARK: Idling

@@ -33,6 +33,22 @@ extension ChainSnapshot {
     }
 }
 
+/// The two forms of `eth_syncing`.
+package enum SyncingMethod {
+    /// - Parameter reportsBackfill: whether the history stage of a sync counts. It doesn't on the Engine API's port, because
+    ///   consensus clients take any result but false for a node that can't validate blocks.
+    package static func method(reportsBackfill: Bool) -> RPCMethod {
+        RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
+            (context, _) async throws(RPCError) in
+            let chain = try await context.snapshot().chain
+            let backfill = reportsBackfill && !chain.sync.isBackfillResumed ? chain.bodies : nil
+            guard let sync = chain.status.sync ?? backfill ?? chain.behind else { return false }
+            let start = context.syncStart.note(sync.current) ?? sync.current
+            return chain.syncing(sync, start: start)
+        }
+    }
+}
+
 extension RPCMethod {
     package static let ethNode: [RPCMethod] = [
         RPCMethod("eth_chainId", [], "Returns the chain id used to sign transactions.", work: .point) {
@@ -42,13 +58,7 @@ extension RPCMethod {
             (chain, _) throws(RPCError) in
             .quantity(try chain.head().number)
         },
-        RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
-            (context, _) async throws(RPCError) in
-            let chain = try await context.snapshot().chain
-            guard let sync = chain.status.sync ?? chain.bodies ?? chain.behind else { return false }
-            let start = context.syncStart.note(sync.current) ?? sync.current
-            return chain.syncing(sync, start: start)
-        },
+        SyncingMethod.method(reportsBackfill: true),
         RPCMethod("eth_mining", [], "Returns whether the node produces blocks.") {
             (context, _) async throws(RPCError) in
             .bool(await context.node.development?.isAutomining ?? context.node.profile.isSealing)

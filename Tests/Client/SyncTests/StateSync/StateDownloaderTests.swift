@@ -113,6 +113,17 @@ struct StateDownloaderTests {
                 && (network.chain.store as? MemoryStore)?.count(.incomingState) == 0)
     }
 
+    @Test(arguments: [20, 200]) func aStateFromEarlyInTheChainIsNotKept(head: Int) throws {
+        let (blocks, chain) = (TestChain(length: head), ChainStore(MemoryStore()))
+        try blocks.store(upTo: head, in: chain)
+        var batch = WriteBatch()
+        batch.putHead(blocks.tip.hash)
+        batch.finishState(after: BlockID(number: 5, hash: blocks.blocks[5].hash), root: .emptyTrieRoot)
+        try chain.store.write(batch, durable: false)
+        _ = StateTask(work: .open(keepsState: false, isNew: false)).run(on: chain)
+        #expect(try (IncomingState(of: chain) != nil) == (head == 20))
+    }
+
     @Test("while access lists are awaited, it wants to be called when they may be here, and not all the time")
     func awaitedLists() throws {
         var source = try StateSource(seed: 1)

@@ -129,6 +129,17 @@ struct TrustedHeadersTests {
         }
     }
 
+    @Test func aPeerMayContinueOnItsCanonicalChainAfterTheRequestedHash() throws {
+        let canonical = Self.chain.branch(after: 105, length: 10, salt: 1)
+        var machine = machine()
+        machine.trust(Self.chain.blocks[110].hash, now: now)
+        let actions = try settle(&machine, try store(upTo: 100), serving: try store(upTo: 110)) { _, headers in
+            headers.prefix(1) + headers.dropFirst().map { canonical.blocks[Int($0.number)].header }
+        }
+        #expect(!actions.contains { if case .report(.invalidResponse, _) = $0 { true } else { false } })
+        #expect(machine.chain.joined?.numbers == 101..<111)
+    }
+
     @Test func aBlockOfAnotherGenesisIsRefused() throws {
         var other = Self.chain
         var header = Self.chain.blocks[0].header

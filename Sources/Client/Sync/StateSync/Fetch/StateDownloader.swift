@@ -64,7 +64,7 @@ public struct StateDownloader: Sendable {
     private(set) var phase = Phase.idle
     /// The blocks whose state was asked for, the newest last. What was fetched from one of them alone is its state.
     private var pivots: [StatePivot] = []
-    private var peers: [ConnectionID: StatePeer] = [:]
+    private(set) var peers: [ConnectionID: StatePeer] = [:]
     private var parts = StateParts()
     private var requests = RequestTable<StateRequest>(maxPerPeer: 2, maxCount: 64)
     private var late = LateRequests()

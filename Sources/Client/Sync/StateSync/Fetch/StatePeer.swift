@@ -17,6 +17,8 @@ struct StatePeer: Sendable {
     private(set) var setbacks = 0
     /// The number of consecutive responses without data.
     private var absences: Int = 0
+    /// Whether a request has timed out since its last useful response.
+    private var hasTimedOut: Bool = false
 
     init(peer: Peer) { self.peer = peer }
 
@@ -25,6 +27,9 @@ struct StatePeer: Sendable {
 
     /// Whether it sends trie nodes: snap/2 has access lists in their place.
     var hasNodes: Bool { peer.version == 1 }
+
+    /// Whether its latest responses were empty, late or far smaller than those of other peers.
+    var isFailing: Bool { absences >= 4 || setbacks >= 2 || hasTimedOut }
 
     mutating func responded(to request: StateRequest, bytes: Int, now: Instant) {
         // A short response says nothing about a longer one.
@@ -35,7 +40,7 @@ struct StatePeer: Sendable {
     /// It has sent what was asked for, or a good part of it.
     mutating func served(after latency: Duration) {
         self.latency = self.latency.map { $0 + (latency - $0) / 8 } ?? latency
-        (setbacks, absences) = (0, 0)
+        (setbacks, absences, hasTimedOut) = (0, 0, false)
     }
 
     /// It has sent no data. A single such response may be transient, so the first pauses are short.
@@ -54,6 +59,7 @@ struct StatePeer: Sendable {
     }
 
     mutating func timedOut(now: Instant) {
+        hasTimedOut = true
         size.timedOut()
         pause(now: now)
     }

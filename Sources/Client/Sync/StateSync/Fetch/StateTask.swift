@@ -92,8 +92,10 @@ public struct StateTask: Sendable {
                 // A repair that is given up leaves a state of no block.
                 let old: BlockID? = isNew && !isIncoming ? nil : try stored.stateHead()?.block
                 if keepsState, !isIncoming, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
-                // The genesis state isn't worth keeping.
-                return try Self.begin(keepsOld: old?.number ?? 0 > 0, stored)
+                // Keeping a state costs a second copy of the new one. One from early in the chain isn't worth that.
+                let number = old?.number ?? 0
+                let isEarly = SyncPlan.isFar(number, from: try stored.head()?.number ?? 0)
+                return try Self.begin(keepsOld: number > 0 && (isIncoming || !isEarly), stored)
             }
         case .adopt:
             return try storing { () throws(StorageError) in

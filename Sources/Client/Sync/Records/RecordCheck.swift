@@ -1,0 +1,102 @@
+import Chain
+import EthCrypto
+import EthWire
+import KeyValue
+import Primitives
+import Storage
+import Trie
+
+/// Checks a response with bodies, receipts or access lists, and stores those that belong to requested blocks.
+///
+/// Omissions and placeholders are honest. Only a record that belongs to none of the blocks proves a response invalid.
+struct RecordCheck {
+    /// No transaction uses less gas (21,000 before Amsterdam). This bounds the receipts that are kept of an incomplete
+    /// block.
+    private static let minTransactionGas: UInt64 = 4_500
+
+    private let request: RecordDownloader.Request
+    private var headers: [Header?] = []
+    private var stored: Set<Int> = []
+    private var batch = WriteBatch()
+    private var result = RecordTask.Checked()
+
+    private init(_ request: RecordDownloader.Request) { self.request = request }
+
+    static func run(
+        _ records: EncodedRecords, _ request: RecordDownloader.Request, _ chain: ChainStore
+    ) throws(StorageError) -> RecordTask.Checked {
+        var check = RecordCheck(request)
+        for block in request.blocks { check.headers.append(try chain.header(number: block.number, hash: block.hash)) }
+        switch records {
+        case .bodies(let bodies): check.add(bodies)
+        case .receipts(let receipts): check.add(receipts)
+        case .accessLists(let lists): check.add(lists)
+        }
+        try chain.store.write(check.batch, durable: false)
+        var result = check.result
+        result.rest = request.blocks.indices.filter { !check.stored.contains($0) }.map { request.blocks[$0] }
+        result.byteCount = records.byteCount
+        return result
+    }
+
+    private mutating func markStored(_ index: Int) -> BlockID {
+        stored.insert(index)
+        return request.blocks[index]
+    }
+
+    /// A record matches no header. That proves nothing if one of the headers is no longer stored.
+    private mutating func mismatch() { result.isValid = headers.contains { $0 == nil } }
+
+    private mutating func add(_ bodies: EncodedList<BlockBody>) {
+        var matcher = ResponseMatcher<BodyRoots>(headers.map { $0.map(BodyRoots.init(of:)) })
+        // One by one: decoded transactions take more memory than encoded ones.
+        for item in bodies.items() where !item.isPlaceholder {
+            guard let body = try? bodies.decode(item), let index = matcher.match(BodyRoots(hashing: body)) else {
+                return mismatch()
+            }
+            let block = markStored(index)
+            batch.put(body: Array(item), number: block.number, hash: block.hash)
+        }
+    }
+
+    private mutating func add(_ receipts: EncodedReceipts) {
+        guard let lists = try? receipts.decoded() else { return result.isValid = false }
+        var matcher = ResponseMatcher<Hash32>(headers.map { $0?.receiptsRoot })
+        var next = 0
+        for (position, list) in lists.enumerated() {
+            let all = (position == 0 ? request.partial?.receipts ?? [] : []) + list
+            if receipts.isLastIncomplete, position == lists.count - 1 {
+                // Besu and reth send an empty list if the block's first receipt doesn't fit.
+                if !list.isEmpty { keepPartial(all, of: next, isCertain: lists.count == headers.count) }
+            } else if let index = matcher.match(OrderedTrie.root(of: all.map(\.consensusEncoding))) {
+                let block = markStored(index)
+                batch.put(receipts: all, number: block.number, hash: block.hash)
+                next = max(next, index)
+            } else if !list.isEmpty, request.partial?.isCertain != false {
+                return mismatch()
+            }
+            next += 1
+        }
+    }
+
+    private mutating func keepPartial(_ receipts: [Receipt], of index: Int, isCertain: Bool) {
+        guard index < headers.count, let header = headers[index] else { return }
+        let isCertain = request.partial?.isCertain ?? isCertain
+        guard UInt64(receipts.count) <= header.gasUsed / Self.minTransactionGas else {
+            return result.isValid = !isCertain
+        }
+        result.partial = PartialReceipts(block: request.blocks[index], receipts: receipts, isCertain: isCertain)
+    }
+
+    private mutating func add(_ lists: EncodedItems) {
+        var matcher = ResponseMatcher<Hash32>(headers.map { $0?.blockAccessListHash })
+        for item in lists.items() {
+            if let index = matcher.match(Keccak256.hash(item)) {
+                let block = markStored(index)
+                batch.put(accessList: Array(item), number: block.number, hash: block.hash)
+            } else if !item.isPlaceholder {
+                mismatch()
+            }
+        }
+    }
+}
