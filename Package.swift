@@ -346,7 +346,7 @@ let simulation = layer(
             """
             Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P \
             Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
-            StarlingAdmission Simulator Trials DequeModule
+            StarlingAdmission Sync Simulator Trials DequeModule
             """),
         module(
             "Recording",

@@ -151,6 +151,7 @@ def integration_scripts(kills: int) -> list[Part]:
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
         mistakes("mistakes", "", 1),
         RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
+        RELEASE.script("public network", "{starling} simulate public-network --seeds 1..3 --jobs 1"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         RELEASE.script("package", "Tests/Package/run {starling}"),
     ]
@@ -167,6 +168,7 @@ def long_scripts() -> list[Part]:
         "history": "{python} Tests/Interop/history.py {starling} --abrupt --blocks 2000 --file-blocks 256 --holders 20 --seed 2",
         "large history mirror": "{python} Tests/Interop/history_mirror.py {starling} --blocks 20000",
         "history on realistic networks": "Tools/interop history",
+        "public network, 300 seeds": "{starling} simulate public-network --seeds 1..300",
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",

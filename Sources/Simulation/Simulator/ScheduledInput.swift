@@ -29,6 +29,7 @@ struct ScheduledInput {
         case jobCompleted(JobID)
         indirect case resolved(NameLookup, [IPAddress])
         indirect case textsResolved(TextLookup, [String]?)
+        indirect case crowdDatagrams([[UInt8]], from: Endpoint)
         indirect case multicast([UInt8], from: IPAddress)
         indirect case socket(VirtualSockets.Arrival)
         /// Restarts a node after a disk failure.

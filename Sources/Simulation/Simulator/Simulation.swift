@@ -58,6 +58,7 @@ public final class Simulation {
     /// Responds to the HTTP requests of nodes.
     package var web: (FetchRequest) -> Result<[UInt8], FetchFailure> = { _ in .failure(FetchFailure("no such host")) }
 
+    package internal(set) var crowd: DiscoveryCrowd?
     var network: VirtualNetwork
     var queue = EventQueue<ScheduledInput>()
     var nodeByEndpoint: [Endpoint: Int] = [:]

@@ -41,6 +41,10 @@ struct PublicSyncTests {
             rules.acceptsAnyChain = true
             importer = ChainImporter(chain: truth, config: genesis.config, rules: rules, executor: EVMExecutor())
             try add(.full, history: peerHistory, executes: peerExecutes)
+            // The only peer must serve the state, whatever its client's default.
+            var client = ClientProfile.all[Int(seed) % ClientProfile.all.count]
+            client.snap = .served
+            simulation.setBehaviour(ClientBehaviour(client), of: peer)
         }
 
         func add(_ mode: SyncMode, history: UInt64? = nil, executes: Bool = true) throws {

@@ -71,13 +71,14 @@ struct StateSyncTests {
         try check(late, since: number)
     }
 
-    /// Two signers that keep only their newest 128 bodies.
+    /// Two signers that keep only their newest 128 bodies, and respond like other clients.
     private func prunedSigners() throws -> Simulation {
         let simulation = Simulation(seed: 4, crypto: .plain)
         for index in 0..<2 {
             var configuration = try network.configuration(index)
             configuration.chain.history = 128
-            try simulation.add(configuration)
+            simulation.setBehaviour(
+                ClientBehaviour(index == 0 ? .besu : .nethermind), of: try simulation.add(configuration))
         }
         return simulation
     }

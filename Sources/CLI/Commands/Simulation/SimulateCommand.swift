@@ -33,6 +33,9 @@ struct SimulateCommand: ParsableCommand {
             starting from one ENR. All packets are real and encrypted. Routing tables start full, and traffic \
             between the crawled nodes isn't simulated. Exit code 4 means that less than 99 % of the live nodes were \
             found.
+
+            'simulate public-network' syncs a new node from simulated go-ethereum, Nethermind, Besu, reth and Erigon \
+            peers. Of 50000 nodes (or --nodes), 1 in 1000 is on its chain, and 90 % of those are full.
             """)
 
     @Argument(
@@ -175,6 +178,7 @@ struct SimulateCommand: ParsableCommand {
             if !quiet { DebugBuild.warnAboutSpeed() }
             if scenario == TwinsOptions.name, let plugin { return try twins.run(plugin, seed: seed, quiet: quiet) }
             if scenario == CrawlOptions.name { return try crawl.run(nodes: nodes, seed: seed, quiet: quiet) }
+            if scenario == PublicNetworkSimulation.name { return try PublicNetworkSimulation.run(self) }
             let scenario = try chosen()
             if twice { return try runTwice(scenario) }
             let code = try Self.range(seeds ?? "").map { try run(scenario, $0) } ?? run(scenario, seed)
@@ -194,6 +198,7 @@ struct SimulateCommand: ParsableCommand {
         try Scenario.list(ScenarioFolder.names() + ScenarioFolder.playbooks)
         print(TwinsOptions.name.padding(to: 22) + TwinsOptions.about)
         print(CrawlOptions.name.padding(to: 22) + CrawlOptions.about)
+        print(PublicNetworkSimulation.name.padding(to: 22) + PublicNetworkSimulation.about)
     }
 
     private var plugin: (any ConsensusPlugin.Type)? {

@@ -247,6 +247,8 @@ public struct Scenario: Sendable {
         public var accounts: Int
         /// The number of slots of each tenth of these accounts.
         public var slots: Int
+        /// Whether their peers respond like other clients (`ClientProfile`), except for validators.
+        var hasOtherClients: Bool = true
     }
 
     /// The limits that a run must keep; nil where none applies.

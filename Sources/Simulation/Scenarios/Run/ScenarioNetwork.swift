@@ -101,6 +101,16 @@ struct ScenarioNetwork {
     /// The contact of a node.
     func contact(_ index: Int) -> NodeContact { NodeContact(keys[index], endpoints[index]) }
 
+    /// The client whose responses a node imitates; nil for Starling's own. Newcomers need discovery to find a node that
+    /// serves the state, which validators always do.
+    func client(_ index: Int, seed: UInt64) -> ClientProfile? {
+        guard scenario.newcomers?.hasOtherClients == true, neighbours == nil, sentryPlan == nil, roles[index] == nil,
+            !scenario.isSigner(index), !scenario.isNewcomer(index)
+        else { return nil }
+        var random = NodeRandom(seed: seed, stream: 0x636c_0000_0000 + UInt64(index))
+        return .draw(using: &random)
+    }
+
     /// The accounts of a spamming node.
     func spamAccounts(of node: Int) -> [PrivateKey] { spammers[node] ?? [] }
 

@@ -162,6 +162,9 @@ public final class ScenarioRun {
             let node = try simulation.add(
                 network.configuration(index, executor: executor), store: disk)
             node.eventLimit = 0
+            if let client = network.client(index, seed: seed) {
+                simulation.setBehaviour(ClientBehaviour(client), of: node)
+            }
             if index < ScenarioNetwork.bootnodeCount { simulation.setBehindNAT(false, node) }
         } catch {
             throw ScenarioError("\(Roster.name(index)) can't start: \(error)")

@@ -10,6 +10,12 @@ extension Lane {
     // MARK: Datagrams
 
     func sendDatagram(_ bytes: [UInt8], to: Endpoint, from node: SimulatedNode) {
+        if simulation.needsOneThread,
+            let (datagrams, delay) = simulation.crowd?.respond(to: bytes, at: to, from: node, now: now)
+        {
+            if !datagrams.isEmpty { schedule(.crowdDatagrams(datagrams, from: to), at: now + delay, node) }
+            return
+        }
         guard let (index, isAimed) = simulation.target(to, from: node), simulation.nodes[index].isRunning else {
             return
         }
@@ -43,30 +49,14 @@ extension Lane {
     ) {
         enqueue(.trace(Trace.Event(.connected)), node)
         node.traffic.connectionsOpened &+= 1
-        let connection = VirtualConnection(makeConnection(key, of: node), remote: remote, lastArrival: remoteIsReady)
+        let machine = node.makeConnection(key, crypto: simulation.crypto, now: now)
+        let connection = VirtualConnection(machine, remote: remote, lastArrival: remoteIsReady)
         node.connections[id] = connection
         if id.isAccepted {
             let other = simulation.nodes[Int(remote.node)]
             handle(.accepted(id, from: simulation.source(other, port: other.endpoint.port, at: node)), at: node)
         }
         flush(id, connection, of: node)
-    }
-
-    private func makeConnection(_ key: PublicKey?, of node: SimulatedNode) -> PeerConnection {
-        let identity = node.configuration.key
-        let hello = node.core.localHello
-        let local = node.clock.local(now)
-        let random = node.random.fork()
-        let limits: ConnectionLimits = .standard.scaled(by: node.configuration.timeoutScale)
-        if simulation.crypto == .plain {
-            return PeerConnection(
-                plainWith: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
-        }
-        guard let key else {
-            return PeerConnection(recipient: identity, hello: hello, random: random, now: local, limits: limits)
-        }
-        return PeerConnection(
-            initiatorTo: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
     }
 
     // MARK: Bytes
@@ -174,5 +164,24 @@ extension Lane {
         guard moment < connection.scheduled ?? .distantFuture else { return }
         connection.scheduled = moment
         schedule(.connectionDeadline(id), at: moment, node)
+    }
+}
+
+extension SimulatedNode {
+    fileprivate func makeConnection(_ key: PublicKey?, crypto: Simulation.Crypto, now: Instant) -> PeerConnection {
+        let identity = configuration.key
+        let hello = core.localHello
+        let local = clock.local(now)
+        let random = self.random.fork()
+        let limits: ConnectionLimits = .standard.scaled(by: configuration.timeoutScale)
+        if crypto == .plain {
+            return PeerConnection(
+                plainWith: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
+        }
+        guard let key else {
+            return PeerConnection(recipient: identity, hello: hello, random: random, now: local, limits: limits)
+        }
+        return PeerConnection(
+            initiatorTo: key, identity: identity, hello: hello, random: random, now: local, limits: limits)
     }
 }

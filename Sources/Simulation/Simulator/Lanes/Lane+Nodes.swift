@@ -24,6 +24,8 @@ extension Lane {
         case .datagram(let bytes, let from, let isPastLink): receiveDatagram(bytes, from: from, isPastLink, at: node)
         case .connected(let id, let remote, let key, let remoteIsReady):
             connected(id, to: remote, key: key, remoteIsReady: remoteIsReady, node)
+        case .crowdDatagrams(let datagrams, let from):
+            for bytes in datagrams { handle(.datagram(bytes, from: from), at: node) }
         case .refused(let id): handle(.dialFailed(id), at: node)
         case .dialedBack(let ip):
             let id = node.accept()

@@ -31,7 +31,7 @@ final class Lane {
     /// The simulation owns the lane, and so outlives it.
     unowned(unsafe) var simulation: Simulation! = nil
     var now: Instant
-    let shared: SharedResults
+    var shared: SharedResults
     var window: Window?
 
     init(now: Instant, shared: SharedResults) {

@@ -1,0 +1,34 @@
+import EthWire
+import Primitives
+import SansIO
+import Storage
+import Testing
+
+@testable import Scenarios
+@testable import Simulator
+
+@Suite struct ClientProfileTests {
+    @Test func responsesHaveEachClientsForm() throws {
+        let chain = try PublicChain(now: Instant(unixSeconds: 1_760_000_000)).store
+        let hashes = try (1...5).compactMap { try chain.canonicalHash($0) }
+        let counts = ClientProfile.all.map { profile in
+            var server = ClientServer(profile, chain: chain)
+            server.holes = [2]
+            let response = server.response(to: .getBlockBodies(requestID: 1, hashes), version: .eth69)
+            return if case .blockBodies(_, let bodies)? = response { bodies.count } else { 0 }
+        }
+        #expect(counts == [1, 5, 4, 1, 4])
+
+        var besu = ClientServer(.besu, chain: chain)
+        besu.minItemBytes = 4 << 20
+        let response = besu.response(to: .getReceipts(requestID: 1, hashes), version: .eth70)
+        guard case .receipts(_, let receipts)? = response else { throw ScenarioError("no receipts") }
+        #expect(try receipts.decoded().map(\.count) == [1, 1, 0] && receipts.isLastIncomplete)
+    }
+
+    @Test func aNodeWithoutPeersChecksAThousandRecordsAMinute() {
+        let result = PublicNetworkCampaign(nodes: 10_000).run(seed: 1)
+        #expect(result.violation == nil)
+        #expect(Double(result.records) / result.duration.inSeconds * 60 > 1_000)
+    }
+}
