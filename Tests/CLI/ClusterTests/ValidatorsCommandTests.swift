@@ -86,11 +86,14 @@ struct ValidatorsCommandTests {
         #expect(mayHalt([8: true], of: 3, running: 2, isClique: true) == true)
     }
 
-    @Test func theTallyIsListed() {
+    @Test func theTallyAndAbsentValidatorsAreListed() {
         let subject = DevAccounts.address(5)
         let text = ValidatorsCommand.text(
-            "qbft", validators: (0..<4).map { .string("\(DevAccounts.address($0))") }, next: 8,
+            "qbft", validators: (0..<4).map { .string("\(DevAccounts.address($0))") }, absent: [DevAccounts.address(2)],
+            next: 8,
             tallies: [.init(address: subject, adds: true, voters: [DevAccounts.address(0)])], votes: [:])
         #expect(text.contains("block is 8.\nVotes in the chain\n  add     \(subject.checksummed)  1 of 3 needed votes"))
+        let marked = text.split(separator: "\n").filter { $0.hasSuffix("absent") }
+        #expect(marked == ["  \(DevAccounts.address(2).checksummed)  absent"])
     }
 }

@@ -17,11 +17,11 @@ struct SentryNetwork {
     let simulation: Simulation
     private let chainID: UInt64
 
-    init(sentriesEach: Int = 1, uploadLimit: UploadLimit? = nil) throws {
+    init() throws {
         let links = LinkModel(
             minimumDelay: .milliseconds(10), maximumDelay: .milliseconds(40), bytesPerSecond: 1_250_000)
         simulation = Simulation(seed: 1, crypto: .plain, links: links)
-        let keys = (0..<4 + 4 * sentriesEach).map(DevAccounts.signerKey)
+        let keys = (0..<8).map(DevAccounts.signerKey)
         let contacts = keys.enumerated().map {
             NodeContact(
                 publicKey: $1.publicKey, ip: .v4(0x2000_0001 + UInt32($0) << 16), udpPort: 30303, tcpPort: 30303)
@@ -37,9 +37,8 @@ struct SentryNetwork {
                 key: key, clientID: "starling/simulated", genesis: genesis, networkID: chainID, consensus: consensus,
                 executor: TransferExecutor(), advertisedIP: contacts[index].ip, udpPort: 30303, tcpPort: 30303)
             configuration.node.discoveryEnabled = false
-            configuration.node.uploadLimits = uploadLimit.map { [$0] } ?? []
             if index < 4 {
-                configuration.node.hide(behind: (1...sentriesEach).map { .contact(contacts[index + 4 * $0]) })
+                configuration.node.hide(behind: [.contact(contacts[index + 4])])
             } else {
                 configuration.node.staticPeers = contacts[4..<index].map { .contact($0) }
                 configuration.node.privatePeers = [keys[index % 4].publicKey]
@@ -47,7 +46,7 @@ struct SentryNetwork {
             try simulation.add(configuration)
         }
         _ = simulation.run(
-            until: { $0.nodes.prefix(4).allSatisfy { $0.core.status.peerCount == sentriesEach } }, limit: .seconds(60))
+            until: { $0.nodes.prefix(4).allSatisfy { $0.core.status.peerCount == 1 } }, limit: .seconds(60))
         simulation.run(for: .seconds(6))
     }
 

@@ -107,10 +107,15 @@ struct ValidatorsCommand: AsyncParsableCommand {
     private static func show(at target: RPCTarget) async throws {
         let (api, validators): (VotingAPI, [JSON]) = try await VotingAPI.detect(at: target)
         let votes: JSON = try await target.call(api.pendingVotes).json
-        let (head, tallies) = try await target.withClient { (await api.head($0), await api.tallies($0)) }
+        let (head, tallies, absent) = try await target.withClient {
+            (await api.head($0), await api.tallies($0), await api.absentValidators($0))
+        }
         let next = head.map { $0 &+ 1 }
         guard target.json else {
-            return print(text(api.consensus, validators: validators, next: next, tallies: tallies, votes: votes))
+            return print(
+                text(
+                    api.consensus, validators: validators, absent: absent ?? [], next: next, tallies: tallies,
+                    votes: votes))
         }
         let tally: [JSON] = tallies.map { tally in
             [
@@ -120,18 +125,22 @@ struct ValidatorsCommand: AsyncParsableCommand {
         }
         let result: JSON = [
             "consensus": .string(api.consensus), "validators": .array(validators),
+            "absent": absent.map { .array($0.map { .string("\($0)") }) } ?? .null,
             "block": next.map { .number("\($0)") } ?? .null, "tally": .array(tally), "pendingVotes": votes,
         ]
         printJSON(String(decoding: result.encoded, as: UTF8.self))
     }
 
     /// Formats the validators, the tally, and the votes: an object that maps addresses to true (add) or false (remove).
-    static func text(_ consensus: String, validators: [JSON], next: UInt64?, tallies: [VotingAPI.Tally], votes: JSON)
+    static func text(
+        _ consensus: String, validators: [JSON], absent: [Address], next: UInt64?, tallies: [VotingAPI.Tally],
+        votes: JSON
+    )
         -> String
     {
         let addresses: [Address] = validators.compactMap { $0.string.flatMap { Address(hex: $0) } }
         var lines: [String] = ["\(addresses.count) \(addresses.count == 1 ? "validator" : "validators") (\(consensus))"]
-        lines += addresses.map { "  \($0.checksummed)" }
+        lines += addresses.map { "  \($0.checksummed)" + (absent.contains($0) ? "  absent" : "") }
         if let next { lines.append("The next block is \(next).") }
         if !tallies.isEmpty { lines.append("Votes in the chain") }
         for tally in tallies {

@@ -30,6 +30,11 @@ extension VotingAPI {
         return tallies
     }
 
+    /// Returns the validators that have been silent since they missed their turn; nil if the node doesn't track that.
+    func absentValidators(_ client: RPCClient) async -> [Address]? {
+        isClique ? nil : try? await client.call("qbft_status").json["absent"]?.array?.compactMap(Self.address)
+    }
+
     func head(_ client: RPCClient) async -> UInt64? {
         let text = try? await client.call("eth_blockNumber").json.string
         return text.flatMap { UInt64($0.dropFirst(2), radix: 16) }
