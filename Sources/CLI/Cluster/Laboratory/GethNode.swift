@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import EthCrypto
 import Files
 import Foundation
 import Networks
@@ -128,6 +129,12 @@ final class GethNode: Sendable {
             (row.level, row.state) = hasAnswered ? (.silent, "no answer") : (.starting, "starting")
         }
         return row
+    }
+
+    /// Its node ID in hexadecimal; nil until it has created its key.
+    func nodeID(in layout: ClusterLayout) -> String? {
+        let path = "\(layout.root)/\(Self.name)/geth/nodekey"
+        return (try? PrivateKey(hex: String(contentsOfFile: path, encoding: .utf8)))?.publicKey.nodeID.hex
     }
 
     /// Returns when it has ended.

@@ -21,6 +21,8 @@ struct NetworkSnapshot: Encodable {
         var others = 0
         /// Whether its arrival times are known and meaningful, so that it counts in propagation percentiles.
         var isTimed: Bool = false
+        /// Whether it is another client, which the cluster can't pause or restart.
+        var isGuest: Bool = false
         /// Its address, if it has a validator key.
         var validator: String?
         var region: String?
@@ -90,6 +92,7 @@ struct NetworkSnapshot: Encodable {
             node.peers = seen[index]?.neighbourhood?.peers.compactMap { ids[$0] }.sorted() ?? []
             node.others = max(0, (seen[index]?.snapshot.peers ?? row.peers) - node.peers.count)
             node.isTimed = seen[index] != nil && !wrongClocks.contains(index)
+            node.isGuest = index >= latest.count
             return node
         }
         let arrivals: [[String: PolledStatus.Arrival]] = seen.map { $0?.snapshot.arrivals ?? [:] }

@@ -126,8 +126,10 @@ public struct LocalCluster {
         for row in assessment.rows.dropFirst(latest.count) { observations.forks.trace(guest: row) }
         await observations.pollPeers(page.isWatched)
         guard page.isWatched else { return }
+        var ids = layout.ids
+        if let id = laboratory.geth?.nodeID(in: layout) { ids[id] = latest.count }
         var snapshot = NetworkSnapshot(
-            assessment.rows, latest, ids: layout.ids, wrongClocks: laboratory.wrongClocks,
+            assessment.rows, latest, ids: ids, wrongClocks: laboratory.wrongClocks,
             tracked: observations.forks.recentBlocks(upTo: assessment.rows.compactMap(\.height).max() ?? 0))
         snapshot.forkTree = assessment.fork
         snapshot.describe(

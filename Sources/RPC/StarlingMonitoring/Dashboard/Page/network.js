@@ -31,7 +31,7 @@ const commands = { up: ["pause", "stop"], syncing: ["pause", "stop"], "no answer
 function actions(cluster, refused) {
   const element = make("span");
   element.update = (node) =>
-    keep(element, cluster.canControl ? commands[node.state] ?? [] : [], (command) => command, (command) => {
+    keep(element, cluster.canControl && !node.isGuest ? commands[node.state] ?? [] : [], (command) => command, (command) => {
       const act = () => cluster.ask({ command, node: node.name }).then(() => say(refused, ""), (error) => say(refused, error.message));
       return make("button", { type: "button", "aria-label": `${command} ${node.name}`, click: act }, command);
     });

@@ -4,7 +4,7 @@ import { keep, make, say, set } from "./dom.js";
 import { ago, bytes, milliseconds, number } from "./format.js";
 import { row, section, table } from "./parts.js";
 
-const columns = [["Peer"], ["Address", "wide"], ["Block", "number"], ["Latency", "number wide"], ["Received", "number wide"], ["Score", "number"]];
+const columns = [["Peer"], ["Address", "wide"], ["Block", "number"], ["Latency", "number wide"], ["Useful data", "number wide"], ["Score", "number"]];
 
 const latency = (peer) => {
   const seconds = peer.latency?.p50 ?? peer.reputation?.usefulness?.latency;
