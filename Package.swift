@@ -366,7 +366,8 @@ let cli = layer(
             "Cluster",
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
-            Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios NIOCore NIOHTTP1 NIOPosix
+            Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios \
+            EthNode NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "Commands",

@@ -140,6 +140,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("resume", run + "resume.py {starling}", WAITS),
         interop("engine", run + "engine.py {starling}", WAITS),
         geth(),
+        interop("proof of stake", run + "proof_of_stake.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         interop("curves", run + "curves.py {starling}", 1),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
@@ -152,6 +153,7 @@ def integration_scripts(kills: int) -> list[Part]:
         mistakes("mistakes", "", 1),
         RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
         RELEASE.script("public network", "{starling} simulate public-network --seeds 1..3 --jobs 1"),
+        RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         RELEASE.script("package", "Tests/Package/run {starling}"),
     ]
@@ -172,11 +174,14 @@ def long_scripts() -> list[Part]:
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
+        "proof-of-stake campaign": "env -C .build {starling} chaos --consensus pos --seeds 1..500 --no-shrink",
+        "proof of stake on processes": "env -C .build {starling} chaos --consensus pos --seeds 1..10 --processes --no-shrink",
         "configurations on processes": "{starling} chaos --profile configurations --seeds 21..40 --processes --no-shrink",
     }
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
     parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]
-    return [*parts, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
+    mixed = interop("proof of stake with geth", "{python} Tests/Interop/proof_of_stake.py {starling} --only mixed", ALONE, no_geth)
+    return [*parts, mixed, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 
 def pip() -> Part:

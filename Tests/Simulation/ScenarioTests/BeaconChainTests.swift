@@ -104,6 +104,7 @@ private struct BeaconBench {
         let before = bench.finalized[0]
         bench.run(30, Disruption("", .partition, [Set(0..<cut)]))
         let sides = bench.heads
+        #expect(bench.events.contains(.finalityStalled(at: before)) == (cut == 3))
         #expect(sides.count == 2 && bench.finalized[0] == before && (bench.finalized[5] > before) == (cut == 2))
         bench.run(16)
         #expect(

@@ -7,6 +7,8 @@ package struct RPCClient: Sendable {
     /// An error message of the node, or a response that isn't JSON.
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
+        /// The JSON-RPC error code, if there is one.
+        var code: JSON = .null
     }
 
     let url: URL
@@ -55,7 +57,9 @@ package struct RPCClient: Sendable {
             let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
             throw Failure(description: "\(method): the response is not a JSON object: \(start)")
         }
-        if let message = Self.error(in: answer) { throw Failure(description: "\(method): \(message)") }
+        if let message = Self.error(in: answer) {
+            throw Failure(description: "\(method): \(message)", code: answer["error"]?["code"] ?? .null)
+        }
         return Reply(data: Data(body), json: answer["result"] ?? .null)
     }
 

@@ -112,6 +112,7 @@ struct ClusterLayout {
             isResumed = kept != nil
             var record = if let kept { kept } else { try ClusterRecord(options) }
             try Self.check(options, record, folder)
+            try ClusterBeacon.check(record, nodeOptions: options.nodeOptions)
             if options.geth != nil { try GethNode.check(record) }
             var random = SystemRandomNumberGenerator()
             let ip: IPAddress = options.hasPublicAddresses ? .v4(0) : options.address ?? record.address
@@ -258,6 +259,7 @@ struct ClusterLayout {
     func changing(_ index: Int, to settings: NodeSettings, _ options: ClusterOptions) throws(ClusterError)
         -> ClusterLayout
     {
+        try ClusterBeacon.check(record, nodeOptions: settings.options)
         guard var ports = record.ports else { preconditionFailure("the initializer assigns the ports") }
         if index == nodes.count {
             let counted = try options.checkCountedPorts(of: index..<index + 1)

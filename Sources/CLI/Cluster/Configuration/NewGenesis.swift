@@ -4,11 +4,12 @@ package import Consensus
 import Foundation
 package import Networks
 package import Primitives
+import Scenarios
 
 /// Builds the genesis of a cluster, an export or `genesis new`: the user's recipe with a consensus and its validators.
 package struct NewGenesis {
     /// The name of the consensus that has no validators in its genesis.
-    package static let proofOfStake: String = "pos"
+    package static let proofOfStake: String = ProofOfStake.title
 
     private let recipe: GenesisRecipe
     private let plugin: any ConsensusPlugin.Type

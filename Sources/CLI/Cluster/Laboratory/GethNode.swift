@@ -9,21 +9,23 @@ import Primitives
 import Scenarios
 import Synchronization
 
-/// go-ethereum as a guest of a cluster. It follows no chain by itself, so the cluster acts as its consensus client and names each head by
-/// the Engine API. The blocks it fetches from its peers, through the proxies, and executes them.
+/// go-ethereum as a guest of a cluster. With proof of stake, it is a validator of the simulated beacon chain. With Clique, the cluster
+/// sends it each head over the Engine API, and it downloads the blocks from its peers.
 final class GethNode: Sendable {
     static let name = "geth"
+    /// The recipient of its fees and withdrawals. The key is that of no node.
+    static let feeRecipient: Address = DevAccounts.signer(ClusterOptions.maxNodes)
 
     private struct State {
         var head: String?
         var reading: Survey.Reading?
+        var latest: JSON?
         var hasAnswered = false
     }
 
     private let process: NodeProcess
-    private let httpPort: UInt16
-    private let enginePort: UInt16
-    private let secret = EngineSecret.random()
+    let httpPort: UInt16
+    let engine: EngineClient
     private let state = Mutex(State())
 
     /// Runs `init`, then the node, which is stopped when the cluster's pipe closes. The shell ends as the node does.
@@ -35,9 +37,10 @@ final class GethNode: Sendable {
         """
 
     static func check(_ record: ClusterRecord) throws(ClusterError) {
+        if record.isProofOfStake { return }
         guard record.consensusName == Clique.title, Fork(name: record.forkName).map({ $0 <= .london }) == true else {
             throw .options(
-                "--with geth: go-ethereum supports only Clique up to the london fork, but this cluster uses "
+                "--with geth: go-ethereum supports only Clique up to the london fork, and --consensus pos, but this cluster uses "
                     + "\(record.consensusName) with \(record.forkName)")
         }
     }
@@ -49,10 +52,12 @@ final class GethNode: Sendable {
         let ports = try PortPlan(nodes: 1, base: 0, rpcBase: 0, kept: nil, hasStandard: false, random: &random) {
             taken.contains($0) ? .inUse : FreePorts.probe($0)
         }
-        (httpPort, enginePort) = (ports.rpc[0], ports.p2p[0])
+        httpPort = ports.rpc[0]
+        let enginePort = ports.p2p[0]
+        let secret = EngineSecret.random()
         // It wants an end of Clique's time, which changes neither the genesis hash nor the fork id.
         var genesis = layout.network.genesis
-        genesis.config.terminalTotalDifficulty = UInt256(UInt64(Int64.max))
+        if !layout.record.isProofOfStake { genesis.config.terminalTotalDifficulty = UInt256(UInt64(Int64.max)) }
         let settings = """
             [Node.P2P]
             ListenAddr = ""
@@ -75,13 +80,14 @@ final class GethNode: Sendable {
             "-c", Self.script, executable, folder, "--config", folder + "/config.toml",
             "--networkid", "\(layout.network.networkID)", "--syncmode", "full", "--nat", "none", "--nodiscover",
             "--ipcdisable", "--cache", "128", "--http", "--http.port", "\(httpPort)", "--http.api",
-            "eth,net,web3,txpool,debug",
+            "eth,net,web3,txpool,debug", "--miner.gaslimit", "\(genesis.gasLimit)", "--miner.gasprice", "1",
             "--authrpc.port", "\(enginePort)", "--authrpc.jwtsecret", folder + "/jwtsecret",
         ]
         process = try NodeProcess(executable: "/bin/sh", arguments: arguments, log: folder + ".log")
         let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
+        engine = EngineClient(client: clients[1], secret: secret, config: genesis.config)
         Task { await watch(clients[0]) }
-        Task { await keepInStep(clients[0], engine: clients[1]) }
+        if !layout.record.isProofOfStake { Task { await keepInStep(clients[0]) } }
     }
 
     /// - Parameter head: the hash of the best block among the nodes that it reaches.
@@ -90,22 +96,25 @@ final class GethNode: Sendable {
     private func watch(_ client: RPCClient) async {
         while process.termination == nil {
             let reading = await client.reading(withFinal: false)
-            state.withLock { ($0.reading, $0.hasAnswered) = (reading, $0.hasAnswered || reading != nil) }
+            let latest = try? await client.call("eth_getBlockByNumber", ["latest"], flag: false).json
+            state.withLock {
+                ($0.reading, $0.latest, $0.hasAnswered) = (reading, latest, $0.hasAnswered || reading != nil)
+            }
             try? await Task.sleep(for: .milliseconds(500))
         }
     }
 
     /// Names one head at a time, and gives its download some seconds. A call lasts while go-ethereum waits for a peer that is cut
     /// off, and heads that come in a burst after that can leave its download stuck.
-    private func keepInStep(_ client: RPCClient, engine: RPCClient) async {
+    private func keepInStep(_ client: RPCClient) async {
         let none = JSON.string("0x" + String(repeating: "0", count: 64))
         while process.termination == nil {
             try? await Task.sleep(for: .milliseconds(200))
             guard let head = state.withLock({ $0.reading?.peers ?? 0 > 0 ? $0.head : nil }) else { continue }
             let choice: JSON = ["headBlockHash": .string(head), "safeBlockHash": none, "finalizedBlockHash": none]
-            _ = try? await engine.call(
+            _ = try? await engine.client.call(
                 "engine_forkchoiceUpdatedV1", json: [choice, .null],
-                headers: ["Authorization": secret.authorization(at: Int(Date().timeIntervalSince1970))],
+                headers: ["Authorization": engine.secret.authorization(at: Int(Date().timeIntervalSince1970))],
                 timeout: .seconds(120))
             for _ in 0..<50 {
                 guard (try? await client.call("eth_getBlockByHash", [head], flag: false).json) == JSON.null else {
@@ -119,12 +128,12 @@ final class GethNode: Sendable {
     var pid: Int32? { process.termination == nil ? process.pid : nil }
 
     var row: StatusTable.Row {
-        let (reading, hasAnswered) = state.withLock { ($0.reading, $0.hasAnswered) }
+        let (reading, latest, hasAnswered) = state.withLock { ($0.reading, $0.latest, $0.hasAnswered) }
         var row = StatusTable.Row(name: Self.name, level: .up, state: "up", port: httpPort)
         if let termination = process.termination {
             (row.level, row.state, row.note) = (.dead, "dead", "\(termination): \(process.lastLine)")
-        } else if let reading {
-            (row.height, row.peers, row.pending) = (reading.height, reading.peers, reading.pool)
+        } else if let reading, let height = quantity(latest?["number"]?.string), let hash = latest?["hash"]?.string {
+            (row.height, row.hash, row.peers, row.pending) = (height, hash, reading.peers, reading.pool)
         } else {
             (row.level, row.state) = hasAnswered ? (.silent, "no answer") : (.starting, "starting")
         }

@@ -9,6 +9,8 @@ import SansIO
 struct Laboratory {
     private(set) var roster: Roster
     private(set) var geth: GethNode?
+    /// Nil unless the consensus is proof of stake.
+    private(set) var beacon: ClusterBeacon?
     private var faults = FaultList()
     private var layout: ClusterLayout
     private let takesFaults: Bool
@@ -42,6 +44,7 @@ struct Laboratory {
             return network
         }
         for node in layout.nodes { unlink(FaultReceiver.blamePath(in: node.datadir)) }
+        if layout.record.isProofOfStake { beacon = ClusterBeacon(layout) }
         adopt(layout)
     }
 
@@ -66,7 +69,8 @@ struct Laboratory {
 
     /// What a node needs on its command line to take part.
     func arguments(of index: Int) -> [String] {
-        takesFaults ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : []
+        (beacon?.arguments(of: layout.nodes[index].name) ?? [])
+            + (takesFaults ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : [])
     }
 
     mutating func apply(_ change: FaultChange, at now: Date) throws(Misstatement) {
@@ -114,6 +118,11 @@ struct Laboratory {
             try await members[index].suffer(sheets[index]?.node.life ?? .running, datadir: node.datadir)
         }
         return news
+    }
+
+    /// Passes the nodes and the faults to the beacon chain, and returns its messages for the user.
+    mutating func updateBeacon(_ members: [ClusterMember]) async throws(ClusterError) -> [String] {
+        try await beacon?.update(layout, members, geth: geth, faults: faults.disruptions) ?? []
     }
 
     private mutating func tell(_ index: Int, _ process: NodeProcess?) throws(ClusterError) {
@@ -207,6 +216,7 @@ struct Laboratory {
     }
 
     func close(within seconds: Double) async {
+        await beacon?.driver.stop()
         await geth?.stop(within: seconds)
         for proxy in guests.flatMap(\.proxies) { proxy.close() }
     }

@@ -60,6 +60,10 @@ package final class PlaybookRun: Sendable {
             try await cluster.run(control) { [self] in stop() || isOver.load(ordering: .relaxed) }
         }
         if !stop() { outcome = try await playing.value }
+        if let driver = cluster.laboratory.beacon?.driver {
+            let rejection = await driver.firstRejection
+            outcome?.verdicts.append(.noRejection(rejection))
+        }
         if outcome?.verdicts.exitCode ?? 0 != 0 {
             outcome?.keptFolder = root
         } else if isTemporary {

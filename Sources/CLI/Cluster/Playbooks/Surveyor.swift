@@ -1,3 +1,4 @@
+import Consensus
 import Foundation
 import NodeRPC
 import Primitives
@@ -16,7 +17,8 @@ package struct Surveyor: Sendable {
         let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
         var survey = Survey()
         survey.readings = await each(asked) {
-            await clients[$0].reading(withFinal: status.nodes[$0].name != GethNode.name)
+            await clients[$0].reading(
+                withFinal: status.consensus == ProofOfStake.title || status.nodes[$0].name != GethNode.name)
         }
         survey.silent = Set(asked).subtracting(survey.readings.keys)
         let heights = survey.readings.mapValues { survey.heads(upTo: $0.height) }
@@ -54,7 +56,7 @@ package struct Surveyor: Sendable {
 extension RPCClient {
     /// Nil if the node doesn't answer.
     ///
-    /// - Parameter withFinal: false for go-ethereum, which has no final block here, and logs each question for one.
+    /// - Parameter withFinal: false for go-ethereum with Clique, where it has no final block, and logs each question for one.
     func reading(withFinal: Bool) async -> Survey.Reading? {
         guard let pool = try? await call("txpool_status").json,
             let peers = try? await quantity(call("net_peerCount").string),

@@ -64,7 +64,7 @@ extension LocalCluster {
     private mutating func adopt(_ changed: ClusterLayout) {
         layout = changed
         laboratory.adopt(changed)
-        health.addresses = ClusterHealth(changed, pollInterval: 0).addresses
+        health.addresses = ClusterHealth(changed, hasGeth: options.geth != nil, pollInterval: 0).addresses
     }
 
     private func indices(_ request: ControlRequest) throws(Misstatement) -> [Int] {

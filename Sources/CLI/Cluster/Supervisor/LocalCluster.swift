@@ -39,7 +39,7 @@ public struct LocalCluster {
         members = layout.nodes.map { ClusterMember(isRemoved: $0.isRemoved) }
         latest = Array(repeating: nil, count: count)
         enrs = Array(repeating: "", count: count)
-        health = ClusterHealth(layout, pollInterval: observations.interval)
+        health = ClusterHealth(layout, hasGeth: options.geth != nil, pollInterval: observations.interval)
         laboratory = Laboratory(layout, options)
         view.isQuiet = options.isQuiet
     }
@@ -150,6 +150,7 @@ public struct LocalCluster {
             if let note { view.say(note) }
         }
         for line in try await laboratory.enforce(on: &members, at: now) { view.say("Fault " + line) }
+        for line in try await laboratory.updateBeacon(members) { view.say(line) }
         if let first = members.indices.first(where: { members[$0].isDead }),
             zip(members, layout.nodes).allSatisfy({ $1.isRemoved || $0.isDead && !$0.isComingBack })
         {

@@ -274,7 +274,10 @@ struct ClusterCommand: AsyncParsableCommand {
         options.applications = node.network.applications.names
         options.baseTorrentPort = node.usesTorrents ? Int(node.torrent.port ?? 0) : nil
         options.dhtBootstrap = HTTPOptions.list(node.torrent.bootstrap ?? "")
-        let ports = ["--browser.port": node.transports.browserPort, "--metrics.port": node.metrics.ownPort?.port]
+        let ports = [
+            "--browser.port": node.transports.browserPort, "--metrics.port": node.metrics.ownPort?.port,
+            "--ws.port": node.webSocket.chosenPort,
+        ]
         options.countedPorts = ports.compactMapValues { $0 == 0 ? nil : $0.map(Int.init) }
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered

@@ -17,7 +17,9 @@ struct LaboratoryOptions: ParsableArguments {
 
     @Option(
         "with", value: "geth=path",
-        help: "Run go-ethereum alongside the nodes, and send it each head over the Engine API. Implies --fork london.")
+        help:
+            "Run go-ethereum alongside the nodes. With --consensus pos it is a validator; with Clique it follows, and "
+            + "implies --fork london.")
     var with: String?
 
     @Option(

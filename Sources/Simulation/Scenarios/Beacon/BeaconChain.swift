@@ -21,6 +21,7 @@ package struct BeaconChain<Body: Sendable>: Sendable {
     private typealias Client = BeaconClient<Body>
 
     private static var retryDelay: Duration { .milliseconds(250) }
+    private static var stallSlots: UInt64 { 3 * SlotSchedule.slotsPerEpoch }
     /// How long the first proposal waits for a silent node, which may have the best head.
     private static var startupPatience: Duration { .seconds(30) }
 
@@ -34,6 +35,8 @@ package struct BeaconChain<Body: Sendable>: Sendable {
     private var newest: Checkpoints?
     /// The last slot that has a proposer assigned.
     private var slot: UInt64 = 0
+    /// The number of slots since `newest` has changed.
+    private var unjustifiedSlots: UInt64 = 0
     private var now: Instant
     private var callCount: Int = 0
     private var events: [BeaconEvent] = []
@@ -169,6 +172,10 @@ package struct BeaconChain<Body: Sendable>: Sendable {
 
     private mutating func begin(_ next: UInt64) {
         slot = next
+        if let newest {
+            unjustifiedSlots += 1
+            if unjustifiedSlots == Self.stallSlots { events.append(.finalityStalled(at: newest.finalized.number)) }
+        }
         exchangeHeads()
         for index in clients.indices {
             // A busy proposer gets one more slot. Its late block may cause a reorganization.
@@ -218,7 +225,13 @@ package struct BeaconChain<Body: Sendable>: Sendable {
         let voters = network.validators.filter { delays[$0].isFinite }
         block.weight += voters.count
         block.checkpoints = justify(in: block, voters: voters) ?? block.checkpoints
-        if block.checkpoints.safe.number >= newest?.safe.number ?? 0 { newest = block.checkpoints }
+        if newest.map({ block.checkpoints.safe.number > $0.safe.number }) ?? true {
+            if unjustifiedSlots >= Self.stallSlots {
+                events.append(.finalityResumed(at: block.checkpoints.finalized.number))
+            }
+            newest = block.checkpoints
+            unjustifiedSlots = 0
+        }
         tree.add(block)
         gossip(block, delays)
         clients[index].adopt(block)

@@ -43,6 +43,8 @@ package enum BeaconEvent: Equatable, Sendable, CustomStringConvertible {
     case missed(slot: UInt64, node: String, reason: String)
     case rejected(node: String, String)
     case failed(node: String, String)
+    case finalityStalled(at: UInt64)
+    case finalityResumed(at: UInt64)
 
     package var description: String {
         switch self {
@@ -52,6 +54,9 @@ package enum BeaconEvent: Equatable, Sendable, CustomStringConvertible {
         case .missed(let slot, let node, let reason): "slot \(slot): missed by \(node), \(reason)"
         case .rejected(let node, let why): "\(node) rejected \(why)"
         case .failed(let node, let why): "\(node) failed at \(why)"
+        case .finalityStalled(let block):
+            "Finality stalled at block \(block): it needs two thirds of the validators, connected and synced."
+        case .finalityResumed(let block): "Finality resumed at block \(block)."
         }
     }
 }

@@ -73,7 +73,7 @@ final class SimulatedBeacon {
             switch event {
             case .proposed(_, _, let block, _): blocks.begin(block.hash, now: now)
             case .rejected: firstRejection = firstRejection ?? event
-            case .missed, .failed: break
+            case .missed, .failed, .finalityStalled, .finalityResumed: break
             }
         }
     }

@@ -85,10 +85,11 @@ struct ClusterHealth {
 
 extension ClusterHealth {
     /// - Parameter pollInterval: the seconds between two requests to one node, by which its reported head may be outdated.
-    init(_ layout: ClusterLayout, pollInterval: Double) {
+    init(_ layout: ClusterLayout, hasGeth: Bool, pollInterval: Double) {
         self.init(
             consensus: ConsensusName(title: layout.record.consensusName), blockTime: layout.record.blockTime,
             addresses: layout.nodes.map { $0.signerKey?.publicKey.address.checksummed.lowercased() })
+        if hasGeth, layout.record.isProofOfStake { addresses.append(GethNode.feeRecipient.checksummed.lowercased()) }
         toleratedLag += UInt64(pollInterval) / max(1, blockTime)
     }
 }

@@ -16,6 +16,7 @@ enum ConsensusName: Sendable, Equatable, CustomStringConvertible {
         switch self {
         case .clique: "Clique"
         case .qbft: "QBFT"
+        case .other(NewGenesis.proofOfStake): "simulated PoS"
         case .other(let title): title
         }
     }

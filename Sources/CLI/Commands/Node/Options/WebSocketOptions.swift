@@ -16,7 +16,7 @@ struct WebSocketOptions: ParsableArguments {
     @Option("ws.origins", value: "origin,…", help: "Origins that may use the second server, like --http.corsdomain.")
     var origins: String?
 
-    private var chosenPort: UInt16? { port ?? ((address ?? api ?? origins) == nil ? nil : 8546) }
+    var chosenPort: UInt16? { port ?? ((address ?? api ?? origins) == nil ? nil : 8546) }
 
     /// Returns the port of the second server; nil if there is none.
     func ownPort(beside http: HTTPOptions) -> UInt16? {

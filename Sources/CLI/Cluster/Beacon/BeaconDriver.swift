@@ -1,0 +1,68 @@
+import Files
+import Foundation
+import SansIO
+import Scenarios
+
+/// Runs a `BeaconChain` in real time, and writes its log.
+actor BeaconDriver {
+    private var chain: BeaconChain<EngineClient.Body>
+    private var clients: [String: EngineClient] = [:]
+    private var timer: Task<Void, Never>?
+    private var isStopped: Bool = false
+    private let logPath: String
+    /// The nodes whose first rejection has been shown. The log has the later ones.
+    private var reported: Set<String> = []
+    private var news: [String] = []
+    private(set) var firstRejection: BeaconEvent?
+
+    private static var now: Instant { Instant(nanoseconds: Int64(Date().timeIntervalSince1970 * 1e9)) }
+
+    init(_ schedule: SlotSchedule, logPath: String) {
+        chain = BeaconChain(schedule, now: Self.now)
+        self.logPath = logPath
+    }
+
+    /// Replaces the nodes and the faults, and returns the messages for the user since the last call.
+    func update(_ network: BeaconNetwork, clients: [String: EngineClient]) -> [String] {
+        self.clients = clients
+        chain.update(network, now: Self.now)
+        advance()
+        return exchange(&news, with: [])
+    }
+
+    /// Makes no further calls. Those in progress end when their nodes exit.
+    func stop() {
+        isStopped = true
+        timer?.cancel()
+    }
+
+    private func advance() {
+        guard !isStopped else { return }
+        for call in chain.takeCalls(now: Self.now) {
+            Task {
+                let response = await clients[call.node]?.perform(call.request) ?? .unanswered
+                chain.complete(call, with: response, now: Self.now)
+                advance()
+            }
+        }
+        for event in chain.takeEvents() { record(event) }
+        timer?.cancel()
+        timer = Task {
+            if (try? await Task.sleep(for: min(.seconds(1), chain.deadline - Self.now))) != nil { advance() }
+        }
+    }
+
+    private func record(_ event: BeaconEvent) {
+        switch event {
+        case .rejected(let node, _):
+            firstRejection = firstRejection ?? event
+            if reported.insert(node).inserted { news.append("\(event) (log: \(logPath))") }
+        case .finalityStalled, .finalityResumed: news.append("\(event)")
+        case .proposed, .missed, .failed: break
+        }
+        let file = open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)
+        guard file >= 0 else { return }
+        OutputDescriptor(file).writeLine("\(Date().ISO8601Format()) \(event)")
+        close(file)
+    }
+}
