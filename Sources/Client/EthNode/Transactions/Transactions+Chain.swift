@@ -94,7 +94,10 @@ extension Transactions {
 extension ChainContext {
     /// The number of the newest block that no reorganization is expected to remove.
     fileprivate var irreversibleNumber: UInt64 {
-        max(hosts.consensus.chain.finalized?.number ?? 0, head.number - min(head.number, RecentlyMined.depth))
+        let finalized = hosts.consensus.chain.finalized?.number ?? 0
+        // While a beacon chain doesn't finalize, a reorganization can have any depth.
+        guard configuration.trust != .nobody else { return finalized }
+        return max(finalized, head.number - min(head.number, RecentlyMined.depth))
     }
 }
 
