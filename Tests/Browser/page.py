@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Tests the dashboard in headless Chromium: the network, a node, the chain, pagination, faults and a stall.
+"""Tests the dashboard in headless Chromium: the network, a node, the chain, pagination, faults, a stall and a fork.
 
     python page.py PATH-OF-STARLING
 """
 
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -135,6 +136,31 @@ def check(cluster, browser):
     assert "agree" not in stalled.text and "node1 stalled" in stalled.text, stalled.text
 
 
+def check_fork(cluster, browser):
+    """Under proof of stake, both sides of a partition keep producing blocks."""
+
+    def control(*arguments):
+        directory = Path(cluster["genesis"]).parent
+        subprocess.run([sys.argv[1], "cluster", *arguments, "--cluster", directory], stdout=subprocess.DEVNULL, check=True)
+
+    browser.look(cluster["page"], "4 nodes agree on block")
+    control("disrupt", "partition", "3,4")
+    view = browser.see("Chain forked after block", "node3 and node4 are cut off and on another branch", "Forks 1 unresolved")
+    ancestor = int(re.search(r"forked after block (\d+)", view.text).group(1))
+    sides = [connect(cluster["nodes"][index]["rpc"]).eth for index in (0, 2)]
+    assert [len({side.get_block(number)["hash"] for side in sides}) for number in (ancestor, ancestor + 1)] == [1, 2]
+    members = "[...document.querySelectorAll('.leaf .members')].map((list) => list.textContent)"
+    wait_for(lambda: browser.evaluate(members) == ["node1node2", "node3node4"], "each branch lists its nodes")
+    control("disrupt", "clear")
+    browser.see("4 nodes agree on block", "latest at", "the others lasted")
+
+    control("add")
+    browser.see("5 nodes agree on block")
+    control("remove", "node1")
+    browser.see("4 nodes agree on block", "node5 is up")
+    browser.look(cluster["page"].split("#")[0] + "#/node/node5", "starling/node5")
+
+
 @contextmanager
 def running_cluster(*options):
     """Runs a cluster of four nodes, and yields its manifest."""
@@ -155,6 +181,8 @@ def main():
         views.check_all(browser)
         with running_cluster() as cluster:
             check(cluster, browser)
+        with running_cluster("--consensus", "pos") as cluster:
+            check_fork(cluster, browser)
     print("browser: passed")
 
 

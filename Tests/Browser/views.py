@@ -15,6 +15,7 @@ FILES = Path(__file__).parents[2] / "Sources/RPC/StarlingMonitoring/Dashboard/Pa
 MARKUP = "<img src=x onerror=document.title=1>"
 # The head of the nodes' JSON-RPC, which is ahead of all snapshots.
 HEAD = 40
+START = int(time.time())
 Object = dict[str, Any]
 
 
@@ -26,7 +27,7 @@ def header(number: int, branch: str = "a") -> Object:
     """Branch b leaves branch a after block 10, and each block of c is a sibling of a's."""
     parent = block_hash(number - 1, "b" if branch == "b" and number > 11 else "a")
     fields = dict.fromkeys(["miner", "difficulty", "gasUsed", "gasLimit", "mixHash"], "0x0")
-    fields |= {"number": hex(number), "hash": block_hash(number, branch), "timestamp": hex(int(time.time()) - HEAD + number)}
+    fields |= {"number": hex(number), "hash": block_hash(number, branch), "timestamp": hex(START - HEAD + number)}
     return {**fields, "parentHash": parent, "transactions": []}
 
 
@@ -131,7 +132,7 @@ def check_all(browser: Browser) -> None:
     with serve(snapshot) as url:
         # All panels show the snapshot's moment, although the node has advanced.
         browser.look(url, "agree on block 30", "Finalized 30", "Pool 7", "Block 30 propagation", "Gas used Size 30")
-        browser.see("Median 20 ms 95th percentile 30 ms")
+        browser.see("Median 20 ms 95th percentile 30 ms", "Missed slots 0")
         check_fault_marks(browser, snapshot)
         snapshot.update(blocks=propagation(0, 1))
         browser.see("Median – 95th percentile –", "Reached 2 of 4 nodes")

@@ -111,12 +111,13 @@ export async function open({ cluster, connectionTo }) {
     const speaker = nodes.find((node) => node.name === name);
     const head = shownHead(judged, speaker);
     const chain = await readChain(name, { ...head, pending: speaker.pending, queued: speaker.queued, contested: snapshot.forks });
+    const hasSuccessor = !stall && judged.nodes.some((node) => node.standing === "well" && node.height > head.number);
     // Nothing below waits, so all panels change together.
     for (const part of chainParts) {
       part.classList.toggle("stale", !chain || chain.isStale === true);
       if (!chain) continue;
       part.hidden = false;
-      part.refresh({ ...chain, stall, forkTree: fork, faultHistory, period: snapshot.blockTime });
+      part.refresh({ ...chain, stall, hasSuccessor, forkTree: fork, faultHistory, period: snapshot.blockTime });
     }
     tree.update(snapshot, judged.branch);
     const block = blocks.find(({ hash }) => hash === head.hash) ?? blocks.findLast(({ number }) => number <= head.number) ?? blocks[0] ?? null;

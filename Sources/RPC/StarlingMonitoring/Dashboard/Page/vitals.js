@@ -9,7 +9,7 @@ import { figures } from "./parts.js";
 const headAge = ({ blocks: [head] }) => (head?.height > 0 ? Math.max(0, Date.now() / 1000 - head.time) : null);
 
 /** Whether the next block is overdue. Timestamps are whole seconds and a block takes time to commit, hence the margin. */
-const isOverdue = (state) => Boolean(state.period) && !state.sync && headAge(state) > 3 * state.period + 2;
+const isOverdue = (state) => Boolean(state.period) && !state.sync && !state.hasSuccessor && headAge(state) > 3 * state.period + 2;
 
 /** The block intervals that passed without a block, between `block` and its parent. */
 export const missedBefore = (block, parent, period) =>
