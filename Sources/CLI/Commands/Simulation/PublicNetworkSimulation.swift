@@ -21,15 +21,14 @@ enum PublicNetworkSimulation {
             seeds: command.seeds.flatMap(SimulateCommand.range) ?? command.seed...command.seed,
             jobs: command.jobs ?? ProcessInfo.processInfo.activeProcessorCount
         ) { OutputDescriptor.standardOutput.writeLine(line($0)) }
-        let minutes = results.reduce(0) { $0 + $1.duration.inSeconds } / 60
-        let records = Double(results.reduce(0) { $0 + $1.records })
+        let records = results.reduce(0) { $0 + $1.firstMinuteRecords } / results.count
         print(
             """
             \(results.count { $0.violation == nil }) of \(results.count) seeds pass
             first peer         \(distribution(results.compactMap(\.firstPeer)))
             first useful peer  \(distribution(results.compactMap(\.firstUsefulPeer)))
             head               \(distribution(results.compactMap(\.head)))
-            discovery          \((records / max(1, minutes)).text(0)) records per minute
+            discovery          \(records) records in the first minute, on average
             """)
         if results.contains(where: { !$0.penalties.isEmpty || !$0.floods.isEmpty }) { throw ExitCode(3) }
         if results.contains(where: { $0.stall != nil }) { throw ExitCode(4) }

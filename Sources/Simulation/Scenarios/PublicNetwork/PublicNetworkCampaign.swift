@@ -12,9 +12,10 @@ package struct PublicNetworkCampaign: Sendable {
         package var firstUsefulPeer: Duration?
         /// The end of the slot in which the node first executed the head.
         package var head: Duration?
-        package var duration: Duration = .zero
         /// The number of node records that discovery has fetched.
         package var records: Int = 0
+        /// Those of the first minute. Later the rate falls, as fewer nodes of the network are new.
+        package var firstMinuteRecords: Int = 0
         /// The client of each session.
         package var peers: [String] = []
         /// Why the node isn't at the head in the end.

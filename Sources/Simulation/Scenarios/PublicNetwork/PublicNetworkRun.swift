@@ -65,8 +65,6 @@ final class PublicNetworkRun {
         if try !isAtHead || node.chain.chainStore.verifyState() == nil {
             result.stall = node.chain.snapshot.sync.warning ?? "the node lacks the state of the head"
         }
-        result.records = simulation.crowd?.recordCount ?? 0
-        result.duration = elapsed
         return result
     }
 
@@ -76,6 +74,8 @@ final class PublicNetworkRun {
         let command = EthCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
         simulation.handle(.command(EthNode.name, command), at: node)
         simulation.run(for: .seconds(PublicChain.slotSeconds))
+        result.records = simulation.crowd?.recordCount ?? 0
+        if elapsed <= .seconds(60) { result.firstMinuteRecords = result.records }
         return try node.chain.chainStore.stateHead()?.block.hash == block.hash
     }
 
