@@ -64,7 +64,7 @@ struct ChaosCommand: AsyncParsableCommand {
     @Option(help: ExternalConsensus.help, completion: .file())
     var consensusProgram: String?
 
-    @Option(help: ArgumentHelp("Number of nodes. Default: 5 to 13.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of nodes. Default: 5 to 13, or 5 to 6 with pos.", valueName: "count"))
     var nodes: Int?
 
     @Option(
