@@ -177,7 +177,10 @@ package struct BeaconChain<Body: Sendable>: Sendable {
             if unjustifiedSlots == Self.stallSlots { events.append(.finalityStalled(at: newest.finalized.number)) }
         }
         exchangeHeads()
+        let isStarting = !hasStarted
         for index in clients.indices {
+            // Otherwise two overdue proposers would compete for the first block.
+            if isStarting { clients[index].duty = nil }
             // A busy proposer gets one more slot. Its late block may cause a reorganization.
             if clients[index].duty ?? slot < slot - 1 { miss(index, "which didn't respond in time") }
             // Consensus clients repeat their fork choice in every slot.
