@@ -114,8 +114,10 @@ struct ClusterRecord: Codable, Equatable {
             ("--ipv6", "\(isIPv6 ?? false)", options.isIPv6.map { "\($0)" }),
             ("--fork", forkName, options.fork?.name),
         ]
+        var defaults = ["--accounts": "\(accounts?.count ?? 0)"]
+        if genesisOptions?["--genesis"] == nil { defaults["--chain-id"] = "\(Genesis.devnetChainID)" }
         for (option, wanted) in try Self.fingerprints(of: options.recipe).sorted(by: <) {
-            asked.append((option, genesisOptions?[option] ?? "unset", wanted))
+            asked.append((option, genesisOptions?[option] ?? defaults[option] ?? "unset", wanted))
         }
         for (option, has, wanted) in asked {
             if let wanted, wanted != has {

@@ -9,8 +9,15 @@ final class StandardPorts {
 
     private let lock: Int32
 
+    /// Each network namespace has its own ports, and so its own lock.
+    private static var defaultLockFile: String {
+        var namespace = stat()
+        return UnixSocket.folder + "/rpc-ports"
+            + (stat("/proc/self/ns/net", &namespace) == 0 ? "-\(namespace.st_ino)" : "")
+    }
+
     /// Nil if another cluster has it.
-    init?(lockFile: String = UnixSocket.folder + "/rpc-ports") {
+    init?(lockFile: String = defaultLockFile) {
         guard UnixSocket.isOwnFolder else { return nil }
         lock = open(lockFile, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else { return nil }
