@@ -27,7 +27,10 @@ extension ClusterCommand {
         @Flag(help: "Keep the bodies and receipts of only the last \(HistoryOptions.minBlocks) blocks.")
         var pruned: Bool = false
 
-        @Option(help: ArgumentHelp("Sync mode. Default: that of the other nodes.", valueName: "mode"))
+        @Option(
+            help: ArgumentHelp(
+                "Sync mode. snap executes a chain of up to 64 blocks. Default: that of the other nodes.",
+                valueName: "mode"))
         var sync: Mode?
 
         @OptionGroup var target: Target
