@@ -22,6 +22,7 @@ extension ClusterControlTests {
         #expect(try roster.select("all") == [1] && roster.select("signers") == [1])
         #expect(throws: ClusterError.self) { try cluster.client.ask(ControlRequest(.start, nodes: ["1"])) }
 
+        #expect(NodeBinary.takesFaults(LocalClusterTests.executable) && !NodeBinary.takesFaults("/bin/true"))
         var upgrade = NodeSettings()
         upgrade.executable = "/bin/false"
         await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }

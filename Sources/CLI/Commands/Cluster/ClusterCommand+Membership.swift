@@ -29,7 +29,7 @@ extension ClusterCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Sync mode. snap executes a chain of up to 64 blocks. Default: that of the other nodes.",
+                "Sync mode. snap may execute a chain of up to 128 blocks. Default: that of the other nodes.",
                 valueName: "mode"))
         var sync: Mode?
 
