@@ -6,6 +6,7 @@ import Faults
 import Foundation
 import Networks
 import Primitives
+import RLP
 import Testing
 
 @testable import Cluster
