@@ -152,7 +152,7 @@ def integration_scripts(kills: int) -> list[Part]:
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
         mistakes("mistakes", "", 1),
         RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
-        RELEASE.script("public network", "{starling} simulate public-network --seeds 1..3 --jobs 1"),
+        RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         RELEASE.script("package", "Tests/Package/run {starling}"),
