@@ -15,6 +15,8 @@ package struct IterativeLookup<Contact: LookupContact>: Sendable {
     package let target: Contact.Key
     /// The nearest nodes seen, nearest first.
     package private(set) var result: [Contact] = []
+    /// The number of queries after which it ends.
+    var queryLimit: Int = Self.maxQueries
     private var queried: Set<Contact.Key>
     private var inFlight: Set<Contact.Key> = []
     private let localID: Contact.Key
@@ -53,7 +55,7 @@ package struct IterativeLookup<Contact: LookupContact>: Sendable {
     package mutating func ended(_ id: Contact.Key) { inFlight.remove(id) }
 
     private var candidate: Contact? {
-        queryCount < Self.maxQueries ? result.first { !queried.contains($0.id) } : nil
+        queryCount < queryLimit ? result.first { !queried.contains($0.id) } : nil
     }
 
     /// Keeps the contact if it is among the nearest. Complexity: O(resultCount).

@@ -24,6 +24,8 @@ struct LookupSchedule: Sendable {
     private(set) var refresh: Instant
     /// The time from which entry points that don't answer are pinged again, if the table is sparse.
     private(set) var entry: Instant
+    /// Whether the next lookup is only for dial candidates.
+    private(set) var isHurried: Bool = false
     private var pause = shortest
     private var lastEnd: Instant?
 
@@ -50,6 +52,7 @@ struct LookupSchedule: Sendable {
     ///
     /// - Parameter foundNew: whether nodes were verified for the first time since the previous lookup.
     mutating func lookupEnded(foundNew: Bool, liveCount: Int, now: Instant, random: inout NodeRandom) {
+        isHurried = false
         if foundNew, liveCount < Self.sparseCount {
             pause = Self.shortest
         } else {
@@ -81,6 +84,7 @@ struct LookupSchedule: Sendable {
 
     /// Starts the next lookup almost at once, and resets the back-off.
     mutating func hurry(now: Instant) {
+        isHurried = true
         pause = Self.shortest
         next = min(next, now + Self.shortest / 5)
     }

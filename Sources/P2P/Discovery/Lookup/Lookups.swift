@@ -112,6 +112,20 @@ struct Lookups: Sendable {
         }
     }
 
+    /// Begins lookups that sample the network: three hops from random live entries. A complete lookup finds few new nodes per
+    /// query, because it starts at the same entries as earlier ones, and its last queries all return the target's neighbours.
+    mutating func beginSampling(
+        _ target: PublicKey, by versions: DiscoveryVersions, from table: KademliaTable, random: inout NodeRandom
+    ) {
+        current = versions.all.map { version in
+            let live = table.entries.filter { $0.liveVersions.contains(version) }
+            let start = (0..<Lookup.alpha).compactMap { _ in live.randomElement(using: &random)?.contact }
+            var lookup = Lookup(target: target.nodeID, localID: table.localID, start: start)
+            lookup.queryLimit = 3 * Lookup.alpha
+            return Running(lookup: lookup, target: target, version: version)
+        }
+    }
+
     /// Begins the lookups of the next node in `searches`.
     mutating func beginSearch(by versions: DiscoveryVersions, from table: KademliaTable, random: inout NodeRandom) {
         guard let id = searches.popFirst(), let key = NodeSearches.key(near: id, random: &random) else { return }
