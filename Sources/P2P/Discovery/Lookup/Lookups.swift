@@ -112,11 +112,15 @@ struct Lookups: Sendable {
         }
     }
 
-    /// Begins lookups that sample the network: three hops from random live entries. A complete lookup finds few new nodes per
-    /// query, because it starts at the same entries as earlier ones, and its last queries all return the target's neighbours.
-    mutating func beginSampling(
+    /// Begins the scheduled lookups. Hurried ones only sample the network, with three hops from random live entries. A complete
+    /// lookup finds few new nodes per query: it starts at the same entries as earlier ones, and its last queries all return
+    /// the target's neighbours.
+    mutating func beginScheduled(
         _ target: PublicKey, by versions: DiscoveryVersions, from table: KademliaTable, random: inout NodeRandom
     ) {
+        guard schedule.isHurried, target.nodeID != table.localID else {
+            return begin(target, by: versions, from: table)
+        }
         current = versions.all.map { version in
             let live = table.entries.filter { $0.liveVersions.contains(version) }
             let start = (0..<Lookup.alpha).compactMap { _ in live.randomElement(using: &random)?.contact }

@@ -14,8 +14,7 @@ extension NodeDiscovery {
         if isRefresh || table.count == 0 { startFromEntryPoints(now) }
         let own = local.record.publicKey
         let target = isRefresh ? own : PublicKey(random.bytes(PublicKey.byteCount)) ?? own
-        guard lookups.schedule.isHurried, !isRefresh else { return lookups.begin(target, by: versions, from: table) }
-        lookups.beginSampling(target, by: versions, from: table, random: &random)
+        lookups.beginScheduled(target, by: versions, from: table, random: &random)
     }
 
     /// Queues a lookup of one node. Its results appear in `knownContacts(of:)`.
