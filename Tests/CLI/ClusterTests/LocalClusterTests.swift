@@ -63,7 +63,7 @@ struct LocalClusterTests {
             said.append((manifest["nodes"] as? [[String: Any]] ?? []).map { ["rpc", "enode", "signer"].pick($0) })
             said[said.count - 1] += (manifest["accounts"] as? [[String: Any]] ?? []).map { ["privateKey"].pick($0) }
         }
-        #expect(said[0].count == 12)
+        #expect(said[0].count == 2 + 20)
         #expect(said[0] == said[1])
     }
 

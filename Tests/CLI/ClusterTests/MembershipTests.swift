@@ -27,6 +27,7 @@ extension ClusterControlTests {
         upgrade.executable = "/bin/false"
         await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
         #expect(try cluster.nodes[1].executable == LocalClusterTests.executable)
+        #expect(try cluster.nodes[1].note == "exit status 1: no message", "not a line of the previous run")
         let link = cluster.folder.path + "/next"
         symlink(LocalClusterTests.executable, link)
         upgrade.executable = link

@@ -27,6 +27,8 @@ struct ClusterMember {
     private var retryAt: Date?
     /// What faults have done to the process.
     private var life = NodeFault.Life.running
+    /// Whether it hasn't responded since its settings changed. If it dies, the cluster stays up so that they can be restored.
+    var hasUntestedSettings: Bool = false
 
     init(isRemoved: Bool = false) { if isRemoved { state = .stopped } }
 
@@ -47,7 +49,11 @@ struct ClusterMember {
         (state, startedAt, retryAt) = (.starting, now, nil)
     }
 
-    mutating func answered() { if state == .starting { state = .running } }
+    mutating func answered() {
+        guard state == .starting else { return }
+        state = .running
+        hasUntestedSettings = false
+    }
 
     mutating func stop(at now: Date) {
         retryAt = nil

@@ -15,7 +15,10 @@ extension LocalCluster {
             case .stop, .start, .pause, .resume: try carryOut(request, now)
             case .add: try await add(request.settings ?? NodeSettings())
             case .remove, .configure:
-                for index in try indices(request) { try await change(index, to: request.settings) }
+                for index in try indices(request) {
+                    try await change(index, to: request.settings)
+                    members[index].hasUntestedSettings = true
+                }
             case .disrupt: if let change = request.change { try laboratory.apply(change, at: now) }
             case .join:
                 let name = request.nodes.first ?? ""

@@ -152,7 +152,9 @@ public struct LocalCluster {
         for line in try await laboratory.enforce(on: &members, at: now) { view.say("Fault " + line) }
         for line in try await laboratory.updateBeacon(members) { view.say(line) }
         if let first = members.indices.first(where: { members[$0].isDead }),
-            zip(members, layout.nodes).allSatisfy({ $1.isRemoved || $0.isDead && !$0.isComingBack })
+            zip(members, layout.nodes).allSatisfy({
+                $1.isRemoved || $0.isDead && !$0.isComingBack && !$0.hasUntestedSettings
+            })
         {
             throw .allEnded(obituary(of: first))
         }

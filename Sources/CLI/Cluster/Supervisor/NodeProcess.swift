@@ -7,6 +7,8 @@ import Foundation
 /// outlives its cluster, even if the cluster is killed.
 final class NodeProcess: Sendable {
     let log: String
+    /// The size of the log before this process, whose earlier runs wrote to it too.
+    private let logStart: UInt64
     private let child: ChildProcess
     private let lifeline = Pipe()
 
@@ -16,6 +18,7 @@ final class NodeProcess: Sendable {
         guard output >= 0 else {
             throw .folder("the log \(log) can't be written; check the permissions of its directory")
         }
+        logStart = UInt64(max(0, lseek(output, 0, SEEK_END)))
         let input = lifeline.fileHandleForReading
         defer {
             close(output)
@@ -70,7 +73,7 @@ final class NodeProcess: Sendable {
         guard let file = FileHandle(forReadingAtPath: log) else { return "no message" }
         defer { try? file.close() }
         let size = (try? file.seekToEnd()) ?? 0
-        try? file.seek(toOffset: size - min(size, 8192))
+        try? file.seek(toOffset: max(logStart, size - min(size, 8192)))
         let text = String(decoding: (try? file.read(upToCount: 8192)) ?? Data(), as: UTF8.self)
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }.filter { !$0.isEmpty }
         return lines.suffix(4).last { $0.hasPrefix("Error: ") } ?? lines.last ?? "no message"
