@@ -187,9 +187,9 @@ struct DownloadRoundsTests {
                 let blocks = Array(Self.chain.blocks[101...101])
                 #expect(bench.bodies(blocks, id: bench.requests[1].id, from: b).first == "decode 1 bodies")
                 #expect(bench.work().contains("import 101...101"))
-                // What has been imported is left out of the first one's answer, and the rest is still taken.
+                // Only its roots show which body belongs to the imported block. That one is no offence, and the rest is taken.
                 _ = bench.imported()
-                #expect(bench.answer() == ["decode 9 bodies"])
+                #expect(bench.answer() == ["decode 10 bodies"])
                 #expect(bench.work() == ["import 102...110"])
             }
         }
