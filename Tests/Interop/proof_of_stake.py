@@ -137,6 +137,7 @@ def mixed(network: Network) -> None:
     load.until("blocks >= 1 && !agree within 150s")
     frozen = max(node.eth.get_block("finalized")["number"] for node in nodes)
     load.until(f"final <= {frozen} for 16s")
+    assert "Finality stalled" in cluster.run("status")
     sides = [node.eth.get_block("latest") for node in (nodes[0], nodes[3])]
     network.ok(f"the partition forks the chain, and finality stays at block {frozen}")
     cluster.disrupt("clear")
@@ -144,6 +145,7 @@ def mixed(network: Network) -> None:
     cluster.soon("pool == 0")
     last = eth.block_number
     cluster.soon(f"final(all) >= {last} && agree")
+    assert "finalityStall" not in json.loads(cluster.run("status", "--json"))
     blocks = [eth.get_block(number) for number in range(1, last + 1)]
     assert sum(side in blocks for side in sides) == 1
     assert {tx for block in blocks for tx in block["transactions"]} == set(load.hashes)

@@ -14,6 +14,8 @@ actor BeaconDriver {
     private var reported: Set<String> = []
     private var news: [String] = []
     private(set) var firstRejection: BeaconEvent?
+    /// Nil while the chain finalizes.
+    private(set) var finalityStall: String?
 
     private static var now: Instant { Instant(nanoseconds: Int64(Date().timeIntervalSince1970 * 1e9)) }
 
@@ -57,7 +59,9 @@ actor BeaconDriver {
         case .rejected(let node, _):
             firstRejection = firstRejection ?? event
             if reported.insert(node).inserted { news.append("\(event) (log: \(logPath))") }
-        case .finalityStalled, .finalityResumed: news.append("\(event)")
+        case .finalityStalled, .finalityResumed:
+            news.append("\(event)")
+            finalityStall = if case .finalityStalled = event { "\(event)" } else { nil }
         case .proposed, .missed, .failed: break
         }
         let file = open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)

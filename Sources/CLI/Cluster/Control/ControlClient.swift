@@ -13,7 +13,8 @@ package struct ControlClient: Sendable {
             guard let found = running.first(where: { Self.isSame($0.folder, wanted) }) else {
                 let others =
                     running.isEmpty
-                    ? "none is running elsewhere" : "running: " + running.map(\.folder).joined(separator: ", ")
+                    ? "you run none elsewhere, and can't control another user's"
+                    : "running: " + running.map(\.folder).joined(separator: ", ")
                 throw .control("no cluster is running in \(wanted) (\(others))")
             }
             path = found.path

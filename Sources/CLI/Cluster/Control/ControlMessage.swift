@@ -79,6 +79,8 @@ package struct ControlReply: Codable, Sendable {
     package var stall: ChainStall?
     /// Nil while all responding nodes are on one chain.
     package var fork: ForkTree?
+    /// A sentence for the user; nil unless a proof-of-stake chain has stopped finalizing.
+    package var finalityStall: String?
     var roster: Roster?
     var page: String?
     var consensus: String?

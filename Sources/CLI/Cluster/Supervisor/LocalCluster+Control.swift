@@ -31,6 +31,7 @@ extension LocalCluster {
         (reply.nodes, reply.stall, reply.page) = (controlNodes(assessment.rows), assessment.stall, pageURL)
         (reply.roster, reply.faults) = (laboratory.roster, laboratory.shown(at: now))
         reply.fork = assessment.fork
+        reply.finalityStall = await laboratory.beacon?.driver.finalityStall
         reply.consensus = layout.record.consensusName
         reply.settings = layout.nodes.map(\.settings)
         reply.blockTime = layout.record.blockTime

@@ -99,6 +99,7 @@ extension ClusterCommand {
             let faults: [ControlReply.Fault]
             let stall: ChainStall?
             let fork: ForkTree?
+            let finalityStall: String?
         }
 
         static let configuration = CommandConfiguration(
@@ -117,10 +118,11 @@ extension ClusterCommand {
                 encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
                 let document = Document(
                     datadir: reply.folder, nodes: nodes, faults: reply.faults ?? [], stall: reply.stall,
-                    fork: reply.fork)
+                    fork: reply.fork, finalityStall: reply.finalityStall)
                 return try output.write(String(decoding: try encoder.encode(document), as: UTF8.self), in: reply.folder)
             }
             if let stall = reply.stall { print("\(stall)") }
+            if let stall = reply.finalityStall { print(stall) }
             if let fork = reply.fork { print("\(fork)") }
             print(reply.folder)
             for node in nodes { print(Self.line(node)) }
