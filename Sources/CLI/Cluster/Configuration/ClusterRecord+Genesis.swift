@@ -16,7 +16,8 @@ extension ClusterRecord {
             },
             "--chain-id": recipe.chainID?.description, "--accounts": recipe.accountCount?.description,
             "--mnemonic": first.map { "(first account \($0))" },
-            "--fund": list(recipe.balances.map { "\($0.key)=\($0.value) wei" }),
+            "--fund": list(
+                recipe.balances.map { "\($0.key)=\($0.value.dividedBy(GenesisRecipe.ether)?.quotient ?? .zero)" }),
             "--schedule-fork": list(recipe.forkDelays.map { "\($0.key)=\($0.value)s" }),
         ]
         return texts.compactMapValues(\.self)
