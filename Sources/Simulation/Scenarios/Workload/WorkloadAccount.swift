@@ -112,7 +112,10 @@ struct WorkloadAccount: Sendable {
             }
         }
         sent = []
-        outbox.prepend(contentsOf: again)
+        // A lower nonce may have been dropped while the batch was in flight, and the retries depend on it.
+        for item in again.reversed() {
+            outbox.insert(item, at: outbox.firstIndex { $0.order.nonce >= item.order.nonce } ?? outbox.count)
+        }
         (window, retryAt) = again.isEmpty ? (min(Self.maxBatch.count, 2 * window), 0) : (1, now + Self.retrySeconds)
         return count
     }
