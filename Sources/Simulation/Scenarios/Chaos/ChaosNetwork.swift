@@ -21,32 +21,20 @@ struct ChaosNetwork: Sendable {
 
     /// - Parameter nodes: nil for 5 to 13.
     init(consensus: String, nodes: Int?, _ random: inout NodeRandom) {
-        self.consensus = consensus
-        let (count, validators) = Self.sizes(consensus, nodes: nodes, &random)
-        (self.nodes, signers) = (count, validators)
+        let wanted: Int = consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 4, 4, 5)
+        let drawn: Int = max(5, 2 * wanted + 1) + .random(in: 0...2, using: &random)
+        let count: Int = nodes ?? drawn
+        (self.nodes, self.consensus) = (count, consensus)
+        // A consensus that votes needs four validators to tolerate a fault.
+        signers =
+            consensus == Clique.title ? min(wanted, (count - 1) / 2) : min(count, max(4, min(wanted, (count - 1) / 2)))
         firstGateway = max(min(signers, count - 2), count - .random(in: 1...3, using: &random))
         topology = random.one(of: "discovery", "discovery", "line", "line", "star", "ring", "random-3")
         let slots: [Int] = (0..<count).map { _ in random.one(of: 128, 300, 1_000, 16_384) }
         poolSlots = random.one(of: nil, slots, slots)
         gasLimit = random.one(of: 2_100_000, 2_100_000, 4_200_000, 30_000_000)
-        perSecond = consensus == ProofOfStake.title ? random.one(of: 2, 2, 5, 15) : random.one(of: 5, 15, 30, 50)
+        perSecond = random.one(of: 5, 15, 30, 50)
         forks = random.one(of: ("london", nil), ("osaka", nil), ("cancun", "prague"), ("prague", "osaka"))
-    }
-
-    private static func sizes(_ consensus: String, nodes: Int?, _ random: inout NodeRandom) -> (
-        nodes: Int, validators: Int
-    ) {
-        // Proof-of-stake blocks don't travel over devp2p, so further relays would add little.
-        guard consensus != ProofOfStake.title else {
-            let count: Int = nodes ?? random.one(of: 5, 5, 6)
-            return (count, min(count - 1, random.one(of: 1, 2, 3, 4, 4)))
-        }
-        let wanted: Int = consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 4, 4, 5)
-        let drawn: Int = max(5, 2 * wanted + 1) + .random(in: 0...2, using: &random)
-        let count: Int = nodes ?? drawn
-        let validators = min(wanted, (count - 1) / 2)
-        // A consensus that votes needs four validators to tolerate a fault.
-        return (count, consensus == Clique.title ? validators : min(count, max(4, validators)))
     }
 
     /// The node that may lose its disk; nil if there is none. It must not be one that has accepted transactions. A
