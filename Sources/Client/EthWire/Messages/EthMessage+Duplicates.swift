@@ -17,15 +17,39 @@ extension EthMessage {
     package static func isDuplicate(id: UInt8, payload: [UInt8], version: EthVersion, in filter: DuplicateFilter)
         -> Bool
     {
-        guard id == EthMessageID.transactions.rawValue || id == EthMessageID.newPooledTransactionHashes.rawValue,
-            let message = try? EthMessage(id: id, payload: payload[...], version: version)
-        else { return false }
-        // Hashing stops at the first new transaction.
-        if case .transactions(let list) = message {
-            return !list.isEmpty && list.items().allSatisfy { filter.contains(key(of: $0)) }
+        if id == EthMessageID.newPooledTransactionHashes.rawValue {
+            return (try? announcesOnly(filter, payload, version)) ?? false
         }
-        let keys: [UInt64] = message.gossipKeys
-        return !keys.isEmpty && keys.allSatisfy(filter.contains)
+        guard id == EthMessageID.transactions.rawValue else { return false }
+        return (try? sendsOnly(filter, payload)) ?? false
+    }
+
+    // These two run for every gossip message, so they read it in place, and stop at the first new transaction.
+
+    private static func announcesOnly(
+        _ filter: DuplicateFilter, _ payload: [UInt8], _ version: EthVersion
+    ) throws(RLPError) -> Bool {
+        var reader = RLPReader(payload)
+        var list = try reader.readList()
+        let count = try list.readBytes(limit: EthLimits.maxAnnouncedHashes).count
+        var sizes = try list.readList()
+        var hashes = try list.readList()
+        for _ in 0..<count {
+            guard filter.contains(try hashes.read(Hash32.self).prefix64) else { return false }
+            _ = try sizes.read(UInt32.self)
+        }
+        if version.hasCells { _ = try CellMask(from: &list) }
+        return count > 0 && sizes.isAtEnd && hashes.isAtEnd && list.isAtEnd && reader.isAtEnd
+    }
+
+    private static func sendsOnly(_ filter: DuplicateFilter, _ payload: [UInt8]) throws(RLPError) -> Bool {
+        var reader = RLPReader(payload)
+        var list = try reader.readList()
+        for _ in 0..<EthLimits.maxTransactions {
+            guard filter.contains(key(of: try list.readRaw())) else { return false }
+            if list.isAtEnd { return reader.isAtEnd }
+        }
+        return false
     }
 
     /// A legacy transaction is hashed whole, and a typed one without the header of the RLP string that wraps it.

@@ -47,6 +47,11 @@ public struct TransactionAnnouncements: Hashable, Sendable {
 
     /// The announcement of these transactions.
     public init(_ entries: some Collection<Entry>, cells: CellMask = .none) {
+        self.init(entries: Array(entries), cells: cells)
+    }
+
+    /// Not generic, because other modules would run it unspecialized.
+    package init(entries: [Entry], cells: CellMask) {
         self.cells = cells
         types = entries.map(\.type)
         sizes = entries.map(\.size)

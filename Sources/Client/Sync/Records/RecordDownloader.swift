@@ -141,9 +141,17 @@ public struct RecordDownloader: Sendable {
 
     /// The oldest block offered by a peer that has announced `block`, or by any peer if none has; nil without peers.
     func oldestOffered(reaching block: UInt64) -> UInt64? {
-        let ranges = peers.values.lazy.map(\.range)
-        return ranges.filter { $0.upperBound - Self.rangeLag >= block }.map(\.lowerBound).min()
-            ?? ranges.map(\.lowerBound).min()
+        // A plain loop, because this runs whenever the pool gains a transaction.
+        var oldest: UInt64?
+        var oldestReaching: UInt64?
+        for index in peers.values.indices {
+            let range = peers.values[index].range
+            oldest = min(oldest ?? .max, range.lowerBound)
+            if range.upperBound - Self.rangeLag >= block {
+                oldestReaching = min(oldestReaching ?? .max, range.lowerBound)
+            }
+        }
+        return oldestReaching ?? oldest
     }
 
     /// Adds a peer that has sent its Status.

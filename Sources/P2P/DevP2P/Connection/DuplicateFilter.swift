@@ -1,4 +1,4 @@
-import SansIO
+package import SansIO
 
 /// The gossip items that a connection has sent within the last second.
 ///
@@ -8,24 +8,27 @@ import SansIO
 package struct DuplicateFilter: Sendable {
     /// Shorter than any interval at which a peer sends an item again because the node may have lost it.
     private static let lifetime: Duration = .seconds(1)
-    private static let slotCounts: ClosedRange<Int> = 16...512
 
+    private let slotCounts: ClosedRange<Int>
     /// The items' keys. 0 marks a free slot.
     private var slots: [UInt64] = []
     private var insertedCount: Int = 0
     private var expiry: Instant = Instant(nanoseconds: .min)
 
+    /// - Parameter slotCounts: the bounds of the cache's size, both powers of two.
+    package init(slotCounts: ClosedRange<Int> = 16...512) { self.slotCounts = slotCounts }
+
     /// Whether the item was sent recently.
     package func contains(_ key: UInt64) -> Bool { key != 0 && !slots.isEmpty && slots[slot(of: key)] == key }
 
     /// Whether `contains` may be consulted now.
-    func isCurrent(now: Instant) -> Bool { now < expiry }
+    package func isCurrent(now: Instant) -> Bool { now < expiry }
 
-    mutating func insert(_ keys: [UInt64], now: Instant) {
+    package mutating func insert(_ keys: [UInt64], now: Instant) {
         if !isCurrent(now: now) {
             // The size follows the rate of the previous period.
             let wanted: Int = 1 << (Int.bitWidth - insertedCount.leadingZeroBitCount)
-            let count: Int = min(max(wanted, Self.slotCounts.lowerBound), Self.slotCounts.upperBound)
+            let count: Int = min(max(wanted, slotCounts.lowerBound), slotCounts.upperBound)
             (slots, insertedCount, expiry) = (Array(repeating: 0, count: count), 0, now + Self.lifetime)
         }
         for key in keys.suffix(slots.count) { slots[slot(of: key)] = key }

@@ -52,12 +52,16 @@ enum Snappy {
             // allocation.
             guard declared / 64 <= block.count / 3 + 1 else { throw .implausible(bytes: declared) }
             var status = SNAPPY_OK
-            let content = [UInt8](unsafeUninitializedCapacity: declared) { output, count in
-                var written = declared
-                status = output.withMemoryRebound(to: CChar.self) { output in
-                    snappy_uncompress(block.baseAddress, block.count, output.baseAddress, &written)
+            var content: [UInt8] = []
+            // Unlike `init(unsafeUninitializedCapacity:)`, this allocates without a lookup of type metadata.
+            content.append(addingCapacity: max(1, declared)) { span in
+                span.withUnsafeMutableBufferPointer { output, count in
+                    var written = declared
+                    status = output.withMemoryRebound(to: CChar.self) { output in
+                        snappy_uncompress(block.baseAddress, block.count, output.baseAddress, &written)
+                    }
+                    count = status == SNAPPY_OK ? written : 0
                 }
-                count = status == SNAPPY_OK ? written : 0
             }
             guard status == SNAPPY_OK else { throw .corrupt }
             return content

@@ -212,7 +212,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         drainEffects()
     }
 
-    private var now: Instant { setup.clock.now(on: eventLoop) }
+    var now: Instant { setup.clock.now(on: eventLoop) }
 
     // MARK: Effects
 
@@ -222,24 +222,24 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         deliverEvents()
         write()
         reportCongestion()
-        guard let context, connection != nil, stage != .closed else { return }
-        switch connection?.ending {
-        case .open: setReading(wantsRead, context)
+        guard let context, let status = connection?.status, stage != .closed else { return }
+        switch status.ending {
+        case .open: setReading(wantsRead(status), context)
         // Reads to the end, because closing a socket with unread data sends a reset, and the peer could lose the
         // Disconnect.
         case .flushing: setReading(true, context)
-        case .finished, nil: return context.close(promise: nil)
+        case .finished: return context.close(promise: nil)
         }
-        timer.set(connection?.deadline, on: eventLoop, clock: setup.clock, calling: self)
+        timer.set(status.deadline, on: eventLoop, clock: setup.clock, calling: self)
     }
 
     /// If both ends had full outboxes and waited for the other one to read, neither would continue. So the end that
     /// dialed keeps reading, up to the hard limit of its outbox. Unsolicited peers can only fill the accepting end.
-    private var wantsRead: Bool {
-        if connection?.wantsRead == true { return true }
+    private func wantsRead(_ status: PeerConnection.Status) -> Bool {
+        if status.wantsRead { return true }
         guard case .initiator = role else { return false }
         // Without waiting events only the outbox can be the reason.
-        return connection?.hasEvents == false
+        return !status.hasEvents
     }
 
     private func setReading(_ wanted: Bool, _ context: ChannelHandlerContext) {
@@ -254,14 +254,12 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// Passes events to the owner while it keeps up. Otherwise they stay in the connection, which then stops reading.
     private func deliverEvents() {
-        while !flow.isPaused, connection?.hasEvents == true, gauge.hasCapacity() { deliverBatch() }
+        while !flow.isPaused, connection?.status.hasEvents == true, gauge.hasCapacity() { deliverBatch() }
     }
 
     /// Notifies the owner when the outbox becomes congested, and when it has drained.
     private func reportCongestion() {
-        let isFull = connection?.isCongested == true
-        let isEmpty = connection?.hasBytes != true
-        guard flow.isCongested ? isEmpty : isFull else { return }
+        guard let status = connection?.status, flow.isCongested ? !status.hasBytes : status.isCongested else { return }
         flow.isCongested.toggle()
         owner.connection(self, isCongested: flow.isCongested)
     }
@@ -275,7 +273,9 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// Writes if the socket is writable. Until then the bytes stay in the connection, which limits their size and age.
     private func write() {
-        guard let context, context.channel.isWritable, !flow.isLinkFull, connection?.hasBytes == true else { return }
+        guard connection?.status.hasBytes == true, !flow.isLinkFull, let context, context.channel.isWritable else {
+            return
+        }
         if let control = connection?.takeControlBytes(), control > 0 { setup.bytes.addControl(control) }
         let allocator = context.channel.allocator
         let buffer = connection?.takeBytes { bytes in
@@ -285,7 +285,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         }
         guard let buffer else { return }
         setup.bytes.addSent(buffer.readableBytes)
-        guard connection?.wantsClose == true else {
+        guard let ending = connection?.status.ending, ending != .open else {
             context.writeAndFlush(wrapOutboundOut(buffer), promise: nil)
             return
         }

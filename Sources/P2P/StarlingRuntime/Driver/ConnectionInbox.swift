@@ -17,13 +17,28 @@ final class ConnectionInbox: Sendable {
 
     typealias Entry = (connection: ConnectionHandler, report: Report)
 
-    private let entries = Mutex<[Entry]>([])
+    private struct State {
+        var entries: [Entry] = []
+        var isDrainScheduled: Bool = false
+        var deferredWeight: Int = 0
+    }
 
-    /// Appends a report. Returns true if the inbox was empty, so that the caller must schedule a `drain`.
-    func append(_ report: Report, of connection: ConnectionHandler) -> Bool {
-        entries.withLock { entries in
-            entries.append((connection, report))
-            return entries.count == 1
+    /// Far below the limit of an `IngressGauge`, so that deferred events never stop a connection from reading.
+    static let maxDeferredWeight: Int = 32_768
+
+    private let state = Mutex(State())
+
+    /// Appends a report. Returns true if the caller must schedule a `drain`.
+    ///
+    /// - Parameter mayWait: whether these events can wait for a `drain` that has another cause.
+    func append(_ report: Report, of connection: ConnectionHandler, mayWait: Bool = false) -> Bool {
+        state.withLock { state in
+            state.entries.append((connection, report))
+            if mayWait, case .events(_, let weight) = report {
+                state.deferredWeight += weight
+                if state.deferredWeight < Self.maxDeferredWeight { return false }
+            }
+            return !exchange(&state.isDrainScheduled, with: true)
         }
     }
 
@@ -33,8 +48,9 @@ final class ConnectionInbox: Sendable {
     ///   - deliver: receives the events of consecutive `events` reports together.
     ///   - handle: receives every report.
     func drain(batches deliver: ([ConnectionBatch]) -> Void, each handle: (Report, ConnectionHandler) -> Void) {
-        let drained = entries.withLock { exchange(&$0, with: []) }
+        let drained = state.withLock { exchange(&$0, with: State()).entries }
         var tick: [ConnectionBatch] = []
+        tick.reserveCapacity(drained.count)
         for (connection, report) in drained {
             if case .events(let events, _) = report {
                 tick.append(ConnectionBatch(connection.id, events))

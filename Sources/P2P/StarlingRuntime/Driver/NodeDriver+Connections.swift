@@ -19,7 +19,8 @@ extension NodeDriver: ConnectionOwner {
     }
 
     func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int) {
-        enqueue(.events(events, weight: weight), of: connection)
+        let mayWait = recentGossip.covers(events, weight: weight, now: connection.now)
+        enqueue(.events(events, weight: weight), of: connection, mayWait: mayWait)
     }
 
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {
@@ -28,14 +29,16 @@ extension NodeDriver: ConnectionOwner {
 
     func connectionClosed(_ connection: ConnectionHandler) { enqueue(.closed, of: connection) }
 
-    private func enqueue(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
-        if inbox.append(report, of: connection) { home.execute { self.drainInbox() } }
+    private func enqueue(_ report: ConnectionInbox.Report, of connection: ConnectionHandler, mayWait: Bool = false) {
+        guard inbox.append(report, of: connection, mayWait: mayWait) else { return }
+        home.execute {
+            self.drainInbox()
+            self.flush()
+        }
     }
 
-    private func drainInbox() {
-        inbox.drain(batches: deliver, each: handle)
-        flush()
-    }
+    /// Passes the connections' reports to the node. The caller must flush.
+    func drainInbox() { inbox.drain(batches: deliver, each: handle) }
 
     private func handle(_ report: ConnectionInbox.Report, of connection: ConnectionHandler) {
         let id = connection.id

@@ -25,6 +25,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let events: EventFeed
     let jobs: NIOThreadPool
     let inbox = ConnectionInbox()
+    let recentGossip: RecentGossip
     private let recorder: (any NodeRecorder)?
 
     var core: NodeCore
@@ -85,6 +86,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.textResolver = textResolver
         self.events = events
         self.recorder = recorder
+        recentGossip = RecentGossip(capabilities: setup.hello.capabilities)
     }
 
     var now: Instant { setup.clock.now(on: home) }
@@ -123,6 +125,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
             self.checkClock()
             self.pollNetwork()
             self.emitDiagnostics()
+            // This bounds the wait of deferred events on an idle node.
+            self.drainInbox()
+            self.flush()
         }
     }
 
@@ -138,6 +143,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
+        // Deferred events may make announcements unnecessary that are due now.
+        drainInbox()
         if let deadline = core.deadline, deadline <= now { deliver(.deadlineReached) }
         flush()
     }
@@ -167,7 +174,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .sendDatagram(let bytes, let endpoint): socket?.send(bytes, to: endpoint)
         case .dial(let id, let endpoint, let key): dial(id, endpoint, key)
         case .send(let id, let messages):
-            if let state = connections[id] { outgoing.send(messages, to: state.handler) }
+            recentGossip.record(messages, now: now)
+            if let handler = connections[id]?.handler { outgoing.send(messages, to: handler) }
         case .disconnect(let id, let reason):
             if let state = connections[id] { outgoing.disconnect(state.handler, reason) }
         case .demandAnswer(let id):

@@ -22,7 +22,8 @@ struct OutgoingBatches {
     /// Appends messages, unless the connection is to be disconnected.
     mutating func send(_ messages: [OutboundMessage], to connection: ConnectionHandler) {
         update(connection) { output in
-            if output.disconnect == nil { output.messages += messages }
+            guard output.disconnect == nil else { return }
+            if output.messages.isEmpty { output.messages = messages } else { output.messages += messages }
         }
     }
 
