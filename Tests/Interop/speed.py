@@ -177,9 +177,9 @@ class Comparison:
             return gossiping.gossip(node, messages, has_txids)
 
     def gossip(self) -> Iterator[Figure]:
-        for rate, goal, delay_goal in ((20, 2.5, 0.01), (200, 3.5, None)):
+        for rate, goal in ((20, 2.5), (200, 3.5)):
             cost = Figure("gossip", f"a transaction gossiped at {rate} TPS", least_ratio=goal)
-            delay = Figure("gossip", f"announcement delay at {rate} TPS", most=delay_goal)
+            delay = Figure("gossip", f"announcement delay at {rate} TPS")
             sent = Figure("gossip", f"bytes sent per transaction at {rate} TPS", is_bytes=True)
             for number in self.rounds[1:]:
                 for title in order(self.titles, number):

@@ -35,6 +35,9 @@ struct PushChoice: Sendable {
         return ranked.prefix(count).map(\.index)
     }
 
+    /// Returns a peer's rank that is independent of any topic.
+    func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }
+
     /// With this many pushes per node, flooding misses fewer than one in 1,000 nodes, which then fetch what was announced.
     private static let ampleCount: Int = 7
 

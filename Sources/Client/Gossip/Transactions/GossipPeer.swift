@@ -35,7 +35,7 @@ struct GossipPeer: Sendable {
     /// The transactions that wait to be sent in full, if their size and their predecessors allow it.
     var transactions: Deque<Outgoing> = []
     /// The transactions that wait to be announced.
-    var announcements: Deque<Outgoing> = []
+    var announcements: AnnouncementQueue
     /// The pass over the pool that is under way for this peer.
     var sync: PoolSync?
     /// Whether the peer needs a further pass: it is new, or one of its queues has overflowed.
@@ -57,8 +57,9 @@ struct GossipPeer: Sendable {
     private var isPaused: Bool = false
     var worth = TransactionWorth()
 
-    init(_ peer: Peer, column: PeerKnowledge.Column, limits: TransactionGossipLimits, now: Instant) {
+    init(_ peer: Peer, column: PeerKnowledge.Column, rank: UInt64, limits: TransactionGossipLimits, now: Instant) {
         (self.peer, self.column) = (peer, column)
+        announcements = AnnouncementQueue(for: peer, rank: rank)
         pushes = PushAllowance(clientID: peer.clientID, now: now)
         served = TokenBucket(burst: Double(limits.servedBurst), perSecond: Double(limits.servedPerSecond), now: now)
         announced = TokenBucket(
@@ -95,6 +96,12 @@ struct GossipPeer: Sendable {
     mutating func enqueue(_ item: Outgoing, inFull: Bool, limit: Int) {
         guard (inFull ? transactions.count : announcements.count) < limit else { return needsSync = true }
         if inFull { transactions.append(item) } else { announcements.append(item) }
+    }
+
+    /// Like `enqueue`, for an announcement that may wait for the turn of the peer's group.
+    mutating func enqueueStaggered(_ item: Outgoing, limit: Int) {
+        guard announcements.count < limit else { return needsSync = true }
+        announcements.appendStaggered(item, limit: limit)
     }
 }
 

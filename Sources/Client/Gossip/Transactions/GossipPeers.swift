@@ -34,11 +34,11 @@ struct GossipPeers: Sendable {
     }
 
     /// Adds a peer, and returns its index.
-    mutating func insert(_ peer: Peer, limits: TransactionGossipLimits, now: Instant) -> Int {
+    mutating func insert(_ peer: Peer, rank: UInt64, limits: TransactionGossipLimits, now: Instant) -> Int {
         let index: Int = lowerBound(peer.connection)
         connections.insert(peer.connection, at: index)
         ids.insert(peer.id, at: index)
-        states.insert(GossipPeer(peer, column: knowledge.addColumn(), limits: limits, now: now), at: index)
+        states.insert(GossipPeer(peer, column: knowledge.addColumn(), rank: rank, limits: limits, now: now), at: index)
         shortIDs.peerJoined(peer)
         return index
     }

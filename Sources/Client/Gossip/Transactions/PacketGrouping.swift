@@ -15,4 +15,15 @@ struct PacketGrouping {
             groups.append((hashes, [peer]))
         }
     }
+
+    /// Whether any hash occurs more often in `hashes` than it has receivers.
+    func isAnyOutnumbered(by hashes: [Hash32]) -> Bool {
+        guard !hashes.isEmpty else { return false }
+        var excess: [Hash32: Int] = [:]
+        for hash in hashes { excess[hash, default: 0] += 1 }
+        for group in groups {
+            for hash in group.hashes { excess[hash]? -= group.receivers.count }
+        }
+        return excess.values.contains { $0 > 0 }
+    }
 }

@@ -9,6 +9,7 @@ import SansIO
 /// The sending half of transaction gossip: it decides which peer gets which transaction, in what form, and when.
 ///
 /// - A sender's transactions go in full to the square root of the peers, and as announcements to the others.
+///   `AnnouncementSchedule` staggers most of these, unless the transaction spreads only by announcements.
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
 /// - A peer gets nothing while it doesn't read, or while this node is behind its head. Its queues wait.
@@ -18,15 +19,13 @@ struct TransactionEgress: Sendable {
 
     /// A pass over the pool announces this many hashes per `pollInterval`. go-ethereum tracks 4,096 per peer.
     private static let syncBatch: Int = 1_024
-    /// After announcing fewer hashes than this, the node waits only a proportional part of `announceInterval`. With the
-    /// default interval, batches stay small and prompt below 50 transactions per second, and grow above that.
-    private static let fullBatch: Int = 5
     private static let pollInterval: Duration = .milliseconds(250)
     /// How long a peer's claim to be ahead holds transactions back if no sync follows from it.
     private static let maxHold: Duration = .seconds(60)
 
     private let limits: TransactionGossipLimits
-    private let choice: PushChoice
+    let choice: PushChoice
+    var schedule: AnnouncementSchedule
     /// Nil unless local transactions are private.
     var stem: TransactionStem?
     /// The number of bytes that may be sent now.
@@ -42,13 +41,17 @@ struct TransactionEgress: Sendable {
     /// When to continue passes over the pool, and to look at held peers again.
     private var pollDue: Instant?
     private var lastBroadcast: Instant?
-    /// The earliest time for the next batch of announcements.
-    private var nextAnnouncement: Instant?
 
-    init(limits: TransactionGossipLimits, choice: PushChoice) { (self.limits, self.choice) = (limits, choice) }
+    init(limits: TransactionGossipLimits, choice: PushChoice) {
+        self.limits = limits
+        self.choice = choice
+        schedule = AnnouncementSchedule(limits: limits)
+    }
 
     var deadline: Instant? {
-        .earliest(.earliest(stem?.deadline, pollDue, waiting.deadline), broadcastDue, announceDue)
+        .earliest(
+            .earliest(stem?.deadline, pollDue, waiting.deadline), broadcastDue,
+            .earliest(announceDue, schedule.nextTurn))
     }
 
     mutating func deadlineReached(
@@ -66,15 +69,21 @@ struct TransactionEgress: Sendable {
     /// Queues transactions that have become ready.
     mutating func enqueue(_ hashes: [Hash32], _ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant) {
         let hashes: [Hash32] = stem?.take(hashes, now: now) ?? hashes
-        guard !peers.isEmpty else { return }
+        guard !peers.isEmpty, !hashes.isEmpty else { return }
+        let isBusy = schedule.recordArrival(now: now)
         var direct: [Address: [Bool]] = [:]
         for hash in hashes {
-            guard let sender = pool[hash]?.sender else { continue }
-            let isDirect: [Bool] = direct[sender] ?? choose(among: peers, topic: sender.bytes)
-            direct[sender] = isDirect
+            guard let entry = pool[hash] else { continue }
+            let isDirect: [Bool] = direct[entry.sender] ?? choose(among: peers, topic: entry.sender.bytes)
+            direct[entry.sender] = isDirect
+            let mayWait = isBusy && entry.isPushed && availableUploadBytes > 0
+            let item = GossipPeer.Outgoing(hash: hash, isNew: true)
             for index in peers.states.indices where peers.knowledge(of: hash, at: index) == .unknown {
-                peers.states[index].enqueue(
-                    .init(hash: hash, isNew: true), inFull: isDirect[index], limit: limits.queuePerPeer)
+                if mayWait, !isDirect[index], schedule.staggers(peers.states[index].announcements) {
+                    peers.states[index].enqueueStaggered(item, limit: limits.queuePerPeer)
+                } else {
+                    peers.states[index].enqueue(item, inFull: isDirect[index], limit: limits.queuePerPeer)
+                }
             }
         }
     }
@@ -138,7 +147,8 @@ struct TransactionEgress: Sendable {
         if Self.isDue(broadcastDue, now: now), Self.isDue(lastBroadcast, after: limits.broadcastInterval, now: now) {
             flushTransactions(&peers, pool, &out, now: now)
         }
-        if Self.isDue(announceDue, now: now), Self.isDue(nextAnnouncement, now: now) {
+        schedule.advance(&peers, now: now)
+        if Self.isDue(announceDue, now: now), Self.isDue(schedule.nextBatch, now: now) {
             flushAnnouncements(&peers, pool, &out, now: now)
         }
         (broadcastDue, announceDue) = (nil, nil)
@@ -151,8 +161,10 @@ struct TransactionEgress: Sendable {
             if !peers.states[index].transactions.isEmpty {
                 broadcastDue = (lastBroadcast ?? now) + limits.broadcastInterval
             }
-            if !peers.states[index].announcements.isEmpty {
-                announceDue = max(nextAnnouncement ?? now, now)
+            if peers.states[index].announcements.isDue {
+                announceDue = max(schedule.nextBatch ?? now, now)
+            } else if !peers.states[index].announcements.isEmpty {
+                schedule.scheduleTurn(now: now)
             }
         }
     }
@@ -215,6 +227,7 @@ struct TransactionEgress: Sendable {
             bytes += item.count
             peers.record(hash, at: index)
         }
+        peers.states[index].announcements.recordFetches(served.count(where: \.isPushed))
         // After a full request the peer has more to request, and pushes would duplicate that.
         if hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, items.count) <= limits.bytesPerRequest {
             resumePushing(after: served, to: index, &peers, pool)
@@ -300,48 +313,25 @@ struct TransactionEgress: Sendable {
         _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
     ) {
         var packets: PacketGrouping = PacketGrouping()
+        var demoted: [Hash32] = []
         for index in peers.states.indices
         where !peers.states[index].transactions.isEmpty && isOpen(peers.states[index], now: now) {
             lastBroadcast = now
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].transactions.isEmpty {
-                packets.add(
-                    nextTransactions(&peers.states[index], &peers.knowledge, pool, now: now),
-                    to: peers.states[index].peer)
+                let hashes = peers.states[index].nextTransactions(
+                    &peers.knowledge, pool, mayPush: availableUploadBytes > 0, limit: limits.queuePerPeer,
+                    demoted: &demoted, now: now)
+                packets.add(hashes, to: peers.states[index].peer)
             }
+        }
+        // A transaction that couldn't be pushed to most of the chosen peers depends on its announcements.
+        if packets.isAnyOutnumbered(by: demoted) {
+            for index in peers.states.indices { peers.states[index].announcements.release() }
         }
         for (hashes, receivers) in packets.groups {
             let items: [[UInt8]] = hashes.compactMap { pool[$0]?.transaction.rlp }
             out.append(.send(.transactions(EncodedList(encoded: items)), to: receivers))
         }
-    }
-
-    /// Takes transactions from a peer's queue up to the size of a packet. Those that may not be pushed move to its
-    /// announcements, which keeps their order.
-    private func nextTransactions(
-        _ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool, now: Instant
-    ) -> [Hash32] {
-        var hashes: [Hash32] = []
-        var bytes: Int = 0
-        while bytes < EthLimits.packetBytes, let item = peer.transactions.popFirst() {
-            guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash),
-                peer.window?.admits(entry, of: pool) ?? true
-            else { continue }
-            let isInOrder: Bool = predecessor.map { known[$0, peer.column] == .held } ?? true
-            // Starling fetches any announced transaction that it lacks, so pushing a large one would only congest the link.
-            let isForced = item.isRebroadcast && !peer.peer.clientID.hasPrefix("starling/")
-            guard availableUploadBytes > 0, isInOrder, isForced || entry.isPushed, peer.pushes.admits(item, now: now)
-            else {
-                peer.enqueue(item, inFull: false, limit: limits.queuePerPeer)
-                continue
-            }
-            // A message with the same transaction twice is a protocol violation.
-            guard known.insert(item.hash, peer.column) || item.isRebroadcast && !hashes.contains(item.hash) else {
-                continue
-            }
-            hashes.append(item.hash)
-            bytes += entry.transaction.size
-        }
-        return hashes
     }
 
     private mutating func flushAnnouncements(
@@ -350,12 +340,12 @@ struct TransactionEgress: Sendable {
         var packets: PacketGrouping = PacketGrouping()
         var largest: Int = 0
         for index in peers.states.indices
-        where !peers.states[index].announcements.isEmpty && isOpen(peers.states[index], now: now) {
+        where peers.states[index].announcements.isDue && isOpen(peers.states[index], now: now) {
+            let promptCount = peers.states[index].announcements.promptCount
             let peer: Peer = peers.states[index].peer
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
-                let (hashes, areNew): ([Hash32], Bool) = nextAnnouncements(
-                    &peers.states[index], &peers.knowledge, pool)
-                largest = max(largest, hashes.count)
+                let (hashes, areNew) = peers.states[index].nextAnnouncements(&peers.knowledge, pool)
+                largest = max(largest, min(hashes.count, promptCount))
                 // A short ID saves bytes only if the transaction will probably arrive without a request.
                 let rest: [Hash32] = peers.shortIDs.announce(hashes, to: peer) {
                     areNew && pool[$0]?.isPushed == true
@@ -363,9 +353,7 @@ struct TransactionEgress: Sendable {
                 packets.add(rest, to: peer)
             }
         }
-        if largest > 0 {
-            nextAnnouncement = now + limits.announceInterval * min(largest, Self.fullBatch) / Self.fullBatch
-        }
+        schedule.recordBatch(promptCount: largest, now: now)
         for (hashes, receivers) in packets.groups { announce(hashes, to: receivers, pool, &out) }
     }
 
@@ -379,43 +367,15 @@ struct TransactionEgress: Sendable {
             let those: [Peer] = hasBlobs ? receivers.filter { EthVersion(of: $0).hasCells == withCells } : receivers
             guard let version = those.first.map({ EthVersion(of: $0) }) else { continue }
             let announcements: TransactionAnnouncements = TransactionAnnouncements(
-                transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
+                entries: transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
             out.append(.send(.newPooledTransactionHashes(announcements), to: those))
         }
-    }
-
-    /// Takes hashes from a peer's queue up to the size of a packet.
-    ///
-    /// - Returns: the hashes, and whether all of them are new transactions. Rebroadcasts and passes over the pool never use
-    ///   short IDs, so a rebroadcast also repairs a collision of IDs.
-    private func nextAnnouncements(
-        _ peer: inout GossipPeer, _ known: inout PeerKnowledge, _ pool: TransactionPool
-    ) -> (hashes: [Hash32], areNew: Bool) {
-        var hashes: [Hash32] = []
-        var areNew: Bool = true
-        let isInSync: Bool = peer.sync != nil || peer.needsSync
-        while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = peer.announcements.popFirst() {
-            guard pool.contains(item.hash) else { continue }
-            if peer.window != nil, let entry = pool[item.hash], peer.window?.admits(entry, of: pool) == false {
-                continue
-            }
-            // The pass over the pool has yet to reach the sender's earlier transactions, and will announce this one after them.
-            if isInSync, let previous = pool.entryWithPredecessor(item.hash)?.predecessor,
-                known[previous, peer.column] == .unknown
-            {
-                continue
-            }
-            guard known.insert(item.hash, peer.column, as: .announced) || item.isRebroadcast else { continue }
-            hashes.append(item.hash)
-            areNew = areNew && item.isNew
-        }
-        return (hashes, areNew)
     }
 }
 
 extension PoolEntry {
     /// Whether the transaction may be sent without a request.
-    fileprivate var isPushed: Bool {
+    var isPushed: Bool {
         isPayable && transaction.type != .blob && transaction.size <= EthLimits.maxBroadcastTransactionBytes
     }
 }

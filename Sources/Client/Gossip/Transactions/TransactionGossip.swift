@@ -103,7 +103,8 @@ public struct TransactionGossip: Sendable {
 
     package mutating func peerJoined(_ peer: Peer, head: ChainPosition?, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
-        let index: Int = peers.insert(peer, limits: limits, now: now)
+        let index: Int = peers.insert(peer, rank: egress.choice.rank(of: peer.id), limits: limits, now: now)
+        egress.schedule.peersChanged(peers)
         egress.start(&peers.states[index], head: head, pool, now: now)
         fetcher.peerJoined(peer)
         egress.flush(&peers, pool, &actions, now: now)
@@ -112,6 +113,7 @@ public struct TransactionGossip: Sendable {
     /// Removes a peer that has disconnected.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         peers.remove(peer)
+        egress.schedule.peersChanged(peers)
         fetcher.peerLeft(peer)
         cells.peerLeft(peer)
         deferred.peerLeft(peer.connection)

@@ -12,7 +12,10 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     /// The minimum interval between batches of transactions: under load messages get longer, not more frequent.
     public var broadcastInterval = Duration.milliseconds(20)
     /// The interval between batches of announcements under load. After a small batch it is shorter, down to a fifth.
+    /// On a busy node with many peers, most peers get a batch only once in ten intervals.
     public var announceInterval = Duration.milliseconds(100)
+    /// The number of randomly chosen peers whose announcements are never staggered.
+    var promptPeers: Int = 3
     /// The maximum number of messages to one peer in a batch.
     public var packetsPerBatch = 4
 
