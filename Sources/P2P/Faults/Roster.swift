@@ -1,4 +1,4 @@
-/// The names by which people choose nodes: `node3` or `3`, `2-5`, a group such as `signers` or `europe`, and lists of these with commas.
+/// The names by which people choose nodes: `node3` or `3`, `2-5`, a group such as `validators` or `europe`, and lists of these with commas.
 package struct Roster: Codable, Hashable, Sendable {
     /// By index. Other clients follow the network's own nodes.
     package private(set) var names: [String]
@@ -37,15 +37,25 @@ package struct Roster: Codable, Hashable, Sendable {
 
     private var all: Set<Int> { groups["all"] ?? [] }
 
+    /// The names of the present nodes and of the groups.
+    package var selectableNames: [String] { all.sorted().map { names[$0] } + groupNames }
+
+    // The encoded form keeps the group's earlier name, which other releases read.
+    private var groupNames: [String] { groups.keys.map { $0 == "signers" ? "validators" : $0 }.sorted() }
+
+    private func group(_ name: String) -> Set<Int>? { groups[name == "validators" ? "signers" : name] }
+
     /// The nodes that a text names; never none.
     package func select(_ text: String) throws(Misstatement) -> Set<Int> {
         var nodes = Set<Int>()
         let words = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
         for word in words.isEmpty ? [""] : words {
-            guard let found = groups[word] ?? range(word) ?? names.firstIndex(of: word).map({ [$0] }) else {
-                let others = names.dropFirst(ownCount) + groups.keys.sorted()
-                throw Misstatement(
-                    "there is no node '\(word)'; use node1 to node\(ownCount), \(others.joined(separator: ", "))")
+            guard let found = group(word) ?? range(word) ?? names.firstIndex(of: word).map({ [$0] }) else {
+                let own = runs(all.filter { $0 < ownCount }).map {
+                    names[$0.lowerBound] + ($0.count > 1 ? " to \(names[$0.upperBound])" : "")
+                }
+                let choices = own + names.dropFirst(ownCount) + groupNames
+                throw Misstatement("there is no node '\(word)'; use \(choices.joined(separator: ", "))")
             }
             guard found.isEmpty || !found.isDisjoint(with: all) else { throw Misstatement("'\(word)' was removed") }
             nodes.formUnion(found.intersection(all))
@@ -82,6 +92,11 @@ package struct Roster: Codable, Hashable, Sendable {
 
     /// Some nodes as `select` reads them.
     package func text(_ nodes: Set<Int>) -> String {
+        runs(nodes).map { names[$0.lowerBound] + ($0.count > 1 ? "-\($0.upperBound + 1)" : "") }.joined(separator: ",")
+    }
+
+    /// Returns the ranges of consecutive nodes. Each external client has its own range.
+    private func runs(_ nodes: Set<Int>) -> [ClosedRange<Int>] {
         var runs: [ClosedRange<Int>] = []
         for node in nodes.sorted() where names.indices.contains(node) {
             if let last = runs.last, last.upperBound + 1 == node, node < ownCount {
@@ -90,7 +105,7 @@ package struct Roster: Codable, Hashable, Sendable {
                 runs.append(node...node)
             }
         }
-        return runs.map { names[$0.lowerBound] + ($0.count > 1 ? "-\($0.upperBound + 1)" : "") }.joined(separator: ",")
+        return runs
     }
 
     private func range(_ word: String) -> Set<Int>? {
