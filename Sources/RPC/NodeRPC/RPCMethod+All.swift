@@ -202,7 +202,7 @@ private let referenceHead: String = """
 
     | Parameter | Default |
     |---|---|
-    | `min_peers` | 1, or 0 on a node that signs blocks itself |
+    | `min_peers` | 1, or 0 on a node that signs blocks itself or is alone in its cluster |
     | `max_head_age` (seconds) | Ten block periods, at least 60, plus any idle part of the empty-block period; unlimited for period 0; 120 under proof of stake |
     | `max_stalled` | 0 |
 

@@ -22,6 +22,8 @@ package final class FaultReceiver: @unchecked Sendable {
     private static let maxCases = 1000
 
     package let board: FaultBoard
+    /// Whether the cluster had no other node when this one started.
+    package var isAlone: Bool { indices.count == 1 }
     private let datadir: String
     private let index: Int
     private let indices: [NodeID: Int]

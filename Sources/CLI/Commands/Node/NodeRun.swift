@@ -219,6 +219,7 @@ struct NodeRun {
         var node: RunningNode = try await RunningNode(
             service, databaseFolder: setup.chainFolder,
             journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
+        node.profile.isAlone = faults?.isAlone ?? false
         node.profile.networkName = setup.network.name
         node.profile.allowsUnprotectedTransactions = http.allowsUnprotectedTransactions
         return node

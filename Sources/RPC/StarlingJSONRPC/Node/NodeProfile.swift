@@ -30,6 +30,8 @@ package struct NodeProfile: Sendable {
     package var producer: Address?
     /// The number of newest blocks that keep their bodies and receipts; nil for all.
     package var history: UInt64?
+    /// Whether the node was started as the only one of its cluster, so that it is healthy without peers.
+    package var isAlone: Bool = false
     /// The folder of the database; nil if the chain is in memory.
     package var databaseFolder: String?
 

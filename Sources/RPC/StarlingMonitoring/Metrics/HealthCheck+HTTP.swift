@@ -18,6 +18,7 @@ extension HealthCheck {
     package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, of access: any NodeAccess, now: Instant) {
         self.init(node, chain, now: now)
         forkchoiceAge = access.clients.forkchoiceAge
+        if access.profile.isAlone { thresholds.minPeers = 0 }
     }
 
     func json(_ profile: NodeProfile) -> JSON {
