@@ -166,7 +166,7 @@ def running_cluster(*options):
     """Runs a cluster of four nodes, and yields its manifest."""
     with tempfile.TemporaryDirectory() as folder:
         manifest = Path(folder) / "cluster.json"
-        command = [sys.argv[1], "cluster", "--nodes", "4", "--block-time", "1", "--json", manifest, *options]
+        command = [sys.argv[1], "cluster", "--nodes", "4", "--block-time", "1", "--json-file", manifest, *options]
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
         try:
             wait_for(manifest.exists, "the cluster is up")

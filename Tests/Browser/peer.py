@@ -116,7 +116,7 @@ def start_node(network, name, genesis, transports, *options):
 
 
 def start_validator(network, consensus, transports):
-    command = [network.starling, "genesis", "new", "--consensus", consensus, "--period", "1", "--signers", addresses("A")[0]]
+    command = [network.starling, "genesis", "new", "--consensus", consensus, "--block-time", "1", "--validators", addresses("A")[0]]
     genesis = subprocess.run([*command, "--alloc", f"{SENDER}={10**20}"], capture_output=True, text=True, check=True).stdout
     key = network.write("A.key", KEYS["A"].to_bytes().hex())
     return start_node(network, consensus, network.write(f"{consensus}.json", genesis), transports, "--miner.key", key)

@@ -124,7 +124,7 @@ class Exchange(Network):
         self.db(genesis, "signer", "export", Path(self.folder, "clique.rlp"))
         self.exchange("clique", genesis, Path(self.folder, "clique.rlp"), is_clique=True)
 
-        options = ["--consensus", "qbft", "--period", "1", "--signers", geth.SIGNER.address, "--chain-id", str(geth.CHAIN_ID)]
+        options = ["--consensus", "qbft", "--block-time", "1", "--validators", geth.SIGNER.address, "--chain-id", str(geth.CHAIN_ID)]
         text = run(self.starling, "genesis", "new", *options, "--alloc", f"{geth.RICH[0].address}={10**24}")
         genesis = Path(self.write("qbft.json", text))
         self.seal("validator", genesis)

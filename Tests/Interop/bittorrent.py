@@ -101,7 +101,7 @@ def make_content(network: Network, sizes: dict[str, int]) -> tuple[Path, Path, s
         with open(path / name, "wb") as file:
             file.writelines(dice.randbytes(min(1 << 20, size - start)) for start in range(0, size, 1 << 20))
     torrent = path.with_suffix(".torrent")
-    link = subprocess.run([network.starling, "torrent", "create", path, "--out", torrent], check=True, capture_output=True, text=True)
+    link = subprocess.run([network.starling, "torrent", "create", path, "--output", torrent], check=True, capture_output=True, text=True)
     return path, torrent, link.stdout.strip()
 
 
@@ -259,7 +259,7 @@ def foreign(network: Network) -> None:
     # aria2 and Transmission take no peer address on their command lines.
     Program(hub, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 8000).says("ready")
     tracker, tracked = f"http://{hub.v4}:8000/announce", path.with_name("tracked.torrent")
-    subprocess.run([network.starling, "torrent", "create", path, "--out", tracked, "--tracker", tracker], check=True, capture_output=True)
+    subprocess.run([network.starling, "torrent", "create", path, "--output", tracked, "--tracker", tracker], check=True, capture_output=True)
     aria = ["env", f"HOME={network.folder}", "aria2c", "--no-conf", f"--listen-port={PORT}", "--summary-interval=1", "-V"]
 
     def command(client: str, directory: Path, peer: str, source: object) -> tuple[list, str]:

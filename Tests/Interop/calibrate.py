@@ -82,7 +82,7 @@ def delay(scenario: Scenario, one: int, other: int) -> float:
 
 def simulate(network: Network, scenario: Scenario, seed: int) -> Figures:
     file, result = network.write("calibration.json5", scenario), Path(network.folder, f"report-{seed}.json")
-    command = [network.starling, "simulate", file, "--seed", str(seed), "--json", str(result), "--quiet"]
+    command = [network.starling, "simulate", file, "--seed", str(seed), "--json-file", str(result), "--quiet"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if not result.exists():
         sys.exit(f"calibrate: the simulation has failed:\n{done.stdout}{done.stderr}")
@@ -156,9 +156,9 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
     signers, genesis = identities[: scenario["blocks"]["signers"]], f"{network.folder}/genesis.json"
     command = [network.starling, "genesis", "new", "--output", genesis, "--chain-id", str(CHAIN_ID), "--fork", "london"]
     command += [
-        "--period",
+        "--block-time",
         str(scenario["blocks"]["period"]),
-        "--signers",
+        "--validators",
         ",".join(key.public_key.to_address() for key in signers),
     ]
     subprocess.run(

@@ -154,7 +154,7 @@ def ask(address: str, method: str, *parameters: object) -> object:
 def check(engine: str, starling: str, options: list[str], folder: Path) -> None:
     files = folder / "files"
     own = ["--hosts", ",".join(ADDRESSES), "--executable", starling] if engine == "systemd" else []
-    shape = ["--nodes", str(len(ADDRESSES)), "--signers", "4", "--block-time", "1"]
+    shape = ["--nodes", str(len(ADDRESSES)), "--validators", "4", "--block-time", "1"]
     output(starling, "cluster", "export", "--to", engine, "--output", files, *shape, *own, *options)
     nodes = dict(zip(ADDRESSES, ENGINES[engine](files), strict=True))
     print(f"{engine}: its checker accepts the files", flush=True)
@@ -181,7 +181,7 @@ def check(engine: str, starling: str, options: list[str], folder: Path) -> None:
         processes[-1].kill()
         last = ADDRESSES[-1]
         url = f"http://{'127.0.0.1' if engine == 'systemd' else nodes[last].name}:8545"
-        load = [starling, "load", "--rpc", url, "--key", str(files / "accounts/account1.key"), "--tps", "5", "--for", "2s"]
+        load = [starling, "load", "--rpc", url, "--key", str(files / "accounts/account1.key"), "--tps", "5", "--duration", "2s"]
         output(*inside(last), *load)
         height = ask(last, "eth_blockNumber")
         wait_for(lambda: agree(height), "without the first signer, the others have one chain with new transactions", folder)

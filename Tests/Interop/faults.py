@@ -4,7 +4,7 @@
 The cluster must run with --restart: a killed node is started again on its datadir. It must open it, catch up, and have
 the same blocks as the others, all of them.
 
-    starling cluster --restart --json cluster.json &
+    starling cluster --restart --json-file cluster.json &
     python faults.py cluster.json [ROUNDS]
 """
 

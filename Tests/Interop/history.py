@@ -37,7 +37,7 @@ class Cluster:
         self.network = network
         self.genesis = os.path.join(network.folder, "genesis.json")
         alloc = f"{SIGNER.address}={10**24}"
-        self.run("genesis", "new", "--signers", SIGNER.address, "--period", "0", "--alloc", alloc, "--output", self.genesis)
+        self.run("genesis", "new", "--validators", SIGNER.address, "--block-time", "0", "--alloc", alloc, "--output", self.genesis)
         self.torrent_ports: dict[str, int] = {}
 
     def run(self, *arguments: str) -> str:

@@ -56,7 +56,7 @@ def verify_backfill(network: Network, node: Node, transactions: list[str]) -> No
 
 def public(network: Network) -> None:
     chance, keys = random.Random(1), [Account.from_key(bytes([index]) * 32) for index in range(1, 5)]
-    options = ["--consensus", "qbft", "--period", "1", "--signers", ",".join(key.address for key in keys)]
+    options = ["--consensus", "qbft", "--block-time", "1", "--validators", ",".join(key.address for key in keys)]
     options += ["--chain-id", str(engine.CHAIN_ID), "--alloc", f"{engine.RICH.address}={10**24}"]
     starling(network, "genesis", "new", *options, "--output", f"{network.folder}/genesis.json")
 
@@ -145,7 +145,7 @@ def cluster(network: Network) -> None:
         return any(Path(running.info["nodes"][index]["datadir"], "history").rglob("*.shard*"))
 
     # The publisher needs the cluster's genesis file, and the cluster needs the publisher's name.
-    running = Cluster(network, "--nodes", "4", "--signers", "1")
+    running = Cluster(network, "--nodes", "4", "--validators", "1")
     running.soon("height >= 16")
     info = json.loads(running.run("join-info", "publisher"))
     export = ["--history-seed", "--history-file-blocks", "8", "--history-depth", "0"]

@@ -76,7 +76,7 @@ class Check:
         try:
             wait_for(lambda: list(self.directory.glob("endless.car*")), "the export has begun", 30, 0.01)
             process.send_signal(signal.SIGINT)
-            assert b"interrupted" in process.communicate(timeout=30)[1] and process.returncode == 1
+            assert b"interrupted" in process.communicate(timeout=30)[1] and process.returncode == 130
         finally:
             process.kill()
         assert not list(self.directory.glob("*.car*")), "an incomplete CAR file is left"

@@ -29,7 +29,7 @@ def signers(url, first, last):
 
 def run(starling, folder, blocks):
     path, data = os.path.join(folder, "cluster.json"), os.path.join(folder, "data")
-    command = [starling, "cluster", "--nodes", "3", "--block-time", "1", "--datadir", data, "--json", path]
+    command = [starling, "cluster", "--nodes", "3", "--block-time", "1", "--datadir", data, "--json-file", path]
     process = subprocess.Popen([*command, "--", "--sync", "snap"], stdout=subprocess.DEVNULL)
     try:
         wait_for(lambda: os.path.exists(path), "the cluster is up", 60)

@@ -68,7 +68,7 @@ def faults(network, cluster):
     guest = network.start_starling("other", info["genesis"], "--nodiscover", "--staticnodes", info["staticNodes"][0])
     cluster.soon("height >= 2 && agree")
     wait_for(lambda: guest.height >= 2, "the other client follows through its proxy")
-    for fault in ["isolate 2,3,other", "wipe 3 --for 1s", "skew 4 --by -10m", "disk 5", "pause 6"]:
+    for fault in ["isolate 2,3,other", "wipe 3 --duration 1s", "skew 4 --by -10m", "disk 5", "pause 6"]:
         cluster.disrupt(fault)
     cluster.soon("lag(2,4,5) >= 6 && height(3) == 0 && up == 5")
     cluster.run("assert", f"height(1) >= {guest.height + 4}")
@@ -120,7 +120,7 @@ def main():
     options = parser.parse_args()
     with temporary_network(options.starling) as network:
         playbook(network)
-        cluster = Cluster(network, "--nodes", "6", "--signers", "1")
+        cluster = Cluster(network, "--nodes", "6", "--validators", "1")
         faults(network, cluster)
         disruptoor(network, cluster)
     if options.geth:

@@ -141,7 +141,7 @@ def main():
         os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     with temporary_network(options.starling) as network:
-        cluster = Cluster(network, "--nodes", "2", "--signers", "1", "--metrics")
+        cluster = Cluster(network, "--nodes", "2", "--validators", "1", "--metrics")
         print("measuring the cluster's faults (90 s)", flush=True)
         ours = by_cluster(cluster)
         print("measuring the kernel's (90 s)", flush=True)

@@ -70,7 +70,7 @@ def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Re
         command.append(f"--node-option=--txpool.{name}={count}")
     # A block that never comes keeps the cluster running.
     command += ["--until-peered", str(min(given.nodes - 1, 8)), "--until-block", "1000000", "--timeout", "100000"]
-    with subprocess.Popen([*command, "--json", str(manifest), *options], stdout=subprocess.PIPE, text=True) as cluster:
+    with subprocess.Popen([*command, "--json-file", str(manifest), *options], stdout=subprocess.PIPE, text=True) as cluster:
         try:
             if not any(line.startswith("Every node has at least") for line in cluster.stdout or []):
                 sys.exit("the cluster has ended before its nodes had their peers")
@@ -79,7 +79,7 @@ def run(given: argparse.Namespace, options: list[str], folder: Path) -> tuple[Re
                 try:
                     entries = json.loads(manifest.read_text())["nodes"]
                     command = [given.starling, "load", "--cluster", str(datadir), "--json", "--tps", str(given.rate)]
-                    command += ["--for", f"{round(60 * given.minutes)}s"]
+                    command += ["--duration", f"{round(60 * given.minutes)}s"]
                     with subprocess.Popen(command, stdout=file, stderr=subprocess.DEVNULL) as load:
                         samples, cpu = watch(load, [entry["pid"] for entry in entries], 60 * given.minutes)
                     sent = sum(metric(entry, "starling_tcp_sent_bytes_total") for entry in entries)

@@ -24,7 +24,7 @@ def testnet_node(network):
     """A node finds a private testnet through its bootnode, syncs, and keeps the chain across a restart."""
     key, genesis = Path(network.folder, "signerkey"), Path(network.folder, "genesis.json")
     address = re.search(r"address +(0x\w+)", run(network, network.starling, "key", "generate", key))[1]
-    run(network, network.starling, "genesis", "new", "--signers", address, "--chain-id", "76543", "--period", "1", "--output", genesis)
+    run(network, network.starling, "genesis", "new", "--validators", address, "--chain-id", "76543", "--block-time", "1", "--output", genesis)
     validator = network.start_starling("validator", genesis, "--mine", "--miner.key", key)
     wait_for(lambda: validator.height >= 2, "the validator produces blocks")
     node = network.start_starling("node", genesis, "--bootnodes", validator.enode)
@@ -46,7 +46,7 @@ def cluster(network, program, *options):
 
 
 def fuzzer(network, program):
-    output = run(network, program, "verdict", "--seconds", "1", "--schedules", "2", status=5)
+    output = run(network, program, "fuzz", "--duration", "1", "--schedules", "2", status=5)
     assert (DEBUG_WARNING in output) == (program.parent.name == "debug"), output
     network.ok("the fuzzer runs, and warns about its speed only in a debug build")
 

@@ -60,8 +60,8 @@ def insert_geth(network: Network, manifest: dict[str, Any], left: Node, right: N
 def run(given: argparse.Namespace, folder: str) -> bool:
     path, report = (Path(folder, "manifest.json"), Path(folder, "report.json"))
     seconds, rate = (round(60 * given.minutes), round(given.factor * BLOCK_TRANSFERS / BLOCK_SECONDS))
-    command = [given.starling, "cluster", "--nodes", str(given.nodes), "--signers", "1", "--topology", "line", "--metrics"]
-    command += ["--datadir", f"{folder}/cluster", "--http.port", "0", "--json", str(path)]
+    command = [given.starling, "cluster", "--nodes", str(given.nodes), "--validators", "1", "--topology", "line", "--metrics"]
+    command += ["--datadir", f"{folder}/cluster", "--http.port", "0", "--json-file", str(path)]
     command += ["--fork", "london", "--", "--http.api", "admin,eth,net,txpool,starling,web3"] if given.geth else []
     done = threading.Event()
     with Network(folder, geth=given.geth) as network:
@@ -73,7 +73,7 @@ def run(given: argparse.Namespace, folder: str) -> bool:
         middle = nodes[given.nodes // 2 - 1 : given.nodes // 2 + 1]
         geth = insert_geth(network, manifest, middle[0], middle[1], done) if given.geth else None
         links = geth and sorted(peer["network"]["localAddress"] for peer in geth.call("admin_peers"))
-        command = [given.starling, "load", "--rpc", entries[-1]["rpc"], "--json", "--tps", str(rate), "--for", f"{seconds}s"]
+        command = [given.starling, "load", "--rpc", entries[-1]["rpc"], "--json", "--tps", str(rate), "--duration", f"{seconds}s"]
         with report.open("w") as file, subprocess.Popen([*command, "--wait", "600s"], stdout=file, stderr=subprocess.DEVNULL) as load:
             samples, _ = watch(load, [entry["pid"] for entry in entries], seconds)
         done.set()

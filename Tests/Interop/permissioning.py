@@ -141,7 +141,7 @@ def operation(network: Network) -> None:
 
 def sentries(network: Network) -> None:
     manifest, folder = Path(network.folder, "cluster.json"), f"{network.folder}/cluster"
-    command = ["cluster", "--topology", "sentries", "--consensus", "qbft", "--datadir", folder, "--json", str(manifest)]
+    command = ["cluster", "--topology", "sentries", "--consensus", "qbft", "--datadir", folder, "--json-file", str(manifest)]
     network.programs.append(subprocess.Popen([network.starling, *command], stdout=subprocess.DEVNULL))
     members = json.loads(wait_for(lambda: manifest.exists() and manifest.read_text(), "the cluster starts", 90))["nodes"]
     nodes = [Node(member["name"], network.folder) for member in members]

@@ -46,8 +46,8 @@ def transactions(index: int) -> Iterator[str]:
 
 
 def start(network: Network, consensus: str, recorded: list[int]) -> list[Node]:
-    command = [network.starling, "genesis", "new", "--consensus", consensus, "--period", "1", "--chain-id", str(CHAIN_ID)]
-    command += ["--signers", ",".join(account.address for account in ACCOUNTS)]
+    command = [network.starling, "genesis", "new", "--consensus", consensus, "--block-time", "1", "--chain-id", str(CHAIN_ID)]
+    command += ["--validators", ",".join(account.address for account in ACCOUNTS)]
     command += [f"--alloc={account.address}={10**24}" for account in ACCOUNTS]
     genesis = network.write("genesis.json", json.loads(subprocess.run(command, capture_output=True, check=True).stdout))
     nodes: list[Node] = []

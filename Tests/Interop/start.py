@@ -52,7 +52,7 @@ def run(starling: str, nodes: int, peers: int, options: list[str]) -> Figures:
         manifest = Path(folder, "manifest.json")
         # A block that never comes keeps the cluster running while it is measured.
         command = [starling, "cluster", "--nodes", str(nodes), "--until-peered", str(peers), "--until-block", "1000000"]
-        command += ["--http.port", "0", "--json", str(manifest), *options]
+        command += ["--http.port", "0", "--json-file", str(manifest), *options]
         began = time.monotonic()
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as cluster:
             try:

@@ -4,7 +4,7 @@
 Sends signed transfers of types 0, 1 and 2 through the first node, waits for every receipt at the last one, and checks
 that balances, nonces and state roots are the same everywhere and that no wei was made or lost.
 
-    starling cluster --json cluster.json &
+    starling cluster --json-file cluster.json &
     python transfers.py cluster.json [COUNT]
 """
 

@@ -30,7 +30,7 @@ class Cluster:
         self.starling, self.folder = starling, folder
         self.path = os.path.join(folder, "cluster.json")
         command = [starling, "cluster", "--consensus", "qbft", "--block-time", "1", "--nodes", str(count)]
-        command += ["--datadir", os.path.join(folder, "data"), "--json", self.path]
+        command += ["--datadir", os.path.join(folder, "data"), "--json-file", self.path]
         self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
         wait_for(lambda: os.path.exists(self.path), "the cluster is up", 120)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants mistakes in copies of five consensus, and lets `verdict` look for each. Prints a table in Markdown.
+"""Plants mistakes in copies of five consensus, and lets `fuzz` look for each. Prints a table in Markdown.
 
 Without --seconds each search has a number of schedules, so that the result is the same on any machine, and slow ones are left out.
 """
@@ -47,7 +47,7 @@ def build(consensus: list[plant.Consensus], options: list[str]) -> Path:
 def verdict(program: Path, number: int, consensus: str, options: list[str]) -> Search:
     start = time.monotonic()
     done = subprocess.run(
-        [program, "verdict", "--consensus", plant.title(consensus), "--validators", "4", *options],
+        [program, "fuzz", "--consensus", plant.title(consensus), "--validators", "4", *options],
         env=os.environ | {"MISTAKE": str(number)},
         capture_output=True,
         text=True,
@@ -86,7 +86,7 @@ def main() -> int:
     consensus = plant.read()
     usual = ["-c", "release" if arguments.release else "debug", "--scratch-path", str(plant.ROOT / ".build")]
     program = build(consensus, arguments.build or usual)
-    limit = ["--seconds", str(arguments.seconds)] if arguments.seconds else ["--schedules", str(QUICK_SCHEDULES)]
+    limit = ["--duration", str(arguments.seconds)] if arguments.seconds else ["--schedules", str(QUICK_SCHEDULES)]
     limit += ["--seed", arguments.seed]
     mistakes = [
         mistake
@@ -105,7 +105,7 @@ def main() -> int:
         missed += not search.failure
         cells = [str(mistake.number), mistake.consensus, mistake.title.removesuffix(SLOW).strip(), search.failure, search.cell()]
         if arguments.plain:
-            plain = ["--plain", "--seconds", str(arguments.plain), "--seed", arguments.seed]
+            plain = ["--plain", "--duration", str(arguments.plain), "--seed", arguments.seed]
             cells.append(verdict(program, mistake.number, mistake.consensus, plain).cell())
         print("| " + " | ".join(cells) + " |" + ("\n" + search.report if arguments.show else ""), flush=True)
     print(f"\nmistakes: {len(mistakes) - missed} passed, {missed} failed")

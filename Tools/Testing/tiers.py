@@ -172,7 +172,7 @@ def long_scripts() -> list[Part]:
         "history on realistic networks": "Tools/interop history",
         "public network, 300 seeds": "{starling} simulate public-network --seeds 1..300",
         "calibration": "Tools/interop calibrate",
-        "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --for 24h --no-shrink",
+        "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --duration 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
         "proof-of-stake campaign": "env -C .build {starling} chaos --consensus pos --seeds 1..500 --no-shrink",
         "proof of stake on processes": "env -C .build {starling} chaos --consensus pos --seeds 1..10 --processes --no-shrink",

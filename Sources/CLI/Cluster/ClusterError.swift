@@ -82,7 +82,7 @@ public enum ClusterError: Error, CustomStringConvertible {
         case .untilBlock(let number, let seconds, let why):
             "not every node had block \(number) after \(Int(seconds)) s: \(why)"
         case .untilPeered(let count, let seconds, let why):
-            "not every node had \(count) peers after \(Int(seconds)) s: \(why)"
+            "not every node had \(count) \(count == 1 ? "peer" : "peers") after \(Int(seconds)) s: \(why)"
         case .differentHashes(let number, let hashes):
             "the nodes disagree on block \(number): \(hashes.joined(separator: ", "))"
         }

@@ -96,13 +96,31 @@ struct RootCommand: AsyncParsableCommand {
             test accounts.
             """,
         version: Version.full,
-        subcommands: [
-            NodeCommand.self, DevCommand.self, DatabaseCommand.self, HistoryCommand.self, ClusterCommand.self,
-            SimulateCommand.self,
-            LoadCommand.self, PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, ReplayCommand.self,
-            AppCommand.self, CredentialCommand.self, TorrentCommands.self, DHTCommands.self, CIDCommand.self,
-            RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, KeyCommand.self, ENRCommand.self,
-            GenesisCommand.self, ConfigCommand.self, NewCommand.self, VerdictCommand.self, CompareCommand.self,
-            ChaosCommand.self,
+        groupedSubcommands: [
+            CommandGroup(name: "Main", subcommands: [NodeCommand.self, ClusterCommand.self, NewCommand.self]),
+            CommandGroup(
+                name: "Testing",
+                subcommands: [
+                    DevCommand.self, LoadCommand.self, SimulateCommand.self, FuzzCommand.self, ChaosCommand.self,
+                    CompareCommand.self, ReplayCommand.self,
+                ]),
+            CommandGroup(
+                name: "Setup",
+                subcommands: [
+                    GenesisCommand.self, KeyCommand.self, CredentialCommand.self, ConfigCommand.self,
+                    VersionCommand.self,
+                ]),
+            CommandGroup(
+                name: "Node operation",
+                subcommands: [
+                    PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, AppCommand.self,
+                    DatabaseCommand.self, HistoryCommand.self,
+                ]),
+            CommandGroup(
+                name: "Protocol",
+                subcommands: [
+                    RLPxCommand.self, DiscV4Command.self, DiscV5Command.self, DNSCommand.self, ENRCommand.self,
+                    TorrentCommands.self, DHTCommands.self, CIDCommand.self,
+                ]),
         ])
 }

@@ -47,7 +47,7 @@ public struct ConsensusVerdict: Sendable {
         public let steps: [String]
         /// The sequence chart of these steps.
         public let chart: String
-        /// The options with which the command `verdict` repeats it.
+        /// The options with which the command `fuzz` repeats it.
         public let options: [String]
         /// The number of schedules that it took to find it.
         public let number: Int
@@ -58,6 +58,8 @@ public struct ConsensusVerdict: Sendable {
         /// The time for all of it; nil for no limit.
         package var time: Duration?
         package var schedules = Int.max
+        /// The number of schedules that run even if the time is up.
+        package var requiredSchedules: Int = 0
         package var seed: UInt64 = 1
         /// The numbers of validators with which the pace is measured, beside four.
         package var sizes = [7, 25, 100]
@@ -138,11 +140,15 @@ public struct ConsensusVerdict: Sendable {
         let searchTime = plan.time.map { $0 * (plan.sizes.isEmpty ? 1 : 1 - Self.paceShare) }
         // Each trap leaves a thread behind.
         while !plan.isInterrupted(), search.tally.schedules < plan.schedules,
-            searchTime.map({ start.duration(to: .now) < $0 }) ?? true,
+            searchTime.map({ start.duration(to: .now) < $0 }) ?? true
+                || search.tally.schedules < plan.requiredSchedules,
             search.found.allSatisfy({ plan.keepsGoing && ![.trap, .endless].contains($0.finding.kind) })
         {
             search.advance(by: plan.schedules - search.tally.schedules)
-            let done = plan.time.map { start.duration(to: .now) / $0 } ?? 0
+            var done = plan.time.map { start.duration(to: .now) / $0 } ?? 0
+            if plan.requiredSchedules > 0 {
+                done = min(done, (1 - Self.paceShare) * Double(search.tally.schedules) / Double(plan.requiredSchedules))
+            }
             let text = "\(Words.count(search.tally.schedules)) schedules, \(Words.count(search.tally.states)) states"
             progress(max(done, Double(search.tally.schedules) / Double(plan.schedules)), text)
         }

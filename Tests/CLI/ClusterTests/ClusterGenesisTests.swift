@@ -20,7 +20,8 @@ struct ClusterGenesisTests {
     private static let merged: String = #""terminalTotalDifficulty": 0"#
 
     private static func options(_ line: String, config: String? = nil) throws -> ClusterOptions {
-        var options = try ClusterCommand.parse(line.split(separator: " ").map(String.init)).clusterOptions()
+        let words = ClusterCommand.namingNodeOptions(line.split(separator: " ").map(String.init))
+        var options = try ClusterCommand.parse(words).clusterOptions()
         guard let config else { return options }
         let file = """
             {"config": {"chainId": 77, "cancunTime": 0, "pragueTime": 4000000000, \(config)}, "gasLimit": 9000000, "difficulty": 0,

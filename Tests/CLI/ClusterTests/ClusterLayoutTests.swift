@@ -43,7 +43,8 @@ struct ClusterLayoutTests {
     @Test func whatAKeptClusterIsNotIsRefused() throws {
         let refused: [(option: String, has: String, wanted: String, change: (inout ClusterOptions) -> Void)] = [
             ("--nodes", "2", "3", { $0.nodes = 3 }), ("--block-time", "1", "5", { $0.blockTime = 5 }),
-            ("--signers", "2", "1", { $0.signers = 1 }), ("--topology", "discovery", "ring", { $0.topology = .ring }),
+            ("--validators", "2", "1", { $0.signers = 1 }),
+            ("--topology", "discovery", "ring", { $0.topology = .ring }),
             ("--seed", "1", "2", { $0.seed = 2 }), ("--ipv6", "false", "true", { $0.isIPv6 = true }),
         ]
         try Self.inFolder { folder in

@@ -90,7 +90,7 @@ struct FileHabitTests {
     /// A genesis file with an old name is read; a folder with one would be another folder.
     @Test func namesThatAreNotUTF8() throws {
         let same = try shell(
-            "\"$0\" genesis new --signers 0x\(String(repeating: "11", count: 20)) > plain; n=$(printf 'k\\374hl.json'); cp plain \"$n\"; "
+            "\"$0\" genesis new --validators 0x\(String(repeating: "11", count: 20)) > plain; n=$(printf 'k\\374hl.json'); cp plain \"$n\"; "
                 + "\"$0\" genesis hash \"$n\" > one && cp plain g && for f in plain g -; do \"$0\" genesis hash $f < plain | cmp - one; done"
         )
         #expect(same == (0, ""))
@@ -108,7 +108,7 @@ struct FileHabitTests {
         #expect(record.output.contains(#"a\u{1b}[31m\u{202e}\nseq 9 0xc0"#), "\(record)")
         let member = #"sed 's/"chainId"/"\\u202e\\u001b[2JBlock": 5, "chainId"/'"#
         let genesis = try shell(
-            "\"$0\" genesis new --signers 0x\(String(repeating: "11", count: 20)) | \(member) > g; \"$0\" genesis hash g"
+            "\"$0\" genesis new --validators 0x\(String(repeating: "11", count: 20)) | \(member) > g; \"$0\" genesis hash g"
         )
         #expect(
             genesis.status == 0 && genesis.output.contains(#"config.\u{202e}\u{1b}[2JBlock looks like a fork"#),
@@ -132,10 +132,10 @@ struct FileHabitTests {
         let result = try shell(
             """
             mkdir -p data/inner here/data && echo public > data/a && echo private > here/data/a && ln -s ../data/inner here/link
-            "$0" torrent create "$PWD/data" --out here/want && cd here || exit
-            for path in ../data link/.. ../data/inner/..; do "$0" torrent create $path --out got && cmp want got && rm got || exit; done
+            "$0" torrent create "$PWD/data" --output here/want && cd here || exit
+            for path in ../data link/.. ../data/inner/..; do "$0" torrent create $path --output got && cmp want got && rm got || exit; done
             """)
         #expect(result.status == 0, "\(result)")
-        #expect(try shell("\"$0\" torrent create '' --out all").output.contains("the path is empty"))
+        #expect(try shell("\"$0\" torrent create '' --output all").output.contains("the path is empty"))
     }
 }

@@ -26,7 +26,8 @@ struct GenesisNewTests {
         let path = NSTemporaryDirectory() + "starling-genesis-\(UUID()).json"
         defer { try? FileManager.default.removeItem(atPath: path) }
         let words = [
-            "genesis", "new", "--signers", "\(Self.other), \(Self.signer)", "--period", "7", "--chain-id", "424242",
+            "genesis", "new", "--validators", "\(Self.other), \(Self.signer)", "--block-time", "7", "--chain-id",
+            "424242",
             "--alloc", "\(Self.other)=1000000000000000000", "--alloc", "\(Self.signer)=0x10", "--output", path,
         ]
         let written = try starling(words)
@@ -59,7 +60,7 @@ struct GenesisNewTests {
 
     /// Contracts of today's compilers need the newest rules; other clients of Clique know older ones.
     @Test func theForkIsChosen() throws {
-        let words = ["genesis", "new", "--signers", Self.signer]
+        let words = ["genesis", "new", "--validators", Self.signer]
         #expect(try starling(words).output.contains(#""osakaTime": 0"#))
         #expect(try starling(words + ["--gas-limit", "65536"]).output.contains(#""gasLimit": "0x10000""#))
         let older = try starling(words + ["--fork", "london"])
@@ -92,25 +93,25 @@ struct GenesisNewTests {
     }
 
     @Test(arguments: [
-        (["--signers", ""], "name at least one address"), (["--signers", " , "], "name at least one address"),
-        (["--signers", "0x12"], "'0x12' is not an address"),
-        (["--signers", "\(signer) \(other)x"], "is not an address"),
-        (["--signers", "\(signer),\(signer.lowercased())"], "is given twice"),
-        (["--signers", "0x" + String(repeating: "0", count: 40)], "has no key"),
-        (["--signers", signer, "--chain-id", "0"], "--chain-id: choose a number from 1"),
-        (["--signers", signer, "--chain-id", "18446744073709551615"], "--chain-id: choose a number from 1"),
-        (["--signers", signer, "--period", "4294967296"], "--period"),
-        (["--signers", signer, "--period", "-1"], "--period"),
-        (["--signers", signer, "--period", "0", "--consensus", "qbft"], "isn't possible with qbft"),
-        (["--signers", signer, "--consensus", "paxos"], "this binary supports clique, qbft"),
-        (["--signers", signer, "--fork", "paris"], "use byzantium, constantinople"),
-        (["--signers", signer, "--alloc", signer], "use ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)=1.5"], "use ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)="], "use ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "\(signer)=0x1" + String(repeating: "0", count: 64)], "use ADDRESS=WEI"),
-        (["--signers", signer, "--alloc", "me=1"], "'me' is not an address"),
-        (["--signers", signer, "--alloc", "\(signer)=1", "--alloc", "\(signer.lowercased())=2"], "is given twice"),
-        (["--signers", signer, "--output", "/nowhere/genesis.json"], "/nowhere/genesis.json can't be written"),
+        (["--validators", ""], "name at least one address"), (["--validators", " , "], "name at least one address"),
+        (["--validators", "0x12"], "'0x12' is not an address"),
+        (["--validators", "\(signer) \(other)x"], "is not an address"),
+        (["--validators", "\(signer),\(signer.lowercased())"], "is given twice"),
+        (["--validators", "0x" + String(repeating: "0", count: 40)], "has no key"),
+        (["--validators", signer, "--chain-id", "0"], "--chain-id: choose a number from 1"),
+        (["--validators", signer, "--chain-id", "18446744073709551615"], "--chain-id: choose a number from 1"),
+        (["--validators", signer, "--block-time", "4294967296"], "--block-time"),
+        (["--validators", signer, "--block-time", "-1"], "--block-time"),
+        (["--validators", signer, "--block-time", "0", "--consensus", "qbft"], "isn't possible with qbft"),
+        (["--validators", signer, "--consensus", "paxos"], "this binary supports clique, qbft"),
+        (["--validators", signer, "--fork", "paris"], "use byzantium, constantinople"),
+        (["--validators", signer, "--alloc", signer], "use ADDRESS=WEI"),
+        (["--validators", signer, "--alloc", "\(signer)=1.5"], "use ADDRESS=WEI"),
+        (["--validators", signer, "--alloc", "\(signer)="], "use ADDRESS=WEI"),
+        (["--validators", signer, "--alloc", "\(signer)=0x1" + String(repeating: "0", count: 64)], "use ADDRESS=WEI"),
+        (["--validators", signer, "--alloc", "me=1"], "'me' is not an address"),
+        (["--validators", signer, "--alloc", "\(signer)=1", "--alloc", "\(signer.lowercased())=2"], "is given twice"),
+        (["--validators", signer, "--output", "/nowhere/genesis.json"], "/nowhere/genesis.json can't be written"),
     ])
     func nonsenseIsRefused(_ options: [String], _ expected: String) throws {
         let answer = try starling(["genesis", "new"] + options)

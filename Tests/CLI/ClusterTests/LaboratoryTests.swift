@@ -63,7 +63,9 @@ struct LaboratoryTests {
 
     @Test func eachNodeHasABitTorrentPortThatLinkFaultsReach() throws {
         var options = try ClusterCommand.parse(
-            ["--nodes", "2", "--", "--torrent.port", "0", "--dht.bootstrap", "10.0.0.5:6881"]
+            ClusterCommand.namingNodeOptions([
+                "--nodes", "2", "--", "--torrent.port", "0", "--dht.bootstrap", "10.0.0.5:6881",
+            ])
         ).clusterOptions()
         let layout = try options.layout()
         defer { layout.folder.remove() }

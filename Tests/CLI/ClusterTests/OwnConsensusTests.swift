@@ -64,7 +64,7 @@ struct OwnConsensusTests {
 
     @Test(arguments: ["rotation", "hotstuff", "stake", "lottery"])
     func theExamplesHold(program: String) throws {
-        let (status, text) = try run(program, ["verdict", "--schedules", "200", "--validators", "4,7"])
+        let (status, text) = try run(program, ["fuzz", "--schedules", "200", "--validators", "4,7"])
         #expect(status == 5 && text.hasPrefix("\(program) is inconclusive: 200 schedules"), "\(text)")
     }
 
@@ -84,7 +84,7 @@ struct OwnConsensusTests {
         defer { try? FileManager.default.removeItem(at: file) }
         try with("python3", file.path) { socket in
             let (status, text) = try run(
-                "starling", ["verdict", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
+                "starling", ["fuzz", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
             #expect(status == (old.isEmpty ? 5 : 1) && text.contains(expected), "\(text)")
         }
     }
@@ -98,7 +98,7 @@ struct OwnConsensusTests {
             (["--consensus", "qbft", "--repeat", "4 faulty=A,B"], "less than a third"),
         ] as [([String], String)])
     func whatCannotBeJudgedIsRefused(options: [String], reason: String) throws {
-        let (status, text) = try run("starling", ["verdict"] + options)
+        let (status, text) = try run("starling", ["fuzz"] + options)
         #expect(status != 0 && text.contains(reason), "\(text)")
     }
 
@@ -187,7 +187,7 @@ struct OwnConsensusTests {
         #expect(main.contains(kind == "consensus" ? "[RelayConsensus.self]" : "[RelayCapability()]"))
         #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
         #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)
-        #expect(text.contains("--scratch-path") && text.contains("relay-node verdict") == (kind == "consensus"))
+        #expect(text.contains("--scratch-path") && text.contains("relay-node fuzz") == (kind == "consensus"))
     }
 
     @Test func whatAProgramDoesNotKnowIsRefused() throws {

@@ -164,7 +164,7 @@ final class ProgramTests {
         defer { program.end() }
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let file = folder + "/genesis.json"
-        let new = ["genesis", "new", "--signers", "\(alice)", "--application", "votes", "--output", file]
+        let new = ["genesis", "new", "--validators", "\(alice)", "--application", "votes", "--output", file]
         try #require(try Child.names(new).result().status == 0)
         let cases = [
             ([], "the genesis requires the application votes, which this binary doesn't include"),

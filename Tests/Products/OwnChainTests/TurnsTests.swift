@@ -47,7 +47,7 @@ struct TurnsTests {
         for service in services { await service.stop() }
     }
 
-    /// The command `verdict` searches longer, and measures more validators.
+    /// The command `fuzz` searches longer, and measures more validators.
     @Test("it stands lost and forged messages, twins, restarts and wrong clocks")
     func verdict() {
         let verdict = ConsensusVerdict(of: Turns.self, schedules: 500)

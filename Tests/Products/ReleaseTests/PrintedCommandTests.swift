@@ -64,7 +64,7 @@ struct PrintedCommandTests {
         let commands = try Self.commands(page)
         #expect(!commands.isEmpty)
         for arguments in commands where arguments.last != "--help" {
-            #expect(throws: Never.self, "\(page): \(arguments)") { _ = try RootCommand.parseAsRoot(arguments) }
+            #expect(throws: Never.self, "\(page): \(arguments)") { _ = try RootCommand.parseCommandLine(arguments) }
         }
     }
 }

@@ -16,10 +16,14 @@ enum ReleasedNames {
 
     /// The lines of a file in `Names` that aren't among `names`.
     static func missing(in names: Set<String>, _ file: String) throws -> [String] {
+        try lines(file).filter { !names.contains($0) }
+    }
+
+    static func lines(_ file: String) throws -> [String] {
         let lines = try String(contentsOf: folder.appending(path: file + ".txt"), encoding: .utf8).split(
             separator: "\n")
         #expect(lines.count > 10)
-        return lines.map(String.init).filter { !names.contains($0) }
+        return lines.map(String.init)
     }
 }
 
@@ -31,7 +35,11 @@ struct ReleasedNamesTests {
             _ = try RootCommand.parseAsRoot(["--experimental-dump-help"])
         }
         let tree = try JSONDecoder().decode(CommandTree.self, from: Data(RootCommand.message(for: request).utf8))
-        #expect(try ReleasedNames.missing(in: Set(tree.command.options([])), "options").isEmpty)
+        let options = Set(tree.command.options([]))
+        for line in try ReleasedNames.missing(in: options, "options") {
+            let current = FormerNames.replace(in: line.components(separatedBy: " ") + ["value"]).dropLast()
+            #expect(options.contains(current.joined(separator: " ")), "\(line)")
+        }
     }
 
     @Test("each method of JSON-RPC is still there")

@@ -75,7 +75,7 @@ final class ProgramTests: Sendable {
         try KeyFile.write(DevAccounts.nodeKey(1), to: other)
         try await expect(
             [
-                "genesis", "new", "--consensus", consensus, "--period", "1", "--signers",
+                "genesis", "new", "--consensus", consensus, "--block-time", "1", "--validators",
                 "\(Desk.key.publicKey.address)",
                 "--alloc", "\(Fixture.address(0))=1000000000000000000", "--output", genesis,
             ], 0)

@@ -180,7 +180,7 @@ struct ClusterLayout {
         try options.checkAddresses(isIPv6: record.isIPv6 == true)
         if let manifest = options.manifest, UserPath(manifest).absolute == folder.path + "/" + ClusterRecord.name {
             throw .options(
-                "--json \(manifest) is the file in which the cluster stores its parameters; choose another name")
+                "--json-file \(manifest) is the file in which the cluster stores its parameters; choose another name")
         }
         guard options.geth == nil || record.applications == nil else {
             throw .options("go-ethereum can't follow a chain with applications")
@@ -207,7 +207,7 @@ struct ClusterLayout {
         if let wanted = options.untilPeered, wanted > possible {
             throw .options(
                 "--until-peered \(wanted) can't be reached: with \(record.nodes) nodes and --topology \(record.wiring), "
-                    + "some node has at most \(possible) peers")
+                    + "some node has at most \(possible) \(possible == 1 ? "peer" : "peers")")
         }
     }
 

@@ -44,7 +44,8 @@ struct ClusterRecord: Codable, Equatable {
         let signers = options.signers ?? min(hasSentries ? max(1, nodes / 3) : nodes, ClusterOptions.maxSigners)
         guard signers <= nodes else {
             throw .options(
-                "--signers \(signers): there are only \(nodes) nodes; use --nodes \(signers), or fewer signers")
+                "--validators \(signers): there \(nodes == 1 ? "is only 1 node" : "are only \(nodes) nodes"); use --nodes \(signers), or fewer validators"
+            )
         }
         self.signers = signers
         weights = options.weights
@@ -106,7 +107,7 @@ struct ClusterRecord: Codable, Equatable {
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),
             ("--gas-limit", "\(gasLimit ?? 30_000_000)", options.gasLimit.map { "\($0)" }),
-            ("--signers", "\(signerCount)", options.signers.map { "\($0)" }),
+            ("--validators", "\(signerCount)", options.signers.map { "\($0)" }),
             ("--weights", weights.map(Self.text) ?? "none", options.weights.map(Self.text)),
             ("--consensus", consensusName, options.consensus),
             ("--topology", "\(wiring)", options.shape.map { "\($0)" }),

@@ -22,7 +22,8 @@ struct ClusterGoal {
             hasPeered = isComplete && peers.allSatisfy { $0 >= wanted }
             if hasPeered {
                 let seconds = String(format: "%.1f", elapsed)
-                view.say("Every node has at least \(wanted) peers, \(seconds) s after startup.")
+                view.say(
+                    "Every node has at least \(wanted) \(wanted == 1 ? "peer" : "peers"), \(seconds) s after startup.")
             } else if isOver {
                 throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers, members))
             }

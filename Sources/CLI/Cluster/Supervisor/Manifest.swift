@@ -6,7 +6,7 @@ import Networks
 import Primitives
 
 /// The data that scripts need to use the cluster. It is written to `manifest.json` in the cluster's folder, and to
-/// the file that `--json` names.
+/// the file that `--json-file` names.
 struct Manifest: Encodable {
     struct Node: Encodable {
         let name: String

@@ -139,7 +139,7 @@ struct AdmissionSetup {
     /// The line for the log at startup; nil for a node that only has a credential.
     var summary: String? {
         let ways: [String] = [
-            rules.allowlist.map { "on the allowlist (\($0.entries.count) entries)" },
+            rules.allowlist.map { "on the allowlist (\(counted($0.entries.count, "entry", plural: "entries")))" },
             rules.founders.isEmpty ? nil : "with an invitation", rules.stakePerSlot.map { _ in "with a stake voucher" },
         ].compactMap(\.self)
         let ranges: String? = rules.networks.map { " in " + $0.map(\.description).joined(separator: ", ") }

@@ -53,7 +53,9 @@ actor AllowlistWatch<Entry: AllowlistEntry> {
             guard version == seen, version != loaded else { continue }
             loaded = version
             do { try await reload() } catch {
-                logger.warning("\(error); keeping the previous allowlist, with \(file.entries.count) entries")
+                logger.warning(
+                    "\(error); keeping the previous allowlist, with \(counted(file.entries.count, "entry", plural: "entries"))"
+                )
             }
         }
     }
@@ -86,7 +88,9 @@ actor AllowlistWatch<Entry: AllowlistEntry> {
             logger.warning("\(warning)")
         }
         file = changed
-        logger.info("reloaded the allowlist \(file.path): \(changed.entries.count) \(Entry.noun) entries")
+        logger.info(
+            "reloaded the allowlist \(file.path): \(counted(changed.entries.count, Entry.noun + " entry", plural: Entry.noun + " entries"))"
+        )
         try await enforce(changed.entries)
     }
 }

@@ -25,9 +25,9 @@ extension ClusterCommand {
 
     struct Nodes: ParsableArguments {
         static let forms: String =
-            "Nodes: node3 or 3, a range such as 2-5, all, signers, or a region; join them with commas."
+            "Nodes: node3 or 3, a range such as 2-5, all, validators, or a region; join them with commas."
 
-        @Argument(help: ArgumentHelp(forms, valueName: "nodes"))
+        @Argument(help: ArgumentHelp(forms, valueName: "nodes"), completion: Completions.nodes)
         var node: [String]
 
         @OptionGroup var target: Target
@@ -73,19 +73,25 @@ extension ClusterCommand {
         }
     }
 
-    /// The `--json [FILE]` of `status` and `info`. `InheritedOptions` renames it, because the parent has an option of that name.
+    /// The `--json` and `--json-file` of `status` and `info`. `InheritedOptions` renames the latter, because the parent has an option of that name.
     struct JSONOutput: ParsableArguments {
         static let option: String = "json-output"
 
-        /// `-` for standard output.
+        @Flag(help: "Print JSON, for scripts.")
+        var json: Bool = false
+
         @Option(name: .customLong(option), help: .private)
-        var path: String?
+        var file: String?
+
+        /// `-` for standard output.
+        var path: String? { file ?? (json ? "-" : nil) }
 
         func write(_ json: String, in datadir: String) throws {
             guard let path, path != "-" else { return printJSON(json) }
+            if self.json { printJSON(json) }
             let absolute = UserPath(path).absolute
             guard !["/cluster.json", "/genesis.json"].contains(where: { datadir + $0 == absolute }) else {
-                throw ValidationError("--json \(path) is one of the cluster's own files; choose another name")
+                throw ValidationError("--json-file \(path) is one of the cluster's own files; choose another name")
             }
             try AtomicFile.write((json + "\n").utf8, to: absolute, mode: 0o600)
         }
@@ -104,7 +110,7 @@ extension ClusterCommand {
 
         static let configuration = CommandConfiguration(
             abstract: "Show the nodes of a running cluster, and any stall or fork.",
-            discussion: "--json prints the status as JSON, and --json FILE writes it to a file.")
+            discussion: "--json-file FILE writes the status to a file as JSON.")
 
         @OptionGroup var target: Target
         @OptionGroup var output: JSONOutput
@@ -133,7 +139,7 @@ extension ClusterCommand {
             if let note = node.note { return start + note }
             let pid = node.pid.map { "pid \($0)" } ?? "-"
             let height = node.height.map { "height \($0)" } ?? "-"
-            let peers = node.peers.map { "\($0) peers" } ?? "-"
+            let peers = node.peers.map { counted($0, "peer") } ?? "-"
             return start + height.padding(to: 15) + peers.padding(to: 10) + pid.padding(to: 13) + node.rpc
         }
     }
@@ -141,7 +147,7 @@ extension ClusterCommand {
     struct Info: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print the URLs, enodes, process IDs and test accounts of a running cluster as JSON.",
-            discussion: "--json FILE writes them to a file.")
+            discussion: "--json-file FILE writes them to a file.")
 
         @OptionGroup var output: JSONOutput
         @OptionGroup var target: Target

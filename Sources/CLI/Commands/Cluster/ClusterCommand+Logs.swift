@@ -10,7 +10,7 @@ extension ClusterCommand {
             abstract: "Print the logs of a cluster's nodes, merged by time.",
             discussion: "With --cluster, this also works for a cluster that has stopped.")
 
-        @Argument(help: ArgumentHelp("\(Nodes.forms) Default: all.", valueName: "nodes"))
+        @Argument(help: ArgumentHelp("\(Nodes.forms) Default: all.", valueName: "nodes"), completion: Completions.nodes)
         var nodes: [String] = []
 
         @Flag(name: .shortAndLong, help: "Keep printing new lines until Ctrl-C, or until the cluster stops.")

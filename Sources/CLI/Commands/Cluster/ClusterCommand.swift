@@ -24,7 +24,7 @@ struct ClusterCommand: AsyncParsableCommand {
             shows a live status. Ctrl-C stops the cluster. The subcommands control it from another terminal.
 
             A cluster that is resumed with --datadir keeps its parameters and ports. The defaults below apply to a \
-            new cluster.
+            new cluster. Options after -- are passed to all nodes; see '\(StarlingProgram.name) node --help'.
             """,
         subcommands: [
             Up.self, Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self,
@@ -45,11 +45,11 @@ struct ClusterCommand: AsyncParsableCommand {
     @OptionGroup(section: nil) var chain: GenesisOptions
 
     @Option(
-        "signers", value: "count",
+        "validators", value: "count",
         help:
             "Number of validators, which are the first nodes. Default: all nodes, at most \(ClusterOptions.maxSigners); "
             + "with --topology sentries, a third of the nodes, or 4.")
-    var signers: Int?
+    var validators: Int?
 
     @Option("weights", value: "weight,…", help: WeightsOption.help)
     var weights: WeightsOption?
@@ -66,7 +66,8 @@ struct ClusterCommand: AsyncParsableCommand {
 
     @Option(
         "topology", value: "form",
-        help: "Network topology: \(NetworkShape.forms). With discovery, the default, nodes choose their own peers.")
+        help: "Network topology: \(NetworkShape.forms). With discovery, the default, nodes choose their own peers.",
+        completion: .list(Completions.topologies))
     var topology: String?
 
     @Option("seed", value: "number", help: "Seed of a random topology. Default: 1.")
@@ -126,10 +127,10 @@ struct ClusterCommand: AsyncParsableCommand {
     @OptionGroup(section: nil) var background: BackgroundOptions
 
     @Option(
-        "json", value: "file",
+        "json-file", value: "file",
         help: "Write URLs, enodes, process IDs and test accounts to this file as JSON once all nodes are up.",
         completion: .file())
-    var json: String?
+    var jsonFile: String?
 
     @Option(
         "port", value: "port",
@@ -172,9 +173,8 @@ struct ClusterCommand: AsyncParsableCommand {
             """)
     var namedNodeOptions: [String] = []
 
-    @Argument(
-        parsing: .postTerminator,
-        help: ArgumentHelp("Options for all nodes; see 'starling node --help'.", valueName: "node options"))
+    /// The words after `--`; see `namingNodeOptions`.
+    @Option(name: .customLong(trailingOption), help: .private)
     var nodeOptions: [String] = []
 
     func validate() throws {
@@ -183,8 +183,8 @@ struct ClusterCommand: AsyncParsableCommand {
             throw ValidationError("--nodes must be 1 to \(ClusterOptions.maxNodes)")
         }
         _ = try period
-        if let signers, !(1...ClusterOptions.maxNodes).contains(signers) {
-            throw ValidationError("--signers must be 1 to \(ClusterOptions.maxNodes)")
+        if let validators, !(1...ClusterOptions.maxNodes).contains(validators) {
+            throw ValidationError("--validators must be 1 to \(ClusterOptions.maxNodes)")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
         if let topology, NetworkShape(topology) == nil {
@@ -257,7 +257,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.recipe = try chain.recipe()
         options.address = address
         options.httpAddress = httpAddress ?? .loopback
-        options.signers = signers
+        options.signers = validators
         options.weights = weights?.values
         options.consensus = consensus
         options.fork = fork
@@ -284,7 +284,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.timeout = timeout
         options.datadir = datadir
         options.restart = restart
-        options.manifest = json
+        options.manifest = jsonFile
         options.basePort = port
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity.level
@@ -335,6 +335,18 @@ struct ClusterCommand: AsyncParsableCommand {
             }
             return path
         }
+    }
+}
+
+extension ClusterCommand {
+    private static let trailingOption: String = "trailing-node-option"
+
+    /// Turns the words after `--` into values of a private option. If they were positional arguments, ArgumentParser's completion
+    /// scripts would take a subcommand for one of them.
+    static func namingNodeOptions(_ arguments: [String]) -> [String] {
+        guard let end = arguments.firstIndex(of: "--") else { return arguments }
+        let option = OptionDefinition(names: [trailingOption], kind: .repeated, valueName: "option", help: "")
+        return arguments[..<end] + option.arguments(Array(arguments[(end + 1)...]))
     }
 }
 

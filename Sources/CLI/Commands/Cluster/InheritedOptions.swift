@@ -6,7 +6,7 @@ enum InheritedOptions {
     /// Stands for the node options after `--`.
     private static let terminator: String = ""
     private static let unexported: Set<String> = [
-        "ipv6", "until-block", "until-peered", "timeout", "restart", "background", "json", "addr", "http.addr",
+        "ipv6", "until-block", "until-peered", "timeout", "restart", "background", "json-file", "addr", "http.addr",
     ]
 
     private static func uses(_ option: String, in subcommand: String) -> Bool {
@@ -14,7 +14,7 @@ enum InheritedOptions {
         return switch subcommand {
         case "up", "run": true
         case "export": !unexported.contains(option)
-        case "status", "info": option == "json"
+        case "status", "info": option == "json-file"
         case "add", "restart": ["executable", "timeout", terminator].contains(option)
         case "remove": option == "timeout"
         default: false
@@ -24,6 +24,10 @@ enum InheritedOptions {
     /// Checks a command line that begins with `cluster`, and returns it as ArgumentParser needs it.
     static func check(_ arguments: [String]) throws(ValidationError) -> [String] {
         let subcommands = ClusterCommand.configuration.subcommands.map { $0._commandName }
+        if arguments.contains("--json"), Set(arguments).isDisjoint(with: ["status", "info", "-h", "--help"]) {
+            throw ValidationError(
+                "--json applies to 'cluster status' and 'cluster info'; to start a cluster, use --json-file FILE")
+        }
         guard arguments.contains(where: subcommands.contains) else { return arguments }
         let table = OptionTable(ClusterCommand.self)
         var subcommand: String?
@@ -39,9 +43,7 @@ enum InheritedOptions {
             guard parts[0].hasPrefix("--"), let option = table.entry(longName: String(parts[0].dropFirst(2)))?.option
             else { continue }
             var value = parts.dropFirst().first
-            if value == nil, !option.isFlag, index < arguments.count,
-                option.name != "json" || !arguments[index].hasPrefix("--")
-            {
+            if value == nil, !option.isFlag, index < arguments.count {
                 value = arguments[index]
                 index += 1
             }
@@ -55,11 +57,13 @@ enum InheritedOptions {
             let subject = unused == terminator ? "The text after --" : "--" + unused
             throw ValidationError("\(subject) doesn't apply to 'cluster \(subcommand)'; \(remedy)")
         }
-        guard ["status", "info"].contains(subcommand), let json = given.last(where: { $0.name == "json" }) else {
+        guard ["status", "info"].contains(subcommand), let json = given.last(where: { $0.name == "json-file" }),
+            let path = json.value
+        else {
             return arguments
         }
         var renamed = Array(arguments[..<index])
         renamed.removeSubrange(json.words)
-        return renamed + ["--\(ClusterCommand.JSONOutput.option)=\(json.value ?? "-")"]
+        return renamed + ["--\(ClusterCommand.JSONOutput.option)=\(path)"]
     }
 }

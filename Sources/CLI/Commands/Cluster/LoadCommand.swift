@@ -23,7 +23,7 @@ struct LoadCommand: AsyncParsableCommand {
             valueName: "kinds"))
     var mix = "transfer"
 
-    @Option(name: .customLong("for"), help: ArgumentHelp("How long to send, such as 90s, 5m or 1h.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long to send, such as 90s, 5m or 1h.", valueName: "time"))
     var duration = "10s"
 
     @Option(
@@ -78,7 +78,7 @@ struct LoadCommand: AsyncParsableCommand {
         get throws {
             var plan = LoadPlan(
                 nodes: [], rate: tps, mix: try LoadMix(mix), dataBytes: data,
-                duration: try Self.time(duration, "--for"),
+                duration: try Self.time(duration, "--duration"),
                 wait: try Self.time(wait, "--wait"))
             if !key.isEmpty { plan.keys = try key.map(KeyFile.read) }
             plan.maxFeeGwei = maxFee
@@ -143,7 +143,7 @@ struct LoadCommand: AsyncParsableCommand {
     }
 
     static func status(_ report: LoadReport) -> ExitCode {
-        if report.interrupted { return ExitCode(130) }
+        if report.interrupted { return ExitCode.interrupted }
         if report.lost > 0 || report.acknowledged == 0 { return .failure }
         return report.included < report.planned ? .partial : .success
     }

@@ -62,8 +62,7 @@ struct AttacksCommand: ParsableCommand {
             """, valueName: "share"))
     var lazyShare: Double?
 
-    @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())
-    var json: String?
+    @OptionGroup var output: ReportOptions
 
     func validate() throws {
         guard (20...2_000).contains(honest) else { throw ValidationError("--honest must be 20 to 2000") }
@@ -113,8 +112,8 @@ struct AttacksCommand: ParsableCommand {
             }
         }
         bar.end()
-        print(table.text)
-        try CompareOutput.write(rows, to: json)
+        if output.json { printJSON(try CompareOutput.json(rows)) } else { print(table.text) }
+        try CompareOutput.write(rows, to: output.jsonFile)
     }
 
     /// The average over all seeds, which run on all cores.

@@ -19,7 +19,7 @@ struct BudgetsCommand: ParsableCommand {
 
     @Argument(
         help: "Scenario files, or names of scenarios in Testnet/scenarios. Default: all suitable ones.",
-        completion: .file())
+        completion: Completions.scenarios())
     var scenarios: [String] = []
 
     @Option(help: ArgumentHelp("Number of seeds for each number of hostile nodes.", valueName: "count"))
@@ -36,8 +36,7 @@ struct BudgetsCommand: ParsableCommand {
             valueName: "count"))
     var jobs: Int?
 
-    @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())
-    var json: String?
+    @OptionGroup var output: ReportOptions
 
     @Flag(help: "Show no progress bar.")
     var quiet = false
@@ -62,15 +61,15 @@ struct BudgetsCommand: ParsableCommand {
                 bar.end()
                 rows.append(BudgetRow(budget))
                 // Each search takes long, so the results so far are saved in case a later one fails.
-                try CompareOutput.write(rows, to: json)
+                try CompareOutput.write(rows, to: output.jsonFile)
             }
         } catch let error as ScenarioError {
             throw CleanExit.failure("budgets: \(error)")
         }
         var table = TextTable(BudgetRow.titles)
         for row in rows { table.append(row.cells) }
-        print(table.text)
-        for row in rows { row.printFailures() }
+        if output.json { printJSON(try CompareOutput.json(rows)) } else { print(table.text) }
+        for row in rows where !output.json { row.printFailures() }
     }
 
     private func chosen() throws -> [Scenario] {

@@ -61,9 +61,13 @@ enum CompareOutput {
 
     /// Writes JSON to a file, if a path is given.
     static func write(_ rows: [some Encodable], to path: String?) throws {
+        try write(json(rows), to: path)
+    }
+
+    static func json(_ rows: [some Encodable]) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-        try write(String(decoding: try encoder.encode(rows), as: UTF8.self), to: path)
+        return String(decoding: try encoder.encode(rows), as: UTF8.self)
     }
 
     static func write(_ text: String, to path: String?) throws {

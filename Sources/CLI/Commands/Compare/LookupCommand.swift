@@ -46,8 +46,7 @@ struct LookupCommand: ParsableCommand {
         help: ArgumentHelp("Fraction of the nodes that have the rare item.", valueName: "share"))
     var itemShare = 0.001
 
-    @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())
-    var json: String?
+    @OptionGroup var output: ReportOptions
 
     private func numbers(_ text: String, _ name: String, _ range: ClosedRange<Int>) throws -> [Int] {
         try text.split(separator: ",").map { part in
@@ -85,8 +84,8 @@ struct LookupCommand: ParsableCommand {
         }
         var table = TextTable(LookupRow.titles)
         for row in rows { table.append(row.cells) }
-        print(table.text)
-        try CompareOutput.write(rows, to: json)
+        if output.json { printJSON(try CompareOutput.json(rows)) } else { print(table.text) }
+        try CompareOutput.write(rows, to: output.jsonFile)
     }
 }
 

@@ -133,8 +133,7 @@ struct PropagationCommand: ParsableCommand {
         help: ArgumentHelp("Number of networks for each attack of --ablate; 0 for no attacks.", valueName: "count"))
     var attackSeeds = 5
 
-    @Option(help: ArgumentHelp("Write the results to this file as JSON.", valueName: "file"), completion: .file())
-    var json: String?
+    @OptionGroup var output: ReportOptions
 
     @Option(
         help: ArgumentHelp("Write the results to this file as HTML with plots.", valueName: "file"),
@@ -219,9 +218,9 @@ struct PropagationCommand: ParsableCommand {
         let rows = results.map(\.row)
         var table = TextTable(PropagationRow.titles(of: rows))
         for row in rows { table.append(row.cells(against: rows).map(\.text)) }
-        print(table.text)
-        print("In parentheses: the physical limit. Peak memory \(CompareOutput.peakMemory) MiB")
-        try CompareOutput.write(rows, to: json)
+        if output.json { printJSON(try CompareOutput.json(rows)) } else { print(table.text) }
+        if !output.json { print("In parentheses: the physical limit. Peak memory \(CompareOutput.peakMemory) MiB") }
+        try CompareOutput.write(rows, to: output.jsonFile)
         try CompareOutput.write(PropagationPage(results).text, to: html)
     }
 

@@ -52,7 +52,7 @@ struct CIDCommand: ParsableCommand {
                 guard failure == 0 else { throw .unwritable(FileError(failure, "the output")) }
             }
         } catch {
-            throw CleanExit.failure("cid: \(error)")
+            throw CleanExit.failure("cid: \(error)", isInterrupted: signals?.wasCaught == true)
         }
     }
 

@@ -6,7 +6,7 @@ extension ProgressLine {
     func show(_ status: TorrentStatus) {
         guard status.phase != .seeding || status.uploadedBytes > 0 else { return }
         stallReasons = status.stallReasons
-        let peers: String = status.peerCount == 1 ? "1 peer" : "\(status.peerCount) peers"
+        let peers: String = counted(status.peerCount, "peer")
         let received = min(status.totalBytes, status.verifiedBytes + status.partialBytes)
         let done: String = "\(formatSize(received)) of \(formatSize(status.totalBytes))"
         let activity: String =
@@ -28,6 +28,7 @@ extension ProgressLine {
 
 /// Returns a number of bytes as text, such as `1.5 MB`.
 func formatSize(_ bytes: some BinaryInteger) -> String {
+    guard bytes >= 1000 else { return "\(bytes) B" }
     let (unit, factor): (String, Double) =
         bytes < 1_000_000 ? ("kB", 1e3) : bytes < 1_000_000_000 ? ("MB", 1e6) : ("GB", 1e9)
     return String(format: "%.1f ", Double(bytes) / factor) + unit

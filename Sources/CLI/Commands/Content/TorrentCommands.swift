@@ -23,7 +23,7 @@ struct TorrentCommands: ParsableCommand {
         var path: String
 
         @Option(help: ArgumentHelp("The file to write. Default: NAME.torrent.", valueName: "file"), completion: .file())
-        var out: String?
+        var output: String?
 
         @Option(
             help: ArgumentHelp(
@@ -41,7 +41,10 @@ struct TorrentCommands: ParsableCommand {
             do {
                 var torrent: Metainfo = try Metainfo(hashing: path, pieceLength: pieceSize.map { Int($0) << 10 })
                 (torrent.mirrors, torrent.trackers) = (mirror, tracker)
-                try AtomicFile.write(torrent.encoded, to: out ?? torrent.name + ".torrent", replacing: false)
+                let file = output ?? torrent.name + ".torrent"
+                try AtomicFile.write(torrent.encoded, to: file, replacing: false)
+                // Scripts read the magnet link from standard output.
+                OutputDescriptor.standardError.writeLine("Wrote \(file.visible).")
                 print(MagnetLink(infoHash: torrent.infoHash, name: torrent.name, mirrors: mirror, trackers: tracker))
             } catch {
                 throw CleanExit.failure("starling: \(error)")
@@ -158,7 +161,9 @@ struct TorrentCommands: ParsableCommand {
                 guard !list else { return try Self.printFiles(of: metainfo, options.files) }
                 let files = try metainfo.select(options.files)
                 let size = formatSize(files.reduce(0) { $0 + metainfo.files[$1].length })
-                let part = options.files.isEmpty ? "" : "\(files.count) of \(try metainfo.select([]).count) files in "
+                let part =
+                    options.files.isEmpty
+                    ? "" : "\(files.count) of \(counted(try metainfo.select([]).count, "file")) in "
                 let received: String = formatSize(node.status(of: link.infoHash)?.downloadedBytes ?? 0)
                 OutputDescriptor.standardOutput.writeLine(
                     "Verified \(part)\(dir)/\(metainfo.name): \(size), \(received) downloaded."

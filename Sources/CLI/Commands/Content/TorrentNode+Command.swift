@@ -25,7 +25,7 @@ extension TorrentNode {
         guard case .failure(let error) = result else { return }
         guard !signals.wasCaught else {
             OutputDescriptor.standardError.writeLine(interrupted)
-            throw ExitCode(130)
+            throw ExitCode.interrupted
         }
         throw error is ExitCode || error is ValidationError ? error : CleanExit.failure("starling: \(error)")
     }

@@ -62,7 +62,7 @@ extension DatabaseCommand {
                 return !signals.wasCaught
             }
         } catch {
-            throw CleanExit.failure("db: \(error)")
+            throw CleanExit.failure("db: \(error)", isInterrupted: signals.wasCaught)
         }
     }
 }

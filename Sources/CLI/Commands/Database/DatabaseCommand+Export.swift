@@ -3,7 +3,6 @@ import BlockFiles
 import Chain
 import Files
 import Foundation
-import Networks
 import Primitives
 import RLP
 import StarlingArchives
@@ -26,8 +25,8 @@ extension DatabaseCommand {
                 supports only pre-merge blocks. ere is its successor, for blocks before and after the merge. Both \
                 add checksums.txt and index.html, so that a web server can serve the directory as a mirror.
 
-                A file gets its final name once it is complete. Exit code 2 means that old blocks are missing \
-                because the node pruned them (--history).
+                A file gets its final name once it is complete. If the node pruned old blocks (--history), rlp writes \
+                the rest and exits with 2; era1 and ere write nothing and exit with 1.
                 """)
 
         @Argument(
@@ -43,6 +42,9 @@ extension DatabaseCommand {
         @OptionGroup var target: Target
 
         func validate() throws {
+            guard format == .rlp || path != "-" else {
+                throw ValidationError("--format \(format) writes several files; name a directory instead of -")
+            }
             if let end = [".gz", ".xz", ".zst", ".bz2", ".lz4"].first(where: path.hasSuffix) {
                 throw ValidationError(
                     "\(path): this command doesn't compress; use '\(StarlingProgram.name) db export - | gzip > "
@@ -63,7 +65,7 @@ extension DatabaseCommand {
                 }
                 // The standard output may be the file.
                 let output = OutputFile.isStandardOutput(path) ? OutputDescriptor.standardError : .standardOutput
-                output.writeLine("\(count) blocks")
+                output.writeLine(counted(count, "block"))
                 let start = try DatabaseCommand.firstBlock(of: chain)
                 guard start > 1 else { return }
                 warn(
@@ -74,7 +76,7 @@ extension DatabaseCommand {
         }
 
         /// Creates the directory, and returns the network's name for the files in it.
-        private func prepareArchives(_ chain: ChainStore, _ network: NetworkDefinition) throws -> String {
+        private func prepareArchives(_ chain: ChainStore, _ network: Target.Label) throws -> String {
             guard try DatabaseCommand.firstBlock(of: chain) == 0 else {
                 throw SetupError(
                     "old blocks were pruned (--history) or never downloaded, and an archive needs them: use --format rlp"
@@ -98,7 +100,7 @@ extension DatabaseCommand {
                 var writer: EreWriter = try EreWriter(first...first + count - 1, of: chain)
                 let file: OutputFile = try OutputFile(path + "/unfinished")
                 while let bytes = try writer.next() {
-                    guard !signals.wasCaught else { throw SetupError("stopped at block \(first) of \(last)") }
+                    guard !signals.wasCaught else { throw Interruption("stopped at block \(first) of \(last)") }
                     try file.write(bytes)
                     let done: UInt64 = first + UInt64(writer.progress * Double(count))
                     bar.update(done: done, of: last + 1, "block \(done)")

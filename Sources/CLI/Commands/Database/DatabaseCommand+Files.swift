@@ -33,7 +33,7 @@ extension DatabaseCommand {
                 let start = try DatabaseCommand.firstBlock(of: chain)
                 let count = try verifyBlocks(of: chain)
                 let since = start > 1 ? " from block \(start) on; older ones were pruned or never downloaded" : ""
-                print("\(count) blocks are linked and complete\(since)")
+                print("\(counted(count, "block is", plural: "blocks are")) linked and complete\(since)")
                 var next = max(1, try chain.historyStart())
                 for gap in try ChainHistory(chain).gaps()?.ranges ?? [] where gap.lowerBound < start {
                     if next < gap.lowerBound {
@@ -80,15 +80,15 @@ extension DatabaseCommand {
             let counts = try chain.verifyState { counts, hash in
                 // Hashes are spread evenly, so the last one tells how far it is.
                 if counts.accounts % 1024 == 0 {
-                    bar.update(Double(hash.prefix64) / Double(UInt64.max), "\(counts.accounts) accounts")
+                    bar.update(Double(hash.prefix64) / Double(UInt64.max), "\(counted(counts.accounts, "account"))")
                 }
                 return !signals.wasCaught
             }
             bar.end()
-            guard let counts else { throw SetupError("state verification was interrupted") }
+            guard let counts else { throw Interruption("state verification was interrupted") }
             print(
-                "the state of block \(head.block.number) is intact: \(counts.accounts) accounts, \(counts.slots) slots, "
-                    + "\(counts.nodes) trie nodes")
+                "the state of block \(head.block.number) is intact: \(counted(counts.accounts, "account")), \(counted(counts.slots, "slot")), "
+                    + "\(counted(counts.nodes, "trie node"))")
             if let last = try chain.head()?.number, last > head.block.number {
                 print("the state is behind the head, block \(last)")
             }
@@ -195,7 +195,7 @@ extension DatabaseCommand {
                 let bar = ProgressLine()
                 defer { bar.end() }
                 for (index, column) in Target.columns.enumerated() {
-                    guard !signals.wasCaught else { throw SetupError("interrupted; the database is still usable") }
+                    guard !signals.wasCaught else { throw Interruption("interrupted; the database is still usable") }
                     bar.update(Double(index) / Double(Target.columns.count), column.name)
                     try store.compact(column)
                 }

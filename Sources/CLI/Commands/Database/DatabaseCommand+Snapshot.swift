@@ -78,14 +78,20 @@ private func withSnapshotProgress<Value>(_ body: (StateSnapshot.Progress) throws
     let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
     let bar = ProgressLine()
     defer { bar.end() }
-    return try body { phase, share, snapshot in
-        bar.update(share, "\(phase.rawValue): \(snapshot.accounts) accounts, \(snapshot.slots) slots")
-        return !signals.wasCaught
+    do {
+        return try body { phase, share, snapshot in
+            bar.update(
+                share, "\(phase.rawValue): \(counted(snapshot.accounts, "account")), \(counted(snapshot.slots, "slot"))"
+            )
+            return !signals.wasCaught
+        }
+    } catch  where signals.wasCaught {
+        throw Interruption("\(error)")
     }
 }
 
 extension StateSnapshot {
     fileprivate var summary: String {
-        "the state of block \(block.number) \(block.hash): \(accounts) accounts, \(slots) slots, \(byteCount) bytes"
+        "the state of block \(block.number) \(block.hash): \(counted(accounts, "account")), \(counted(slots, "slot")), \(byteCount) bytes"
     }
 }

@@ -36,29 +36,43 @@ struct DatabaseCommand: AsyncParsableCommand {
             case making
         }
 
+        /// The network that a database belongs to.
+        typealias Label = (name: String, networkID: UInt64)
+
+        /// Whether `dev` made the chain. Its genesis depends on the options of `dev`, so only the database identifies it.
+        private var isDevelopment: Bool {
+            network.isDevnet && FileManager.default.fileExists(atPath: network.folder + "/dev.json")
+        }
+
         /// Opens the database, and runs `body` on it.
-        func withChain(_ access: Access, _ body: (ChainStore, NetworkDefinition) throws -> Void) throws {
+        func withChain(_ access: Access, _ body: (ChainStore, Label) throws -> Void) throws {
             try withStore(access) { store, network in try body(ChainStore(store), network) }
         }
 
         /// Opens the database, and runs `body` on it.
-        func withStore(_ access: Access, _ body: (RocksStore, NetworkDefinition) throws -> Void) throws {
+        func withStore(_ access: Access, _ body: (RocksStore, Label) throws -> Void) throws {
             do {
+                if isDevelopment {
+                    let store = try open(access)
+                    defer { store.close() }
+                    guard let identity = try ChainStore(store).identity() else { throw missing }
+                    return try body(store, ("dev", identity.networkID))
+                }
                 let (store, network) = try openChain(access)
                 defer { store.close() }
-                try body(store, network)
+                try body(store, (network.name, network.networkID))
             } catch let status as ExitCode {
                 throw status
             } catch {
-                throw CleanExit.failure("db: \(error)")
+                throw CleanExit.failure("db: \(error)", isInterrupted: error is Interruption)
             }
         }
 
         /// Opens the database, and checks that it belongs to the network. The caller must close it.
         func openChain(_ access: Access) throws -> (RocksStore, NetworkDefinition) {
-            guard network.genesis != nil || !FileManager.default.fileExists(atPath: network.folder + "/dev.json") else {
+            guard !isDevelopment else {
                 throw SetupError(
-                    "\(network.folder) holds a chain of 'starling dev', which 'db' can't open; use anvil_dumpState to export its state"
+                    "\(network.folder) holds a chain of 'starling dev', which can't import blocks; use another --datadir"
                 )
             }
             let network = try NodeSetup.network(network)
@@ -96,7 +110,7 @@ struct DatabaseCommand: AsyncParsableCommand {
                     signals = trap
                     return trap.wasCaught
                 })
-                guard let store else { throw SetupError("the database migration was interrupted") }
+                guard let store else { throw Interruption("the database migration was interrupted") }
                 return store
             } catch StorageError.notWritable where access == .reading {
                 return try chain.openForReading()
@@ -128,7 +142,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         let last = try numbers?.last ?? chain.head()?.number ?? 0
         guard first <= last else { return 0 }
         for number in first...last {
-            guard !signals.wasCaught else { throw SetupError("stopped at block \(number) of \(last)") }
+            guard !signals.wasCaught else { throw Interruption("stopped at block \(number) of \(last)") }
             guard let hash = try chain.canonicalHash(number), let block = try chain.block(hash) else {
                 throw SetupError(
                     "block \(number) has no body in the database: a node with --sync headers keeps none; with --sync full it "

@@ -36,7 +36,7 @@ struct StateFile {
         var (_, batch) = try load(into: chain, "written")
         batch.finishState(after: BlockID(number: head.number, hash: head.hash), root: root)
         try chain.store.write(batch, durable: true)
-        print("state of block \(head.number): \(dump.accounts.count) accounts")
+        print("state of block \(head.number): \(counted(dump.accounts.count, "account"))")
     }
 
     private func load(into chain: ChainStore?, _ verb: String) throws -> (root: Hash32, rest: WriteBatch) {
@@ -48,7 +48,7 @@ struct StateFile {
             if chain == nil { try Task.checkCancellation() }
             try loader.add(entry.account, at: entry.hash, code: entry.code, slots: entry.slots)
             if index % 4096 == 0 {
-                bar.update(Double(index) / Double(dump.accounts.count), "\(index) accounts \(verb)")
+                bar.update(Double(index) / Double(dump.accounts.count), "\(counted(index, "account")) \(verb)")
             }
         }
         return loader.finish()

@@ -14,7 +14,7 @@ extension GenesisCommand {
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "new", abstract: "Write the genesis file of a new network.",
-            usage: "\(StarlingProgram.name) genesis new --signers <address,…> [<options>]",
+            usage: "\(StarlingProgram.name) genesis new --validators <address,…> [<options>]",
             discussion: """
                 A validator (a signer in Clique) is an account that may produce blocks. Create its key with \
                 'starling key generate <file>', which prints the address, and pass the file to its node with \
@@ -22,7 +22,7 @@ extension GenesisCommand {
                 """)
 
         @Option(help: ArgumentHelp("Comma-separated addresses of the validators.", valueName: "address,…"))
-        var signers: String?
+        var validators: String?
 
         @Option("weights", value: "weight,…", help: WeightsOption.help)
         var weights: WeightsOption?
@@ -40,7 +40,7 @@ extension GenesisCommand {
                     + "Default: that of --genesis, or 5.",
                 valueName: "seconds"
             ))
-        var period: UInt64?
+        var blockTime: UInt64?
 
         @Option(
             "fork", value: "name", help: Fork.help(" go-ethereum supports Clique up to london."), transform: Fork.option
@@ -65,11 +65,11 @@ extension GenesisCommand {
 
         /// Errors of `validate` come with the usage of this command, those of `run` with that of the whole program.
         func validate() throws {
-            _ = (try signerAddresses(), try balances())
+            _ = (try validatorAddresses(), try balances())
             try chain.validate(fork: fork)
             if let consensus { try StarlingProgram.validate(consensus: consensus) }
-            guard period ?? 0 <= UInt64(UInt32.max) else {
-                throw ValidationError("--period must be at most \(UInt32.max)")
+            guard blockTime ?? 0 <= UInt64(UInt32.max) else {
+                throw ValidationError("--block-time must be at most \(UInt32.max)")
             }
         }
 
@@ -79,18 +79,20 @@ extension GenesisCommand {
                 throw ValidationError("--alloc and --fund name the same address; remove one of them")
             }
             let name = try consensus ?? NewGenesis.consensus(of: recipe, among: StarlingProgram.plugins)
-            let validators = try signerAddresses()
+            let validators = try validatorAddresses()
             if name == NewGenesis.proofOfStake {
-                guard signers == nil, period == nil else {
-                    throw ValidationError("--signers and --period don't apply to pos, where the beacon chain sets them")
+                guard validators.isEmpty, blockTime == nil else {
+                    throw ValidationError(
+                        "--validators and --block-time don't apply to pos, where the beacon chain sets them")
                 }
             } else if validators.isEmpty {
-                throw ValidationError("--signers: name at least one address")
+                throw ValidationError("--validators: name at least one address")
             }
             guard let plugin = StarlingProgram.plugins.first(where: { $0.title == name }) else {
                 throw ValidationError("this binary doesn't support the consensus \(name); set --consensus")
             }
-            var new = NewGenesis(recipe, plugin: plugin, validators: validators, period: period ?? recipe.period ?? 5)
+            var new = NewGenesis(
+                recipe, plugin: plugin, validators: validators, period: blockTime ?? recipe.period ?? 5)
             new.weights = weights?.values
             new.fork = fork
             new.timestamp = UInt64(max(0, Date().timeIntervalSince1970))
@@ -116,18 +118,20 @@ extension GenesisCommand {
             print("hash        \(try GenesisState.block(of: genesis).hash)")
         }
 
-        private func signerAddresses() throws -> [Address] {
+        private func validatorAddresses() throws -> [Address] {
             var addresses: [Address] = []
-            for text in (signers ?? "").split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
-                let address = try Self.address(text, "--signers")
+            for text in (validators ?? "").split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
+                let address = try Self.address(text, "--validators")
                 guard address != .zero else {
-                    throw ValidationError("--signers: the zero address has no key")
+                    throw ValidationError("--validators: the zero address has no key")
                 }
-                guard !addresses.contains(address) else { throw ValidationError("--signers: \(text) is given twice") }
+                guard !addresses.contains(address) else {
+                    throw ValidationError("--validators: \(text) is given twice")
+                }
                 addresses.append(address)
             }
-            guard !addresses.isEmpty || signers == nil else {
-                throw ValidationError("--signers: name at least one address")
+            guard !addresses.isEmpty || validators == nil else {
+                throw ValidationError("--validators: name at least one address")
             }
             return addresses
         }

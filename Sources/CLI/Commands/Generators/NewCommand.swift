@@ -23,7 +23,7 @@ struct NewCommand: ParsableCommand {
 
     @Argument(
         help:
-            "Protocol name, visible to peers: 2 to 8 lowercase letters and digits. A directory with this name is created."
+            "Name of the protocol and of the new directory: 2 to 32 lowercase letters and digits. Peers see the first 8 as the capability name."
     )
     var name: String
 
@@ -33,15 +33,23 @@ struct NewCommand: ParsableCommand {
             valueName: "directory"), completion: .directory)
     var source: String?
 
+    /// The objects in a genesis file's `config` that can't hold the settings of a custom consensus.
+    private static let genesisKeys: Set<String> = [
+        "ethash", "fixeddifficulty", "blobschedule", "discovery", "checkpoint", "ethstats", "transitions",
+    ]
+
     func validate() throws {
         let isWord = name.utf8.allSatisfy { (0x61...0x7a).contains($0) || (0x30...0x39).contains($0) }
-        guard isWord, (2...8).contains(name.utf8.count), name.first?.isLetter ?? false else {
-            throw ValidationError("\(name): use 2 to 8 lower-case letters and digits, beginning with a letter")
+        guard isWord, (2...32).contains(name.utf8.count), name.first?.isLetter ?? false else {
+            throw ValidationError("\(name): use 2 to 32 lowercase letters and digits, beginning with a letter")
         }
         guard !StarlingProgram.pluginNames.contains(name),
             !["eth", "snap", "blocks", "topics"].contains(name)
         else {
             throw ValidationError("\(name) is already built in; choose another name")
+        }
+        guard kind != .consensus || !Self.genesisKeys.contains(name) else {
+            throw ValidationError("\(name) has another meaning in genesis files; choose another name")
         }
         guard !FileManager.default.fileExists(atPath: name) else {
             throw ValidationError("\(name) already exists; delete it or choose another name")
@@ -83,8 +91,11 @@ struct NewCommand: ParsableCommand {
         }
         let beside = built.isEmpty ? "" : " --scratch-path " + ConsensusVerdict.Failure.quoted(path + "/.build")
         let run = "swift run\(built.contains("release") ? " -c release" : "")\(beside) \(package.target)"
-        print("Created \(name)/. Try it:\n\n    cd \(name)")
-        if kind == .consensus { print("    \(run) verdict") }
+        let note =
+            package.capability == name
+            ? "" : ", with the capability name '\(package.capability)' (devp2p allows 8 characters)"
+        print("Created \(name)/\(note). Try it:\n\n    cd \(name)")
+        if kind == .consensus { print("    \(run) fuzz") }
         print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
         guard !built.isEmpty else {
             return print(
@@ -115,16 +126,23 @@ struct PackageTemplate {
     let files: [(path: String, content: String)]
     /// The name of the executable.
     let target: String
+    /// The name in Hello, which RLPx limits to 8 characters.
+    let capability: String
 
     init(_ kind: NewCommand.Kind, name: String, source: String) {
         target = name + "-node"
+        capability = String(name.prefix(8))
         let (example, type) = kind == .consensus ? ("Turns", "Consensus") : ("Greeting", "Capability")
         let title = name.prefix(1).uppercased() + name.dropFirst() + type
         // Longer names first: the others are a part of them.
-        let words = [
-            ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(name)\""),
+        var words = [
+            ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(capability)\""),
             ("own_chain", target.replacingOccurrences(of: "-", with: "_")),
         ]
+        if kind == .consensus, capability != name {
+            // Genesis files and --consensus use the whole name.
+            words.append(("    static let versions", "    static let title = \"\(name)\"\n    static let versions"))
+        }
         func renamed(_ text: String) -> String {
             words.reduce(text) { $0.replacingOccurrences(of: $1.0, with: $1.1) }
         }

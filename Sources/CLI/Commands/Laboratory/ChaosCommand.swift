@@ -50,7 +50,6 @@ struct ChaosCommand: AsyncParsableCommand {
     var processes = false
 
     @Option(
-        name: .customLong("for"),
         help: ArgumentHelp(
             "Time to fill with bursts of faults, up to 24h. Each playbook has at least one burst, and adds time to recover.",
             valueName: "time"))
@@ -80,14 +79,14 @@ struct ChaosCommand: AsyncParsableCommand {
     var show = false
 
     private var range: ClosedRange<UInt64>? { UInt64(seeds).map { $0...$0 } ?? SimulateCommand.range(seeds) }
-    private var seconds: Int { Int(Duration(goText: duration)?.inSeconds ?? 0) }
+    private var seconds: Int { Int(Duration(goText: DurationArgument.withUnit(duration))?.inSeconds ?? 0) }
 
     func validate() throws {
         guard let range, range.upperBound - range.lowerBound < 1_000_000_000 else {
             throw ValidationError("--seeds must be a number or FROM..TO, such as 1..20, with a billion seeds at most")
         }
         guard seconds >= ChaosPlaybook.minSeconds else {
-            throw ValidationError("--for must be \(ChaosPlaybook.minSeconds)s to 24h")
+            throw ValidationError("--duration must be \(ChaosPlaybook.minSeconds)s to 24h")
         }
         guard (4...200).contains(nodes ?? 4) else { throw ValidationError("--nodes must be 4 to 200") }
         guard (1...64).contains(jobs ?? 1) else { throw ValidationError("--jobs must be 1 to 64") }
@@ -104,7 +103,7 @@ struct ChaosCommand: AsyncParsableCommand {
         }
         guard consensus == nil, consensusProgram == nil, nodes == nil, seconds == ChaosPlaybook.minSeconds else {
             throw ValidationError(
-                "--consensus, --consensus-program, --nodes and --for don't apply to --profile configurations; use --features"
+                "--consensus, --consensus-program, --nodes and --duration don't apply to --profile configurations; use --features"
             )
         }
         guard !logs || !processes else {

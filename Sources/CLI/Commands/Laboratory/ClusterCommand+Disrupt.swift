@@ -25,20 +25,19 @@ extension ClusterCommand {
                 clear [NAME]                end one fault, or all
                 apply FILE                  replace all faults with those of a disruptoor file
 
-                Nodes are node3 or 3, 2-5, all, signers, a region of --regions, or another client's name; commas join them. \
+                Nodes are node3 or 3, 2-5, all, validators, a region of --regions, or another client's name; commas join them. \
                 Faults act on TCP and UDP between nodes, not on JSON-RPC.
                 """)
 
         @Argument(help: "Fault or action. Default: list the faults.", completion: .list(kinds))
         var action: String?
 
-        @Argument(help: ArgumentHelp("Groups of nodes.", valueName: "nodes"))
+        @Argument(help: ArgumentHelp("Groups of nodes.", valueName: "nodes"), completion: Completions.faultTargets)
         var words: [String] = []
 
         @Option(
-            name: .customLong("for"),
             help: ArgumentHelp("Duration, such as 20s. Default: until cleared.", valueName: "time"))
-        var lasts: String?
+        var duration: String?
 
         @Option(help: "Name of the fault. It replaces an active fault with the same name.")
         var name: String?
@@ -84,7 +83,7 @@ extension ClusterCommand {
                 throw ValidationError("'\(action)' is unknown; use \(Self.kinds.joined(separator: ", "))")
             }
             guard words.count <= 1, !oneWay,
-                [lasts, name, delay, jitter, loss, bandwidth, by].allSatisfy({ $0 == nil })
+                [duration, name, delay, jitter, loss, bandwidth, by].allSatisfy({ $0 == nil })
             else {
                 throw ValidationError("options and node groups need a fault, as in 'disrupt link node1 --delay 80ms'")
             }
@@ -94,7 +93,7 @@ extension ClusterCommand {
             if let kind = action.flatMap(FaultOrder.Kind.init) {
                 var order = FaultOrder(kind, nodes: words, name: name)
                 (order.delay, order.jitter, order.loss, order.bandwidth) = (delay, jitter, loss, bandwidth)
-                (order.by, order.isOneWay, order.lasts) = (by, oneWay, lasts)
+                (order.by, order.isOneWay, order.lasts) = (by, oneWay, duration.map(DurationArgument.withUnit))
                 return .add(order)
             }
             guard action == "apply" else { return action.map { _ in .clear(words.first) } }

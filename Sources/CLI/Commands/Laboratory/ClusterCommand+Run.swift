@@ -22,7 +22,8 @@ extension ClusterCommand {
                   5  Inconclusive: no violation, but the run was too short for a check.
                 """)
 
-        @Argument(help: "A file, or the name of a playbook. Default: list the playbooks.", completion: .file())
+        @Argument(
+            help: "A file, or the name of a playbook. Default: list the playbooks.", completion: Completions.playbooks)
         var playbook: String?
 
         @Option(
@@ -48,7 +49,7 @@ extension ClusterCommand {
 
         private func run(_ scenario: Scenario) async throws {
             let decided: [(String, Any?)] = [
-                ("--nodes", parent.nodes), ("--signers", parent.signers), ("--block-time", parent.blockTime),
+                ("--nodes", parent.nodes), ("--validators", parent.validators), ("--block-time", parent.blockTime),
                 ("--maxpeers", parent.maxpeers), ("--regions", parent.laboratory.regions),
                 ("--until-block", parent.untilBlock), ("--until-peered", parent.untilPeered),
                 ("--background", parent.background.isWanted ? true : nil),
@@ -68,7 +69,7 @@ extension ClusterCommand {
             let (signals, began) = (SignalTrap(alsoAtHangUp: true), Date())
             guard let outcome = try await run.run(stop: { signals.wasCaught }) else {
                 view.say("Interrupted; no checks were evaluated.")
-                throw ExitCode(130)
+                throw ExitCode.interrupted
             }
             view.show(outcome)
             try report.write(outcome.verdicts, suite: scenario.name, seconds: -began.timeIntervalSinceNow)

@@ -38,6 +38,14 @@ struct LogLevels: Equatable {
 
     /// By the numbers of `--verbosity`.
     static let numbered: [Logger.Level] = [.critical, .error, .warning, .info, .debug, .trace]
+    static let names: [String] = ["none", "error", "warning", "info", "debug", "trace"]
+
+    /// Returns the number of a level that is given by its name or number. go-ethereum's `warn` is a name too.
+    static func number(_ text: String) -> Int? {
+        if let number = Int(text) { return numbered.indices.contains(number) ? number : nil }
+        let name = text.lowercased()
+        return names.firstIndex(of: name == "warn" ? "warning" : name)
+    }
 
     /// Why a text like `peers=4,sync=5` can't be used.
     struct InvalidText: Error {
@@ -49,8 +57,7 @@ struct LogLevels: Equatable {
         var parts: [LogPart: Logger.Level] = [:]
         for entry in text.split(separator: ",") {
             let sides = entry.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
-            guard sides.count == 2, let part = LogPart(rawValue: sides[0]), let number = Int(sides[1]),
-                numbered.indices.contains(number)
+            guard sides.count == 2, let part = LogPart(rawValue: sides[0]), let number = number(sides[1])
             else {
                 let names = LogPart.allCases.map(\.rawValue).joined(separator: ", ")
                 throw InvalidText(words: "use module=level, with levels from 0 to 5; the modules are \(names)")

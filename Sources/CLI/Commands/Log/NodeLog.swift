@@ -17,9 +17,16 @@ import Reach
 import SansIO
 import Storage
 import Sync
+import Synchronization
 
 /// The log of a node on standard error, with one line per event.
 struct NodeLog {
+    /// The number of the last head that any copy of the log has seen.
+    private final class LastHead: Sendable {
+        let number: Atomic<UInt64> = Atomic(0)
+    }
+
+    private let lastHead: LastHead = .init()
     private let format: LogFormat
     let output: LogOutput
     /// Receives the lines instead of `output`, in a simulation.
@@ -71,6 +78,7 @@ struct NodeLog {
         let config = setup.network.genesis.config
         logger.info("network \(setup.network.name), chain id \(config.chainID), network id \(setup.network.networkID)")
         if let head = node.chain?.status.head {
+            lastHead.number.store(head.number, ordering: .relaxed)
             logger.info("head \(head.number) \(head.hash)", metadata: LogSubject.block(head).metadata)
         }
         let launch = setup.network.genesis.timestamp
@@ -100,7 +108,8 @@ struct NodeLog {
         if let summary = setup.admission?.summary { logger.info("\(summary)") }
         if let accounts = setup.accounts {
             logger.info(
-                "accepting transactions only from accounts on the allowlist (\(accounts.entries.count) entries)")
+                "accepting transactions only from accounts on the allowlist (\(counted(accounts.entries.count, "entry", plural: "entries")))"
+            )
         }
         if let proxy = setup.node.proxy { logger.info("all dials go through the proxy at \(proxy)") }
         logger.info("JSON-RPC \(rpc ?? "off")")
@@ -209,18 +218,24 @@ struct NodeLog {
         }
     }
 
+    private func line(ofHead head: ChainHead, dropped: Int) -> LogLine {
+        // A rewind, such as debug_setHead, puts no block in the place of the dropped ones.
+        let former = lastHead.number.exchange(head.number, ordering: .relaxed)
+        let cause = former > head.number && former - head.number == dropped ? "rewind" : "reorg"
+        return .limited(
+            .info, "head", about: .block(head), isOfChain: true,
+            "head \(head.number) \(head.hash.hex.prefix(8)), gas \(head.header.gasUsed)"
+                + (dropped > 0 ? ", \(counted(dropped, "block")) undone by a \(cause)" : ""))
+    }
+
     private func line(of event: EthNodeEvent) -> LogLine? {
         switch event {
-        case .newHead(let head, let dropped):
-            .limited(
-                .info, "head", about: .block(head), isOfChain: true,
-                "head \(head.number) \(head.hash.hex.prefix(8)), gas \(head.header.gasUsed)"
-                    + (dropped > 0 ? ", \(dropped) \(dropped == 1 ? "block" : "blocks") undone by a reorg" : ""))
+        case .newHead(let head, let dropped): line(ofHead: head, dropped: dropped)
         case .sealed(let head, let transactions, let inTurn):
             .unlimited(
                 .info, about: .block(head),
                 "sealed \(head.number) \(head.hash.hex.prefix(8)) \(inTurn ? "in" : "out of") turn, "
-                    + "\(transactions) \(transactions == 1 ? "transaction" : "transactions")")
+                    + "\(counted(transactions, "transaction"))")
         case .sealingFailed(let why):
             // Engines also report problems that prevent no block, such as a key on two machines.
             .limited(.warning, "block production", isOfChain: true, "block production problem: \(why)")

@@ -63,7 +63,7 @@ struct CrawlRun {
         if file == "-" { printJSON(String(decoding: json, as: UTF8.self)) } else { try write(entries, json) }
         guard open > 0 || signals.wasCaught || reports.isEmpty else { return }
         if open > 0 {
-            warn("the crawl stopped with \(open) nodes left to visit: the result is incomplete")
+            warn("the crawl stopped with \(counted(open, "node")) left to visit: the result is incomplete")
         } else if reports.isEmpty {
             warn("no bootnode responded; check --bootnodes and your firewall")
         } else {
@@ -83,7 +83,7 @@ struct CrawlRun {
         } catch {
             throw CleanExit.failure("the nodes can't be written: \(error)")
         }
-        print("\(entries.count) nodes written to \(file), and a summary to \(picture)")
+        print("\(counted(entries.count, "node")) written to \(file), and a summary to \(picture)")
     }
 
     private func visit(
@@ -96,7 +96,7 @@ struct CrawlRun {
         for await step in try await ProbeTarget.client().crawl(from: start, by: version, for: duration) {
             if let report = step.report { reports.append(report) } else { silent += 1 }
             open = step.open
-            progress.show("\(reports.count) nodes responded, \(silent) didn't, \(step.open) left to visit")
+            progress.show("\(counted(reports.count, "node")) responded, \(silent) didn't, \(step.open) left to visit")
             if signals.wasCaught { break }
         }
         return (reports, open)
@@ -119,7 +119,7 @@ struct CrawlRun {
             for await (index, name) in group {
                 entries[index].client = name
                 done += 1
-                progress.show("\(done) of \(nodes.count) nodes queried for their client ID")
+                progress.show("\(done) of \(counted(nodes.count, "node")) queried for their client ID")
                 dialNext()
             }
         }

@@ -52,7 +52,7 @@ struct CrawlSummary {
 
     var svg: String {
         var y = 32
-        var content = "<text class=\"title\" x=\"16\" y=\"\(y)\">\(count) nodes</text>\n"
+        var content = "<text class=\"title\" x=\"16\" y=\"\(y)\">\(counted(count, "node"))</text>\n"
         for chart in charts {
             y += 32
             content += "<text class=\"head\" x=\"16\" y=\"\(y)\">\(chart.title)</text>\n"

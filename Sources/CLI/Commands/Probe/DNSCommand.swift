@@ -28,7 +28,7 @@ struct DNSCommand: AsyncParsableCommand {
             for record in reader.records { print(record) }
             let lists = reader.listCount == 1 ? "1 list" : "\(reader.listCount) lists"
             let gaps = reader.gaps.map { ", a part only: \($0)" } ?? ""
-            OutputDescriptor.standardError.writeLine("\(reader.records.count) nodes of \(lists)\(gaps)")
+            OutputDescriptor.standardError.writeLine("\(counted(reader.records.count, "node")) of \(lists)\(gaps)")
             if !gaps.isEmpty { throw ExitCode.partial }
         }
     }
@@ -111,7 +111,9 @@ struct DNSCommand: AsyncParsableCommand {
             do {
                 let text = try InputFile.text(zone, .zone)
                 let list = try NodeList(url, verifying: NodeList.texts(inZone: text))
-                print("valid: sequence number \(list.sequence), \(list.records.count) nodes, \(list.links.count) links")
+                print(
+                    "valid: sequence number \(list.sequence), \(counted(list.records.count, "node")), \(counted(list.links.count, "link"))"
+                )
             } catch let error as NodeListError {
                 throw CleanExit.failure("dns verify: \(error)")
             }

@@ -135,7 +135,7 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
                 discussion: """
                     Each entry has the node's enode URL, ENR, latency in milliseconds, fork ID and client ID. An \
                     SVG summary is written next to the file. Ctrl-C stops the crawl early and writes the results so \
-                    far. Exit code 2 means that Ctrl-C or --seconds cut the crawl short, or that no node responded.
+                    far. Exit code 2 means that Ctrl-C or --duration cut the crawl short, or that no node responded.
                     """)
         }
 
@@ -144,20 +144,22 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
 
         @OptionGroup var start: StartOptions
 
-        @Option(help: ArgumentHelp("Maximum duration of the crawl, in seconds.", valueName: "seconds"))
-        var seconds = 1800
+        @Option(
+            help: ArgumentHelp("Time limit, such as 90s or 10m. Default: 30m.", valueName: "time"),
+            transform: DurationArgument.seconds)
+        var duration: Double?
 
         @Flag(inversion: .prefixedNo, help: "Connect to each node over TCP to learn its client ID.")
         var clients = true
 
         func validate() throws {
-            guard seconds > 0 else { throw ValidationError("--seconds must be at least 1") }
+            guard duration ?? 1 >= 1 else { throw ValidationError("--duration must be at least 1 second") }
         }
 
         func run() async throws {
             do {
                 try await CrawlRun(file: file, asksForClients: clients)
-                    .run(from: start.nodes(), by: Tool.version, for: .seconds(seconds))
+                    .run(from: start.nodes(), by: Tool.version, for: .seconds(duration ?? 1800))
             } catch let error as ProbeError {
                 throw CleanExit.failure("\(name) crawl: \(error)")
             }

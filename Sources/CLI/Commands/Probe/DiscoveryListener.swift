@@ -29,7 +29,7 @@ struct DiscoveryListener {
                         nodes.isEmpty ? key : .generate(using: &random), versions: DiscoveryVersions(version),
                         host: host,
                         port: port, bootnodes: first.map { [$0] } ?? bootnodes))
-                progress.update(Double(nodes.count) / Double(ports.count), "\(nodes.count) nodes started")
+                progress.update(Double(nodes.count) / Double(ports.count), "\(counted(nodes.count, "node")) started")
                 // Each node looks around at its start, which costs some milliseconds; so they don't start all at once.
                 if nodes.count > 1 { try? await Task.sleep(for: .milliseconds(20)) }
             }

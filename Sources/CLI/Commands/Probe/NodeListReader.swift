@@ -88,7 +88,7 @@ struct NodeListReader {
                 case .nothing: break
                 }
             }
-            progress.update(0, "\(newest.count) nodes")
+            progress.update(0, "\(counted(newest.count, "node"))")
             if lookups.isEmpty { try await Task.sleep(for: .milliseconds(20)) }
         }
     }

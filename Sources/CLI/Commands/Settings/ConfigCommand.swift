@@ -34,7 +34,7 @@ struct ConfigCommand: ParsableCommand {
             let settings = try ConfigCommand.settings(
                 subcommand, typed: files.flatMap { ["--\(ConfigOptions.name)", $0] })
             let sources = Set(settings.settings.map(\.source.name)).union(files).sorted()
-            let count = settings.settings.count == 1 ? "1 option" : "\(settings.settings.count) options"
+            let count = counted(settings.settings.count, "option")
             print(
                 sources.isEmpty
                     ? "no config file or environment variable sets an option; pass a file to check"
@@ -86,8 +86,9 @@ struct ConfigCommand: ParsableCommand {
 
     /// The settings of a start, if nothing is wrong with them. Otherwise prints what is.
     private static func settings(_ name: String, typed: [String]) throws -> Settings {
+        let arguments = try GethFlags.replace(in: FormerNames.replace(in: [name] + typed))
         var settings = Settings(
-            try table(name), arguments: typed, environment: ProcessInfo.processInfo.environment)
+            try table(name), arguments: Array(arguments.dropFirst()), environment: ProcessInfo.processInfo.environment)
         for warning in settings.warnings { warn(warning) }
         settings.collectErrors { command in
             if let node = command as? NodeCommand { try NodeSetup.review(node) }

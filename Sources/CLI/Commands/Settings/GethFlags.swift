@@ -1,14 +1,10 @@
 import ArgumentParser
 
-/// Translates go-ethereum's command-line flags that have another form in `starling node`.
+/// Translates go-ethereum's command-line flags that have another form in Starling.
 enum GethFlags {
-    private static let aliases: [String: [String]] = [
-        "--mainnet": ["--network", "mainnet"], "--sepolia": ["--network", "sepolia"],
-        "--hoodi": ["--network", "hoodi"],
-        "--holesky": ["--network", "holesky"],
-        // WebSocket is served on the HTTP port.
-        "--ws": ["--http"],
-    ]
+    private static let networks: Set<String> = ["--mainnet", "--sepolia", "--hoodi", "--holesky"]
+    /// The top-level commands that have `--network`, themselves or in a subcommand.
+    private static let commandsWithNetwork: Set<String> = ["node", "db", "history", "discv4", "discv5"]
 
     private static let indexAdvice: String =
         "the default, which indexes all stored transactions (--history also deletes old bodies and receipts)"
@@ -30,6 +26,18 @@ enum GethFlags {
         "--discovery.v4": "v4", "--discovery.v5": "v5", "--v5disc": "v5",
     ]
 
+    /// Returns any command line with Starling's options in place of go-ethereum's.
+    static func replace(in arguments: [String]) throws(ValidationError) -> [String] {
+        guard let command = arguments.first, commandsWithNetwork.contains(command) else { return arguments }
+        guard command != "node" else { return try translate(arguments) }
+        let options = arguments.prefix { $0 != "--" }
+        return options.flatMap(expandNetwork) + arguments[options.endIndex...]
+    }
+
+    private static func expandNetwork(_ word: String) -> [String] {
+        networks.contains(word) ? ["--network", String(word.dropFirst(2))] : [word]
+    }
+
     /// Returns the arguments of `node` with Starling's options in place of aliases.
     ///
     /// - Throws: for a flag of go-ethereum that has an equivalent under another name.
@@ -49,7 +57,8 @@ enum GethFlags {
                 continue
             }
             guard parts.first == "--gcmode" else {
-                words += aliases[word] ?? [word]
+                // WebSocket is served on the HTTP port.
+                words += word == "--ws" ? ["--http"] : expandNetwork(word)
                 continue
             }
             switch parts.count == 2 ? parts[1] : rest.popFirst() {

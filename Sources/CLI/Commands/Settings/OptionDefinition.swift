@@ -21,6 +21,8 @@ struct OptionDefinition: Hashable {
     var section: String?
     /// Whether other options begin with this name and a dot. TOML doesn't allow a key to be both a value and a table.
     var hasTable: Bool = false
+    /// The names in earlier releases.
+    var formerNames: [String] = []
 
     var name: String { names[0] }
     var inverseName: String? { if case .flag(_, let name) = kind { name } else { nil } }
@@ -40,7 +42,7 @@ struct OptionDefinition: Hashable {
 
     /// All config file keys, and whether each is the flag's inverse.
     var keys: [(key: String, isInverse: Bool)] {
-        (Set(names + [key]).sorted().map { ($0, false) }) + (inverseName.map { [($0, true)] } ?? [])
+        (Set(names + formerNames + [key]).sorted().map { ($0, false) }) + (inverseName.map { [($0, true)] } ?? [])
     }
 
     /// Returns the environment variable for a key: `STARLING_HTTP_PORT`.

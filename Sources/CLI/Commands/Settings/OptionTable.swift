@@ -35,6 +35,11 @@ struct OptionTable {
         let tables: Set<Substring> = Set(
             options.flatMap(\.names).compactMap { $0.split(separator: ".").dropLast().first })
         for index in options.indices { options[index].hasTable = tables.contains(options[index].name[...]) }
+        for (former, current) in FormerNames.options[name] ?? [:] {
+            if let index = options.firstIndex(where: { $0.name == current }) {
+                options[index].formerNames.append(former)
+            }
+        }
         for option in options {
             for (key, isInverse) in option.keys {
                 entries[key] = (option, isInverse)
@@ -61,36 +66,11 @@ struct OptionTable {
     }
 
     /// Returns the key that is closest to a misspelled one, or nil if none is close.
-    func nearestKey(to key: String) -> String? { Self.nearest(to: key, among: entries.keys.map(\.self)) }
+    func nearestKey(to key: String) -> String? { Spelling.nearest(to: key, among: entries.keys.map(\.self)) }
 
     func nearestVariable(to name: String) -> String? {
         // The common prefix would make all names look similar.
         func own(_ name: String) -> String { String(name.dropFirst(SettingVariables.prefix.count)) }
-        return Self.nearest(to: own(name), among: variables.keys.map(own)).map { SettingVariables.prefix + $0 }
-    }
-
-    private static func nearest(to word: String, among names: [String]) -> String? {
-        // Ignore case and the choice of separator.
-        func plain(_ text: String) -> [Character] { text.lowercased().map { ".-_".contains($0) ? "-" : $0 } }
-        let best = names.sorted().map { (name: $0, distance: distance(plain($0), plain(word))) }
-            .min { $0.distance < $1.distance }
-        guard let best else { return nil }
-        let isTransposition = best.distance == 2 && plain(best.name).sorted() == plain(word).sorted()
-        return isTransposition || best.distance <= max(1, word.count / 4) ? best.name : nil
-    }
-
-    /// Returns the Levenshtein distance.
-    private static func distance(_ first: [Character], _ second: [Character]) -> Int {
-        var row = Array(0...second.count)
-        for (index, character) in first.enumerated() {
-            var diagonal = row[0]
-            row[0] = index + 1
-            for (column, other) in second.enumerated() {
-                let changed = diagonal + (character == other ? 0 : 1)
-                diagonal = row[column + 1]
-                row[column + 1] = min(changed, diagonal + 1, row[column] + 1)
-            }
-        }
-        return row[second.count]
+        return Spelling.nearest(to: own(name), among: variables.keys.map(own)).map { SettingVariables.prefix + $0 }
     }
 }

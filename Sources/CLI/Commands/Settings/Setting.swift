@@ -69,7 +69,8 @@ struct Setting: Hashable {
         case (.flag, .boolean(let isSet)):
             self = Setting(flag: entry, isSet: isSet, from: source)
             return
-        case (.flag, _): throw invalid("must be true or false, without quotes")
+        case (.flag, .text("true")), (.flag, .text("false")): throw invalid("must be true or false, without quotes")
+        case (.flag, _): throw invalid("must be true or false")
         case (.single, .list) where !option.isCommaSeparated: throw invalid("takes one value, not a list")
         case (.repeated, .list([])) where option.isCommaSeparated: values = [.text("")]
         case (.repeated, .list([])): throw invalid("is an empty list, which has no effect; remove it")

@@ -69,7 +69,7 @@ struct Settings {
     mutating func collectErrors(_ review: (any ParsableCommand) throws -> Void) {
         while true {
             do {
-                try review(try RootCommand.parseAsRoot(arguments))
+                try review(try RootCommand.parseCommandLine(arguments))
                 return
             } catch {
                 // This is slow, because ArgumentParser also renders the whole help.
@@ -107,8 +107,10 @@ extension RootCommand {
     /// - Throws: the errors of `Settings.command`.
     static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
         if arguments.first == DevCommand.configuration.commandName { try ForkingFlags.check(arguments) }
-        var arguments: [String] =
-            arguments.first == NodeCommand.configuration.commandName ? try GethFlags.translate(arguments) : arguments
+        var arguments = try GethFlags.replace(in: FormerNames.replace(in: arguments))
+        if arguments.first == NodeCommand.configuration.commandName, arguments.contains("-h") {
+            throw CleanExit.message(NodeCommand.shortHelp)
+        }
         if arguments.first == ClusterCommand.configuration.commandName {
             arguments = try InheritedOptions.check(arguments)
         }
@@ -138,10 +140,17 @@ extension RootCommand {
     ///
     /// ArgumentParser reflects on a command's options four times through the root command, but only twice directly. Reflection is
     /// a large part of a node's startup time.
-    fileprivate static func parseCommandLine(_ arguments: [String]) throws -> any ParsableCommand {
-        guard arguments.first == NodeCommand.configuration.commandName,
+    static func parseCommandLine(_ arguments: [String]) throws -> any ParsableCommand {
+        if arguments.first == NodeCommand.configuration.commandName,
             let node = try? NodeCommand.parseAsRoot(Array(arguments.dropFirst())) as? NodeCommand
-        else { return try parseAsRoot(arguments) }
-        return node
+        {
+            return node
+        }
+        do {
+            let isCluster = arguments.first == ClusterCommand.configuration.commandName
+            return try parseAsRoot(isCluster ? ClusterCommand.namingNodeOptions(arguments) : arguments)
+        } catch {
+            throw UnknownCommand(in: arguments) ?? error
+        }
     }
 }

@@ -3,21 +3,22 @@ import Consensus
 import Foundation
 import Trials
 
-struct VerdictCommand: ParsableCommand {
+struct FuzzCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verdict",
+        commandName: "fuzz",
         abstract: "Fuzz a consensus protocol for safety and liveness bugs, and measure its performance.",
         discussion: """
             A coverage-guided fuzzer runs the validators in virtual time under fault schedules: lost, delayed and forged messages, \
             restarts, clock skew, and Byzantine validators that run as twins. It checks that no conflicting blocks are finalized, no \
             honest validator is penalized, no node crashes, and the chain resumes after the faults.
 
-            A failing schedule is minimized and shown as a sequence chart. See docs/guides/fuzzer.md.
+            By default, it runs for a minute, or longer if \(ConsensusVerdict.minSchedules) schedules need more time, and \
+            stops at the first bug. A failing schedule is minimized and shown as a sequence chart. See docs/guides/fuzzer.md.
 
             Exit codes:
               0    No bug was found in at least \(ConsensusVerdict.minSchedules) schedules.
               1    A bug was found.
-              5    Inconclusive: no bug was found, but fewer schedules ran.
+              5    Inconclusive: --duration or --schedules ended the run before that.
               130  Interrupted by Ctrl-C. The report covers the schedules that ran.
             """)
 
@@ -29,8 +30,10 @@ struct VerdictCommand: ParsableCommand {
     @Option(help: ExternalConsensus.help, completion: .file())
     var consensusProgram: String?
 
-    @Option(help: ArgumentHelp("Time budget in seconds. Default: 60, unless --schedules is given.", valueName: "count"))
-    var seconds: Int?
+    @Option(
+        help: ArgumentHelp("Time limit, such as 90s or 10m. Default: until there is a result.", valueName: "time"),
+        transform: DurationArgument.seconds)
+    var duration: Double?
 
     @Option(help: ArgumentHelp("Number of schedules; the result is then the same on any machine.", valueName: "count"))
     var schedules: Int?
@@ -61,7 +64,7 @@ struct VerdictCommand: ParsableCommand {
 
     func validate() throws {
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
-        guard (1...86_400).contains(seconds ?? 1) else { throw ValidationError("--seconds must be 1 to 86400") }
+        guard (1...86_400).contains(duration ?? 1) else { throw ValidationError("--duration must be 1s to 24h") }
         guard schedules ?? 0 >= 0 else { throw ValidationError("--schedules must be 0 or more") }
         guard sizes.allSatisfy((1...1000).contains) else {
             throw ValidationError("--validators must be numbers from 1 to 1000, such as 4,7,25")
@@ -72,7 +75,7 @@ struct VerdictCommand: ParsableCommand {
     func run() throws {
         let plugin = try plugin()
         let contender: Contender = external.contender(plugin)
-        let command: String = "\(StarlingProgram.name) verdict --consensus \(plugin.title)" + external.option
+        let command: String = "\(StarlingProgram.name) fuzz --consensus \(plugin.title)" + external.option
         try repeated.map { try runAgain($0, contender, command) } ?? search(contender, command)
     }
 
@@ -91,12 +94,21 @@ struct VerdictCommand: ParsableCommand {
         return plugin
     }
 
-    private func search(_ contender: Contender, _ command: String) throws {
-        DebugBuild.warnAboutSpeed()
+    var plan: ConsensusVerdict.Plan {
         var plan = ConsensusVerdict.Plan()
-        plan.time = (seconds ?? (schedules == nil ? 60 : nil)).map { .seconds($0) }
+        plan.time = duration.map { .seconds($0) }
+        if duration == nil, schedules == nil {
+            plan.time = .seconds(60)
+            plan.requiredSchedules = ConsensusVerdict.minSchedules
+        }
         (plan.schedules, plan.seed, plan.keepsGoing, plan.isGuided) = (schedules ?? .max, seed, keepGoing, !plain)
         plan.sizes = Set(sizes).subtracting([4]).sorted()
+        return plan
+    }
+
+    private func search(_ contender: Contender, _ command: String) throws {
+        DebugBuild.warnAboutSpeed()
+        var plan = plan
         let signals: SignalTrap = SignalTrap()
         plan.isInterrupted = { signals.wasCaught }
         let bar = ProgressLine()
@@ -104,7 +116,7 @@ struct VerdictCommand: ParsableCommand {
         bar.end()
         print(verdict.report(command: command))
         if !verdict.holds { throw ExitCode.failure }
-        if verdict.wasInterrupted { throw ExitCode(130) }
+        if verdict.wasInterrupted { throw ExitCode.interrupted }
         if !verdict.isConclusive { throw ExitCode(5) }
     }
 

@@ -37,11 +37,14 @@ enum PublicNetworkSimulation {
     private static func refuseUnsupportedOptions(of command: SimulateCommand) throws {
         let options: KeyValuePairs<String, Any?> = [
             "consensus": command.consensus, "consensus-program": command.consensusProgram,
-            "max-peers": command.maxPeers,
+            "maxpeers": command.maxPeers,
             "threads": command.threads, "duration": command.duration, "disk-faults": command.diskFaults,
-            "json": command.json, "html": command.html, "compare": command.compare, "junit": command.verdicts.junit,
+            "html": command.html, "compare": command.compare, "junit": command.verdicts.junit,
         ]
-        guard let option = options.first(where: { $0.value != nil })?.key ?? (command.twice ? "twice" : nil) else {
+        guard
+            let option = options.first(where: { $0.value != nil })?.key ?? command.output.givenName
+                ?? (command.twice ? "twice" : nil)
+        else {
             return
         }
         throw ValidationError(

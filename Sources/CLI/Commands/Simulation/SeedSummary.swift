@@ -43,7 +43,7 @@ struct SeedSummary {
                     : "longest recovery \(recovery.seconds) s (seed \(seed))")
         }
         let sorted = failures.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
-        let lines = sorted.map { "    failed with \($0.value) seeds: \($0.key)" }
+        let lines = sorted.map { "    failed with \(counted($0.value, "seed")): \($0.key)" }
         return ([parts.joined(separator: "; ")] + lines).joined(separator: "\n")
     }
 

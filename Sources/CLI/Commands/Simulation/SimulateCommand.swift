@@ -23,7 +23,7 @@ struct SimulateCommand: ParsableCommand {
             With several seeds, the worst result counts. A failed run is printed with the command that reproduces \
             it.
 
-            --nodes 120 --max-peers 12 turns any scenario into a sparse network.
+            --nodes 120 --maxpeers 12 turns any scenario into a sparse network.
 
             'simulate twins --consensus <name>' runs Twins tests of validator agreement. Two instances share one \
             validator key, so they equivocate like a Byzantine validator. Each case duplicates different validators \
@@ -39,7 +39,8 @@ struct SimulateCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "A scenario file, or the name of one in Testnet/scenarios or Testnet/playbooks.", completion: .file())
+        help: "A scenario file, or the name of one in Testnet/scenarios or Testnet/playbooks.",
+        completion: Completions.scenarios(and: [TwinsOptions.name, CrawlOptions.name, PublicNetworkSimulation.name]))
     var scenario: String?
 
     @Option(
@@ -56,7 +57,7 @@ struct SimulateCommand: ParsableCommand {
     var nodes: Int?
 
     @Option(
-        name: .customLong("max-peers"),
+        name: .customLong("maxpeers"),
         help: ArgumentHelp("Maximum number of peers of a node. Default: the scenario's.", valueName: "count"))
     var maxPeers: Int?
 
@@ -84,7 +85,9 @@ struct SimulateCommand: ParsableCommand {
     /// One thread carries all that nodes send, so more bring little.
     private static let mostThreads = 8
 
-    @Option(help: ArgumentHelp("Duration in virtual time. Default: the scenario's.", valueName: "seconds"))
+    @Option(
+        help: ArgumentHelp("Duration in virtual time, such as 90s. Default: the scenario's.", valueName: "time"),
+        transform: DurationArgument.seconds)
     var duration: Double?
 
     @Option(
@@ -116,16 +119,13 @@ struct SimulateCommand: ParsableCommand {
         }
     }
 
-    @Option(
-        help: ArgumentHelp("Write the report to this file as JSON, for --compare.", valueName: "file"),
-        completion: .file())
-    var json: String?
+    @OptionGroup var output: ReportOptions
 
     @Option(help: ArgumentHelp("Write the report to this file as HTML.", valueName: "file"), completion: .file())
     var html: String?
 
     @Option(
-        help: ArgumentHelp("Find the first difference from the run with this --json report.", valueName: "file"),
+        help: ArgumentHelp("Find the first difference from the run with this JSON report.", valueName: "file"),
         completion: .file())
     var compare: String?
 
@@ -146,13 +146,17 @@ struct SimulateCommand: ParsableCommand {
 
     func validate() throws {
         guard list || scenario != nil else {
-            throw ValidationError("the name of a scenario is missing; --list shows all")
+            let remedy = output.jsonFile == nil ? "--list shows all" : "put it before the options"
+            throw ValidationError("the name of a scenario is missing; \(remedy)")
+        }
+        if output.json, list || twice || compare != nil || [TwinsOptions.name, CrawlOptions.name].contains(scenario) {
+            throw ValidationError("--json doesn't apply to --list, --twice, --compare, twins and crawl; remove it")
         }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
         if scenario == TwinsOptions.name { try StarlingProgram.requireValidatorMessages(consensus) }
         guard consensusProgram == nil || ![TwinsOptions.name, CrawlOptions.name].contains(scenario) else {
             throw ValidationError(
-                "--consensus-program needs a scenario; '\(StarlingProgram.name) verdict' tests a plugin with twins")
+                "--consensus-program needs a scenario; '\(StarlingProgram.name) fuzz' tests a plugin with twins")
         }
         guard seeds == nil || Self.range(seeds ?? "") != nil else {
             throw ValidationError("--seeds must be FROM..TO, such as 1..20")
@@ -161,14 +165,17 @@ struct SimulateCommand: ParsableCommand {
         guard threads.map({ (1...64).contains($0) }) ?? true else { throw ValidationError("--threads must be 1 to 64") }
         guard nodes.map({ $0 > 0 }) ?? true else { throw ValidationError("--nodes must be at least 1") }
         guard maxPeers.map({ (1...1000).contains($0) }) ?? true else {
-            throw ValidationError("--max-peers must be 1 to 1000")
+            throw ValidationError("--maxpeers must be 1 to 1000")
         }
         guard diskFaults.map({ (0...1).contains($0) }) ?? true else {
             throw ValidationError("--disk-faults must be 0 to 1")
         }
         guard duration.map({ $0 >= 1 }) ?? true else { throw ValidationError("--duration must be at least 1 second") }
-        guard seeds == nil || (json == nil && html == nil && compare == nil && verdicts.junit == nil && !twice) else {
-            throw ValidationError("--junit, --json, --html, --compare and --twice need a single seed")
+        guard
+            seeds == nil
+                || (output.givenName == nil && html == nil && compare == nil && verdicts.junit == nil && !twice)
+        else {
+            throw ValidationError("--junit, --json, --json-file, --html, --compare and --twice need a single seed")
         }
     }
 
@@ -237,7 +244,7 @@ struct SimulateCommand: ParsableCommand {
     private func command(_ seed: UInt64) -> String {
         var words = ["\(StarlingProgram.name) simulate", scenario ?? "", "--seed \(seed)"]
         if let nodes { words.append("--nodes \(nodes)") }
-        if let maxPeers { words.append("--max-peers \(maxPeers)") }
+        if let maxPeers { words.append("--maxpeers \(maxPeers)") }
         if let duration { words.append("--duration \(duration)") }
         if let diskFaults { words.append("--disk-faults \(diskFaults)") }
         if let consensus { words.append("--consensus \(consensus)") }
@@ -258,8 +265,12 @@ struct SimulateCommand: ParsableCommand {
         var report = run.report(realSeconds: took)
         report.processorSeconds = Double(Foundation.clock() - processor) / Double(CLOCKS_PER_SEC)
         try run.runOvertime(adding: &report)
-        print(report.text(command: command(seed)), terminator: "")
-        if let json { try Self.write(try report.json(), to: json) }
+        if output.json {
+            printJSON(String(decoding: try report.json(), as: UTF8.self))
+        } else {
+            print(report.text(command: command(seed)), terminator: "")
+        }
+        if let path = output.jsonFile { try Self.write(try report.json(), to: path) }
         if let html { try Self.write([UInt8](report.html(command: command(seed)).utf8), to: html) }
         try verdicts.write(report.verdicts, suite: scenario.name, seconds: took)
         if let compare { try self.compare(report, with: compare, scenario) }

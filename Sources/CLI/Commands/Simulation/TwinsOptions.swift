@@ -26,12 +26,13 @@ struct TwinsOptions: ParsableArguments {
         let count = cases ?? campaign.systematic.count + 1000
         let bar = ProgressLine(showsBar: !quiet)
         let failure = try campaign.run(count, seed: seed) { done in
-            bar.update(Double(done) / Double(count), "\(done) of \(count) cases")
+            bar.update(Double(done) / Double(count), "\(done) of \(counted(count, "case"))")
         }
         bar.end()
         guard let failure else {
             return print(
-                "\(count) cases with \(validators) validators: no conflicting finalized blocks, and no stall")
+                "\(counted(count, "case")) with \(counted(validators, "validator")): no conflicting finalized blocks, and no stall"
+            )
         }
         print("\(failure)")
         print(

@@ -15,17 +15,31 @@ func printJSON(_ text: String) { Swift.print(text.visibleJSON, terminator: text.
 /// Writes a line about something that isn't as the user expects, to the standard error output.
 func warn(_ text: String) { OutputDescriptor.standardError.writeLine("warning: \(text.visible)") }
 
+/// Returns a number with a noun in the singular or plural: "1 block", "2 blocks".
+func counted(_ count: some BinaryInteger, _ noun: String, plural: String? = nil) -> String {
+    "\(count) \(count == 1 ? noun : plural ?? noun + "s")"
+}
+
+/// The error of work that Ctrl-C stopped.
+struct Interruption: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
 extension CleanExit {
-    /// Prints one line to standard error, without usage, and exits with 1.
-    static func failure(_ text: String) -> ExitCode {
+    /// Prints one line to standard error, without usage, and exits with 1, or with 130 after Ctrl-C.
+    static func failure(_ text: String, isInterrupted: Bool = false) -> ExitCode {
         OutputDescriptor.standardError.writeLine(text)
-        return ExitCode(1)
+        return isInterrupted ? .interrupted : .failure
     }
 }
 
 extension ExitCode {
     /// The command has done or found a part only, and has said which.
     static let partial = ExitCode(2)
+    /// Ctrl-C stopped the command. Shells report this status for a process that SIGINT kills.
+    static let interrupted: ExitCode = .init(130)
 }
 
 extension RootCommand {
@@ -40,7 +54,7 @@ extension RootCommand {
             } else {
                 try command.run()
             }
-        } catch let error as SettingErrors {
+        } catch  where error is SettingErrors || error is UnknownCommand {
             OutputDescriptor.standardError.writeLine("\(error)")
             // As for a wrong option on the command line.
             Foundation.exit(ExitCode.validationFailure.rawValue)

@@ -43,7 +43,7 @@ package struct ForkchoiceState: Hashable, Sendable {
     }
 }
 
-/// What the next block must have (Engine API, `PayloadAttributesV1` to `V4`).
+/// The attributes of the next block (Engine API, `PayloadAttributesV1` to `V4`).
 package struct PayloadAttributes: Sendable {
     package let timestamp: UInt64
     package let prevRandao: Hash32

@@ -46,7 +46,9 @@ extension Report {
             let named = refusedSubmissions.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }
             line("refused submissions", named.joined(separator: ", "))
         }
-        if deepestReorganization > 0 { line("reorganization depth", "\(deepestReorganization) blocks") }
+        if deepestReorganization > 0 {
+            line("reorganization depth", deepestReorganization == 1 ? "1 block" : "\(deepestReorganization) blocks")
+        }
         line("trace", traceHash)
         lines.append("")
         lines += verdicts.map { "  " + $0.line }

@@ -23,7 +23,10 @@ extension ScenarioRun {
         verdicts.append(.safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
         if let limit = limits.reorganization {
             let depth = report.deepestReorganization
-            verdicts.append(.safe("reorganizations are short", depth <= limit, "\(depth) blocks", "\(limit)"))
+            verdicts.append(
+                .safe(
+                    "reorganizations are short", depth <= limit, depth == 1 ? "1 block" : "\(depth) blocks", "\(limit)")
+            )
         }
         if scenario.faults.contains(where: { $0.kind == .writes }) {
             verdicts += disks(running)

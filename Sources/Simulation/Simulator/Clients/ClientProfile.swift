@@ -3,7 +3,7 @@ package import SansIO
 
 /// How another execution client behaves as a peer. docs/specs/client-profiles.md names the source of each value.
 package struct ClientProfile: Sendable {
-    /// What a response has for a block that the client lacks.
+    /// The representation of a missing block in a response.
     enum MissingBlock: Sendable {
         case endsResponse, omitted, emptyList
     }

@@ -1,6 +1,6 @@
 extension ConsensusVerdict: CustomStringConvertible {
     /// The report for people.
-    public var description: String { report(command: "verdict --consensus \(title)") }
+    public var description: String { report(command: "fuzz --consensus \(title)") }
 
     /// - Parameter command: the one that judges this consensus.
     package func report(command: String) -> String {
@@ -11,8 +11,8 @@ extension ConsensusVerdict: CustomStringConvertible {
         if holds { head = "\(title) \(isConclusive ? "passes" : "is inconclusive"): \(searched)." }
         if !isConclusive {
             head +=
-                "\nNo bug was found, but a pass needs at least \(Words.count(Self.minSchedules)) schedules. Raise --seconds, or "
-                + "use --schedules \(Self.minSchedules)."
+                "\nNo bug was found, but a pass needs at least \(Words.count(Self.minSchedules)) schedules. Run without "
+                + "--duration and --schedules to get a result."
         }
         if wasInterrupted { head += "\nInterrupted: this report covers the schedules that ran." }
         let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
@@ -62,7 +62,7 @@ extension ConsensusVerdict: CustomStringConvertible {
         let isCut = paces.contains { $0.interval == nil || hasFinalBlocks && $0.finality == nil }
         return
             (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
-            + (isCut ? ["The measurement ran out of time: raise --seconds, or use --schedules instead."] : []))
+            + (isCut ? ["The measurement ran out of time: raise --duration, or use --schedules instead."] : []))
             .joined(separator: "\n")
     }
 }

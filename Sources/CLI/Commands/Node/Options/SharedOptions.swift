@@ -47,11 +47,17 @@ struct ShutdownOption: ParsableArguments {
 
 /// The `--verbosity` option of `node`, `cluster` and `replay`.
 struct VerbosityOption: ParsableArguments {
-    @Option("verbosity", value: "level", help: "Node log level: 0=none, 1=error, 2=warning, 3=info, 4=debug, 5=trace.")
-    var level: Int = 3
+    @Option(
+        "verbosity", value: "level", help: "Node log level: \(LogLevels.names.joined(separator: ", ")), or 0 to 5.",
+        completion: .list(LogLevels.names))
+    var text: String = "info"
+
+    var level: Int { LogLevels.number(text) ?? 3 }
 
     func validate() throws {
-        guard (0...5).contains(level) else { throw ValidationError("--verbosity must be 0 to 5") }
+        guard LogLevels.number(text) != nil else {
+            throw ValidationError("--verbosity must be 0 to 5, or one of \(LogLevels.names.joined(separator: ", "))")
+        }
     }
 }
 

@@ -1,0 +1,33 @@
+import ArgumentParser
+
+/// The error for a word in the place of a command that isn't one, with the commands that the user may have meant.
+struct UnknownCommand: Error, CustomStringConvertible {
+    let description: String
+
+    /// Returns nil if the command line begins with valid commands.
+    init?(in arguments: [String]) {
+        var path = StarlingProgram.name
+        var choices = RootCommand.configuration.subcommands
+        for word in arguments.prefix(while: { !$0.hasPrefix("-") && $0 != "help" }) where !choices.isEmpty {
+            guard let command = choices.first(where: { $0._commandName == word }) else {
+                let meant = Self.suggestions(for: word, among: choices).map { "'\(path) \($0)'" }
+                description =
+                    "Error: '\(word)' is not a command of '\(path)'."
+                    + (meant.isEmpty ? "" : " Did you mean \(meant.joined(separator: " or "))?")
+                    + "\n  See '\(path) --help' for the list of commands."
+                return
+            }
+            path += " " + word
+            choices = command.configuration.subcommands
+        }
+        return nil
+    }
+
+    private static func suggestions(for word: String, among commands: [any ParsableCommand.Type]) -> [String] {
+        let parents = commands.filter { $0.configuration.subcommands.contains { $0._commandName == word } }
+        guard parents.isEmpty else { return parents.map { "\($0._commandName) \(word)" } }
+        let names = commands.map { $0._commandName }
+        if let nearest = Spelling.nearest(to: word, among: names) { return [nearest] }
+        return word.count < 2 ? [] : names.filter { $0.hasPrefix(word) || word.hasPrefix($0) }
+    }
+}

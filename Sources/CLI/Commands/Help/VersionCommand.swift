@@ -1,0 +1,7 @@
+import ArgumentParser
+
+struct VersionCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = .init(commandName: "version", abstract: "Show the version.")
+
+    func run() { print(Version.full) }
+}

@@ -1,0 +1,13 @@
+import ArgumentParser
+
+/// The `--json` and `--json-file` options of `simulate` and `compare`.
+struct ReportOptions: ParsableArguments {
+    @Flag(help: "Print the report as JSON.")
+    var json: Bool = false
+
+    @Option(help: ArgumentHelp("Write the report to this file as JSON.", valueName: "file"), completion: .file())
+    var jsonFile: String?
+
+    /// The name of the option that requests JSON, if one does.
+    var givenName: String? { json ? "json" : jsonFile.map { _ in "json-file" } }
+}
