@@ -211,13 +211,7 @@ private let referenceHead: String = """
     The node sorts calls into four kinds: point reads (the latest state, receipts), other light reads, heavy reads (long searches and large
     results) and EVM calls. Each kind has its own worker threads and queue. Metrics and health checks share a separate thread.
 
-    To avoid two thread switches, the node runs point reads, `eth_call` and the validation of a single submitted transaction inline on
-    the connection's event loop, with a budget of 0.5 ms. An `eth_call` that exceeds it is aborted and restarted on a worker thread. If
-    calls that exceed the budget use more than 10% of wall-clock time, all requests go to the worker threads until that share drops.
-
-    Clients are identified by IP address, and served round-robin. At most two EVM calls run at once, and at most one per client. EVM calls
-    and heavy reads have a lower priority than the node's own work. If a client closes its connection, the node cancels that connection's
-    calls, including the rest of a batch.
+    Clients [share the node's threads](../specs/connections.md#json-rpc-scheduling) fairly, and closing a connection cancels its calls.
 
     The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
     `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.
@@ -231,7 +225,7 @@ private let referenceHead: String = """
     | Duration of an EVM call, including queueing | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. A slower call fails with error -32002 |
     | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
     | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
-    | Memory of queued calls | 64 MB for each kind of call |
+    | Memory of queued calls | 64 MB for each kind of call. Beyond that, calls fail with error -32005 |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000 |
@@ -247,10 +241,6 @@ private let referenceHead: String = """
     | Idle connections | Closed after 2 minutes |
     | `Host` header | An IP address or a name in `--http.vhosts` (default `localhost`), with an optional port. Other names get status 403; a missing or repeated header gets 400 |
     | HTTP methods | `POST`, `GET`, `HEAD` and `OPTIONS`; others get status 405 |
-
-    When the queue is full, the node finds the client with the most queued data, and fails that client's largest call with error -32005.
-    When the connection limit is reached, the node finds the IP address with the most connections, and closes that address's longest-idle
-    connection to admit the new one.
 
     ## Unsupported methods
 
