@@ -20,7 +20,7 @@ struct ClusterGenesisTests {
     private static let merged: String = #""terminalTotalDifficulty": 0"#
 
     private static func options(_ line: String, config: String? = nil) throws -> ClusterOptions {
-        let words = ClusterCommand.namingNodeOptions(line.split(separator: " ").map(String.init))
+        let words = TrailingOptions.replace(in: line.split(separator: " ").map(String.init))
         var options = try ClusterCommand.parse(words).clusterOptions()
         guard let config else { return options }
         let file = """

@@ -138,4 +138,36 @@ struct FileHabitTests {
         #expect(result.status == 0, "\(result)")
         #expect(try shell("\"$0\" torrent create '' --output all").output.contains("the path is empty"))
     }
+
+    @Test func dbOpensTheDirectoryOfDev() throws {
+        let result = try shell(
+            """
+            "$0" dev --port 0 --chain-id 77 --datadir d --until-stdin-closes >/dev/null &&
+            "$0" db stats --datadir d && "$0" db verify --datadir d && "$0" db export --format ere --datadir d era
+            """)
+        #expect(result.status == 0 && result.output.contains("dev, network id 77"), "\(result)")
+        #expect(result.output.hasSuffix("\n1 block\n"))
+        #expect(try shell("\"$0\" db export --format ere --datadir d -").status == 64)
+    }
+
+    @Test func torrentCommandsNameFilesAndSmallSizes() throws {
+        let result = try shell("echo hi >a; \"$0\" torrent create a >link; \"$0\" torrent fetch --list a.torrent")
+        #expect(result.output == "Wrote a.torrent.\n      3 B  a\n")
+    }
+
+    @Test func bashCompletesSubcommandsAndTheirValues() throws {
+        let result = try shell(
+            #"""
+            touch mine.json5 'mine$(touch ran).json5'
+            bash -c 'source <("$0" --generate-completion-script bash)
+            for line in "cluster disrupt par" "cluster disrupt isolate 1,val" "cluster up --topology ri" "simulate stead" "simulate mine"; do
+                COMP_LINE="$0 $line" COMP_WORDS=("$0" $line) COMPREPLY=()
+                COMP_POINT=${#COMP_LINE} COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+                _starling "$0" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
+                echo "${COMPREPLY[@]}"
+            done' "$0"
+            """#)
+        #expect(result.output == "partition\n1,validators\nring\nsteady\nmine.json5\n")
+        #expect(!folder.names.contains("ran"))
+    }
 }

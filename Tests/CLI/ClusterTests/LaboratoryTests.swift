@@ -63,7 +63,7 @@ struct LaboratoryTests {
 
     @Test func eachNodeHasABitTorrentPortThatLinkFaultsReach() throws {
         var options = try ClusterCommand.parse(
-            ClusterCommand.namingNodeOptions([
+            TrailingOptions.replace(in: [
                 "--nodes", "2", "--", "--torrent.port", "0", "--dht.bootstrap", "10.0.0.5:6881",
             ])
         ).clusterOptions()

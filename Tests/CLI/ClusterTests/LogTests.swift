@@ -1,7 +1,10 @@
+import Chain
 import Files
 import Foundation
 import Logging
+import Networks
 import Primitives
+import Storage
 import Testing
 
 @testable import Commands
@@ -83,5 +86,18 @@ struct LogTests {
         #expect(lines.suffix(2) == ["lost \(200 - whole)", "again"])
         // At most one line was cut.
         #expect(lines.count - whole <= 3)
+    }
+
+    @Test func aRewindIsNotLoggedAsAReorg() {
+        let log = NodeLog(verbosity: 3, format: .text)
+        func text(_ number: UInt64, dropped: Int) -> String {
+            var header = Genesis.devnet().block(stateRoot: .zero).header
+            header.number = number
+            return log.line(ofHead: ChainHead(hash: .zero, header: header, totalDifficulty: .zero), dropped: dropped)
+                .text()
+        }
+        #expect(!text(9, dropped: 0).contains("undone"))
+        #expect(text(8, dropped: 1).hasSuffix("1 block undone by a rewind"))
+        #expect(text(7, dropped: 2).hasSuffix("2 blocks undone by a reorg"))
     }
 }

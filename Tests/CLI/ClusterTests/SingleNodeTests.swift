@@ -1,4 +1,5 @@
 import Foundation
+import Networks
 import NodeRPC
 import Testing
 
@@ -45,6 +46,29 @@ struct SingleNodeTests {
         #expect(open.contains("it listens on 0.0.0.0"))
         let closed = try await Self.log(["--addr", "127.0.0.1"], until: "sealed 1 ")
         #expect(!closed.contains(Self.warning))
+    }
+
+    @Test(arguments: [1, 2])
+    func onlyTheSoleNodeOfAClusterNeedsNoPeers(_ count: Int) async throws {
+        let directory = NSTemporaryDirectory() + "starling-test-\(UUID())"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        try NetworkDefinition.devnet().genesisJSON.write(toFile: directory + "/g", atomically: true, encoding: .utf8)
+        let port = try FreePorts.find(1)[0]
+        let process = try NodeProcess(
+            executable: LocalClusterTests.executable,
+            arguments: [
+                "node", "--genesis", directory + "/g", "--datadir", directory, "--addr", "127.0.0.1", "--port", "0",
+                "--http.port", "\(port)", "--cluster-member", "0/\(count)", "--until-stdin-closes",
+            ], log: directory + "/log")
+        defer { process.kill() }
+        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
+        while (try? await client.call("eth_blockNumber")) == nil {
+            try #require(process.termination == nil)
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        let problems = try #require(try await client.call("starling_status").json["problems"]?.array)
+        #expect(problems.contains("0 peers, at least 1 required") == (count > 1))
     }
 
     @Test func theDevNodeAppliesTheEVMTimeout() async throws {

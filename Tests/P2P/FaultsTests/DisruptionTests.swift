@@ -58,6 +58,12 @@ struct DisruptionTests {
             #expect(try roster.select(roster.text(nodes)) == nodes)
         }
         #expect(try roster.select("signers") == [0, 1, 2])
+        #expect(try roster.select("validators") == [0, 1, 2])
+        var changed = Roster(nodes: 5, signers: 1)
+        changed.update(signers: [0], removed: [1, 4])
+        #expect(throws: Misstatement("there is no node 'x'; use node1, node3 to node4, all, validators")) {
+            try changed.select("x")
+        }
         #expect(throws: Misstatement.self) { try FaultOrder(.kill, nodes: ["geth"]).resolved(roster) }
         for name in ["geth", "all", "node9", "a,b", ""] { #expect(throws: Misstatement.self) { try roster.add(name) } }
     }

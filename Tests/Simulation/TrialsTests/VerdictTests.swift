@@ -122,6 +122,12 @@ struct VerdictTests {
         #expect(report.hasPrefix("clique is inconclusive: 32 schedules") && report.contains("Interrupted"), "\(report)")
     }
 
+    @Test func theRequiredSchedulesRunAfterTheTimeIsUp() {
+        var plan = ConsensusVerdict.Plan()
+        (plan.time, plan.requiredSchedules, plan.sizes) = (.zero, 64, [])
+        #expect(ConsensusVerdict(of: Contender(Clique.self), plan).tally.schedules == 64)
+    }
+
     @Test func theSameSeedGivesTheSameReport() {
         let reports = [UInt64(1), 1, 2].map { "\(ConsensusVerdict(of: Clique.self, schedules: 100, seed: $0))" }
         #expect(reports[0] == reports[1] && reports[0] != reports[2])

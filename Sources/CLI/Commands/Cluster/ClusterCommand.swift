@@ -173,8 +173,7 @@ struct ClusterCommand: AsyncParsableCommand {
             """)
     var namedNodeOptions: [String] = []
 
-    /// The words after `--`; see `namingNodeOptions`.
-    @Option(name: .customLong(trailingOption), help: .private)
+    @Option(name: .customLong(TrailingOptions.name), help: .private)
     var nodeOptions: [String] = []
 
     func validate() throws {
@@ -335,18 +334,6 @@ struct ClusterCommand: AsyncParsableCommand {
             }
             return path
         }
-    }
-}
-
-extension ClusterCommand {
-    private static let trailingOption: String = "trailing-node-option"
-
-    /// Turns the words after `--` into values of a private option. If they were positional arguments, ArgumentParser's completion
-    /// scripts would take a subcommand for one of them.
-    static func namingNodeOptions(_ arguments: [String]) -> [String] {
-        guard let end = arguments.firstIndex(of: "--") else { return arguments }
-        let option = OptionDefinition(names: [trailingOption], kind: .repeated, valueName: "option", help: "")
-        return arguments[..<end] + option.arguments(Array(arguments[(end + 1)...]))
     }
 }
 

@@ -218,7 +218,7 @@ struct NodeLog {
         }
     }
 
-    private func line(ofHead head: ChainHead, dropped: Int) -> LogLine {
+    func line(ofHead head: ChainHead, dropped: Int) -> LogLine {
         // A rewind, such as debug_setHead, puts no block in the place of the dropped ones.
         let former = lastHead.number.exchange(head.number, ordering: .relaxed)
         let cause = former > head.number && former - head.number == dropped ? "rewind" : "reorg"

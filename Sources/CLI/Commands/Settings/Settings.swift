@@ -148,7 +148,7 @@ extension RootCommand {
         }
         do {
             let isCluster = arguments.first == ClusterCommand.configuration.commandName
-            return try parseAsRoot(isCluster ? ClusterCommand.namingNodeOptions(arguments) : arguments)
+            return try parseAsRoot(isCluster ? TrailingOptions.replace(in: arguments) : arguments)
         } catch {
             throw UnknownCommand(in: arguments) ?? error
         }
