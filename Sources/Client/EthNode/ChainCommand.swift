@@ -30,4 +30,6 @@ package enum ChainEvent: Sendable {
     case unknownCommand(type: String)
     /// A transaction exceeded the time limit for building a block, and is left out of this node's blocks for a while.
     case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
+    /// Logs and state history are being indexed in the background. The last event has no blocks left.
+    case indexing(blocksLeft: Int)
 }

@@ -1,6 +1,7 @@
 import DevP2P
 import EthWire
 import KeyValue
+import Storage
 import Sync
 
 /// The results of the jobs of a chain.
@@ -16,6 +17,7 @@ indirect enum EthJobResult: Sendable {
     case pivot(StatePivot?)
     /// The number of the first block that keeps its history.
     case history(Result<UInt64, StorageError>)
+    case indexed(Result<IndexProgress, StorageError>)
     /// A consensus client's payloads have been stored.
     case payloadsStored
 }

@@ -78,6 +78,7 @@ extension EthNode {
         chain.state.chainChanged(
             result.state, head: chain.head, isNew: newHead != nil,
             isReorganized: result.outcome.droppedBlocks > 0)
+        chain.scheduleIndexing(after: work, result)
         if let newHead { headMoved(from: former, to: newHead, by: work, result) }
         switch work {
         case .download(let id, let blocks):

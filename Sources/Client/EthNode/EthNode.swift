@@ -131,6 +131,7 @@ public struct EthNode: CapabilityHosting {
         if node.polling.isNeeded {
             reportProgress()
             transactions.setSyncing(isSyncing, node)
+            if chain.mayIndex, !isSyncing { chain.indexing.resume(&node) }
             sync.measure(downloads, chain, &node)
             node.polling.finish(deadline: nextBlocksDeadline, isDrained: isDrained)
         }
@@ -213,6 +214,9 @@ public struct EthNode: CapabilityHosting {
         case .download(let result): downloadJobCompleted(result)
         case .pivot(let pivot): downloads.states.pivotChosen(pivot, now: node.now)
         case .history(let result): sync.historyPruned(result, downloads, chain, &node)
+        case .indexed(let result):
+            chain.indexing.stepCompleted(result, &node)
+            beginChainWork()
         case .payloadsStored: recordsStored()
         }
     }

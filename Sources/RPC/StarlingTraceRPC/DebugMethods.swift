@@ -71,8 +71,7 @@ extension RPCMethod {
                     do throws(RLPError) { block = try Block(rlp: encoded) } catch {
                         throw .failed("could not decode block: \(error)")
                     }
-                    var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes)
-                    replay.limitGas()
+                    var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes, isStored: false)
                     return try replay.traces(request)
                 }
             }),

@@ -14,14 +14,21 @@ struct Replay {
     private let maxBytes: Int
     /// The gas that the remaining transactions may use; nil for a block that the node has validated.
     private var gasLeft: UInt64?
+    /// Nil for a block that a client has supplied, whose hash proves nothing about its transactions.
+    private let senders: [Address?]?
 
     /// - Parameter maxBytes: the size of all traces together.
+    /// - Parameter isStored: false if a client has supplied the block.
     /// - Throws: which blocks have a state if the parent doesn't.
-    init(_ block: Block, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int) throws(RPCError) {
+    init(_ block: Block, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int, isStored: Bool = true)
+        throws(RPCError)
+    {
         guard block.number > 0 else { throw .failed("genesis is not traceable") }
         (self.block, self.maxBytes) = (block, maxBytes)
         let parent = try chain.header(.hash(block.header.parentHash, mustBeCanonical: false))
         site = try CallSite(after: parent, chain, limits)
+        senders = isStored ? chain.senders(of: block) : nil
+        if !isStored { limitGas() }
         site.context = BlockContext(block.header, author: chain.author(block.header))
         try limits.runSystemCalls { (executor) throws(ExecutionError) in
             try executor.begin(on: &site.state, in: site.context, config: site.config)
@@ -32,7 +39,7 @@ struct Replay {
 
     /// Limits the gas of a block that a client has supplied. Its transactions can claim any gas at a price of zero, and gas is what
     /// bounds the EVM's memory. A valid block's gas limit is close to its parent's, so it stays below this limit.
-    mutating func limitGas() {
+    private mutating func limitGas() {
         guard site.limits.gasCap > 0 else { return }
         gasLeft = 2 * min(site.header.gasLimit, .max / 4) + min(site.limits.gasCap, .max / 4)
     }
@@ -82,7 +89,7 @@ struct Replay {
         do throws(CallFailure) {
             let recovered: RecoveredTransaction
             do throws(ExecutionError) {
-                if let sender = transaction.unsignedSender {
+                if let sender = senders?[index] ?? transaction.unsignedSender {
                     recovered = RecoveredTransaction(transaction, sender: sender)
                 } else {
                     recovered = try RecoveredTransaction(recovering: transaction, at: site.fork)

@@ -106,8 +106,10 @@ struct OpeningTests {
         #expect(
             (NodeCore.columns + EthConfiguration.columns).map(\.name).sorted() == [
                 "access_lists", "accounts", "bodies", "canonical", "capabilities", "code", "consensus", "difficulties",
-                "headers", "incoming_state", "metadata", "missing_state", "numbers", "peers", "receipts", "senders",
-                "slots", "staged_state", "state_history", "states", "transactions", "trie_nodes", "trusted",
+                "headers", "incoming_state", "log_index", "metadata", "missing_state", "numbers", "peers", "receipts",
+                "senders",
+                "slots", "staged_state", "state_history", "state_index", "states", "transactions", "trie_nodes",
+                "trusted",
             ])
     }
 

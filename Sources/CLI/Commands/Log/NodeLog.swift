@@ -154,6 +154,11 @@ struct NodeLog {
                 .warning, "transaction timed out",
                 "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
             )
+        case .indexing(blocksLeft: 0): line = .limited(.info, "indexed", "logs and state history are indexed")
+        case .indexing(let count):
+            line = .limited(
+                .info, "indexing",
+                "indexing logs and state history: \(count) blocks left; queries of those are slower meanwhile")
         case .unknownCommand(let type):
             line = .limited(
                 .error, "unknown command",

@@ -66,7 +66,7 @@ extension WorldState {
     ///
     /// - Throws: `storage`.
     public func blockHash(_ number: UInt64, in context: BlockContext) throws(ExecutionError) -> Hash32 {
-        guard number < context.number, context.number - number <= 256 else { return .zero }
+        guard number < context.number, context.number - number <= AncestorHashes.maxDepth else { return .zero }
         return try reading { () throws(StorageError) in
             try reader.blockHash(number, before: context.parentHash)
         } ?? .zero

@@ -1,5 +1,6 @@
 import Chain
 import EVM
+import KeyValue
 import Primitives
 
 /// A state that the EVM reads. It is moved in and out, not copied, so that its caches grow in place.
@@ -51,7 +52,10 @@ final class StateLoan: StateSource {
 
     func blockHash(_ number: UInt64) throws(Interruption) -> Hash32 {
         try reading { () throws(ExecutionError) in
-            if let otherBlockHash { try otherBlockHash(number) } else { try state.blockHash(number, in: context) }
+            if let otherBlockHash { return try otherBlockHash(number) }
+            do throws(StorageError) { return try state.ancestors.hash(of: number, in: context, state.reader) } catch {
+                throw .storage(error)
+            }
         }
     }
 

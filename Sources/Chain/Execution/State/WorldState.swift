@@ -26,6 +26,9 @@ public struct WorldState: Sendable {
     var newCodes: Set<Hash32> = []
     /// The size of those that were read.
     private var readCodeBytes = 0
+    /// Consulted before the store, for codes that aren't in `codes`.
+    package var codeCache: CodeCache?
+    var ancestors: AncestorHashes = .init()
     /// The accounts that may differ from the tries, with what these have.
     var changedAccounts: [Address: Account?] = [:]
     /// The accounts that `root` has put into the tries since the last commit.
@@ -124,21 +127,20 @@ public struct WorldState: Sendable {
     /// The code with a hash, which an account has.
     mutating func contractCode(_ hash: Hash32, of address: Address) throws(ExecutionError) -> ContractCode {
         if let code = codes[hash] { return code }
-        let bytes = try reading { () throws(StorageError) in try reader.code(hash) }
-        guard let bytes else { throw .malformedState(address) }
-        readCodeBytes += bytes.count
+        let code = try reading { () throws(StorageError) in try reader.analysedCode(hash, codeCache) }
+        guard let code else { throw .malformedState(address) }
+        readCodeBytes += code.count
         if readCodeBytes > Self.maxReadCodeBytes {
             codes = codes.filter { newCodes.contains($0.key) }
-            readCodeBytes = bytes.count
+            readCodeBytes = code.count
         }
-        let code = ContractCode(bytes, hash: hash)
         codes[hash] = code
         return code
     }
 
     /// Evicts all stored codes if they exceed their limit, counting also those that were deployed and never read.
     mutating func evictCodes() {
-        guard codes.values.reduce(0, { $0 + $1.bytes.count }) > Self.maxReadCodeBytes else { return }
+        guard codes.values.reduce(0, { $0 + $1.count }) > Self.maxReadCodeBytes else { return }
         codes = codes.filter { newCodes.contains($0.key) }
         readCodeBytes = 0
     }

@@ -5,23 +5,35 @@ import RLP
 
 /// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.
 package struct BlockItems: Sendable {
-    private let store: any KeyValueStore
+    let store: any KeyValueStore
 
     package init(_ chain: ChainStore) { store = chain.store }
 
     /// The transaction at an index; nil if the body isn't stored or has fewer transactions.
     package func transaction(at index: Int, of block: BlockID) throws(StorageError) -> Transaction? {
-        let key: [UInt8] = Schema.blockKey(block.number, block.hash)
-        guard index >= 0, let bytes: [UInt8] = try store.get(key, in: .bodies) else { return nil }
+        index < 0 ? nil : try transactions(at: [index], of: block)?.first
+    }
+
+    /// The same for ascending indices, which may repeat.
+    func transactions(at indices: [Int], of block: BlockID) throws(StorageError) -> [Transaction]? {
+        let key = Schema.blockKey(block.number, block.hash)
+        guard let bytes = try store.get(key, in: .bodies) else { return nil }
         do throws(RLPError) {
-            var reader: RLPReader = RLPReader(bytes)
-            var body: RLPReader = try reader.readList()
-            var transactions: RLPReader = try body.readList()
-            for _ in 0..<index {
+            var reader = RLPReader(bytes)
+            var body = try reader.readList()
+            var transactions = try body.readList()
+            var found: [Transaction] = []
+            var index = 0
+            while found.count < indices.count {
                 guard !transactions.isAtEnd else { return nil }
-                try transactions.skip()
+                if index < indices[found.count] {
+                    try transactions.skip()
+                } else {
+                    found += repeatElement(try Transaction(from: &transactions), count: indices.count { $0 == index })
+                }
+                index += 1
             }
-            return transactions.isAtEnd ? nil : try Transaction(from: &transactions)
+            return found
         } catch {
             throw .malformedRecord(.bodies, key: key, error)
         }

@@ -45,6 +45,10 @@ extension Column {
     public static let trusted = Column("trusted")
     /// Codes of contracts by hash.
     public static let code = Column("code", isCompressible: true)
+    /// The logs by address and topic.
+    package static let logIndex: Column = Column("log_index")
+    /// The blocks that changed each account and slot.
+    package static let stateIndex: Column = Column("state_index")
 }
 
 extension ChainStore {
@@ -52,7 +56,7 @@ extension ChainStore {
     public static let columns: [Column] =
         [
             .metadata, .headers, .numbers, .canonical, .bodies, .receipts, .difficulties, .transactions, .trusted,
-            .accessLists, .code, .senders,
+            .accessLists, .code, .senders, .logIndex, .stateIndex,
         ] + stateColumns
 
     /// The columns of the state, except for `code`.

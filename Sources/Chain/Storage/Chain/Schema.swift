@@ -1,4 +1,5 @@
 import Chain
+import KeyValue
 import Primitives
 
 /// The layout of the database. Only this file makes keys.
@@ -16,7 +17,7 @@ import Primitives
 /// | | `state_history` | the number of blocks whose states are kept, if it isn't the default |
 /// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it, except in gaps, have a record in the table,
 /// if blocks aren't executed |
-/// | | `~logs` ‖ section ‖ part | rows of the index of logs (`LogIndex`); may be absent or outdated |
+/// | | `log_index`, `state_index` | the segments in the table of that name (`IndexManifest`); may be absent or outdated |
 /// | `headers` | number ‖ block hash | the header's RLP |
 /// | `bodies` | number ‖ block hash | the body's RLP, as in the BlockBodies message |
 /// | `receipts` | number ‖ block hash | RLP list of receipts in the form of eth/69: without blooms |
@@ -26,6 +27,7 @@ import Primitives
 /// | `numbers` | block hash | number |
 /// | `canonical` | number | block hash |
 /// | `transactions` | transaction hash | number ‖ index in the block, of the canonical block that contains it |
+/// | `log_index`, `state_index` | segment ‖ term ‖ position | the postings up to this one (`PostingPage`) |
 /// | `code` | code hash | a contract's code |
 /// | `trusted` | number | the hash of the block with this number on the trusted chain, until it is canonical |
 ///
@@ -47,6 +49,8 @@ enum Schema {
     static let historyKey = Array("history".utf8)
     static let gapsKey: [UInt8] = Array("history_gaps".utf8)
     static let stateHistoryKey: [UInt8] = Array("state_history".utf8)
+    /// Earlier releases kept an index of bloom filters under this prefix.
+    static let bloomIndexPrefix: [UInt8] = Array("~logs".utf8)
 
     static func key(_ finality: Finality) -> [UInt8] { Array(finality.rawValue.utf8) }
 
@@ -64,9 +68,10 @@ enum Schema {
             hash: key.loadUnaligned(fromByteOffset: 8, as: Hash32.self))
     }
 
-    /// After all other keys of `metadata`, so that their compactions leave most of these records alone.
-    static func logIndexKey(section: UInt64, part: Int) -> [UInt8] {
-        Array("~logs".utf8) + numberKey(section) + [UInt8(part)]
+    static func manifestKey(_ index: Column) -> [UInt8] { Array(index.name.utf8) }
+
+    static func pageKey(_ segment: UInt64, _ last: Posting) -> [UInt8] {
+        withUnsafeBytes(of: (segment.bigEndian, last.term.bigEndian, last.position.bigEndian)) { Array($0) }
     }
 
     static func number(_ bytes: some Collection<UInt8>) -> UInt64? {

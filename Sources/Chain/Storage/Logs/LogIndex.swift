@@ -3,154 +3,140 @@ package import KeyValue
 import Primitives
 import RLP
 
-/// Finds the canonical blocks whose bloom filters match a query, without reading their headers.
-///
-/// The chain is cut into sections of 4,096 blocks. For each of the 2,048 bits of a filter, a section has a row: the blocks that have this
-/// bit. A last row has the blocks with any bit. An address or a topic is three bits, so it takes three rows of each section.
-///
-/// A record is a *part* of 32 rows: the hash of the section's last block, then each row as an RLP string. The rows follow from that hash,
-/// so a record is right if the block is canonical, whatever has happened to the chain and whichever program has done it. A section with
-/// an absent, outdated or malformed part is made from the headers by the search that needs it.
+/// Finds the logs of the canonical chain that may match a query. For blocks that aren't indexed, it reads the headers' bloom filters.
 package struct LogIndex: Sendable {
-    private static let sectionSize = UInt64(SectionBlocks.capacity)
-    private static let anyBit = 2048
-    private static let rowsPerPart = 32
-    /// For fewer blocks of a section, their headers are read: to make the section would take eight times as long, or more.
-    private static let minBlocks = sectionSize / 8
+    /// A block whose logs the caller must check against its filter.
+    package struct Candidate: Hashable, Sendable {
+        package let block: BlockID
+        /// The ascending indices of the logs to check; nil for all of them.
+        package fileprivate(set) var logs: [Int]?
+
+        package init(block: BlockID, logs: [Int]? = nil) {
+            self.block = block
+            self.logs = logs
+        }
+    }
+
+    /// The candidates in ascending order, and the first block that is left to search.
+    package typealias Step = (candidates: [Candidate], next: UInt64)
+
+    private static let maxHeadersPerStep: Int = 4_096
+    private static let maxCandidatesPerStep: Int = 1_024
+    private static let maxRoundsPerStep: Int = 8_192
+    /// With more matches in a block, decoding all of it costs little extra.
+    private static let maxListedLogs: Int = 64
 
     private let chain: ChainStore
+    private let snapshot: any KeyValueReader
+    private let segments: ArraySlice<IndexSegment>
+    private let historyStart: UInt64
 
-    package init(_ chain: ChainStore) { self.chain = chain }
+    /// Takes a snapshot of the store, so release the index soon.
+    package init(_ chain: ChainStore) throws(StorageError) {
+        self.chain = chain
+        snapshot = try chain.store.snapshot()
+        segments = try IndexManifest(of: .logIndex, in: snapshot).validSegments(in: snapshot)
+        historyStart = try chain.historyStart()
+    }
 
-    /// Searches the first blocks of a range: those of one section at most.
+    /// Searches the first blocks of a range.
     ///
-    /// - Returns: the blocks that match in ascending order, and the number of the first block that is left to search.
-    /// - Complexity: some look-ups for an indexed section, else O(headers of a section).
-    package func search(
-        _ range: ClosedRange<UInt64>, for query: BloomQuery
-    ) throws(StorageError) -> (blocks: [BlockID], next: UInt64) {
-        let section = range.lowerBound / Self.sectionSize
-        let first = section * Self.sectionSize
-        let wanted = range.clamped(to: first...first + (Self.sectionSize - 1))
-        guard wanted.count >= Self.minBlocks, let found = try indexed(section, query) else {
-            return try scan(wanted, query)
-        }
-        var blocks: [BlockID] = []
-        for case let number in found.offsets.map({ first + UInt64($0) }) where wanted.contains(number) {
-            if let hash = try chain.canonicalHash(number) { blocks.append(BlockID(number: number, hash: hash)) }
-        }
-        return (blocks, wanted.upperBound + 1)
+    /// - Complexity: for indexed blocks, a seek for each term of the query and each candidate.
+    package func search(_ range: ClosedRange<UInt64>, for query: LogQuery) throws(StorageError) -> Step {
+        let first = range.lowerBound
+        // The genesis block has no logs.
+        guard first > 0 else { return ([], 1) }
+        // A search of pruned blocks has the same outcome whether or not their segment is deleted yet.
+        guard first >= historyStart else { return try scan(first...min(range.upperBound, historyStart - 1), query) }
+        guard let segment = segments.first(where: { $0.last.number >= first }) else { return try scan(range, query) }
+        guard segment.first <= first else { return try scan(first...min(range.upperBound, segment.first - 1), query) }
+        return try intersect(query, in: first...min(range.upperBound, segment.last.number), of: segment)
     }
 
-    /// Reads the headers themselves, up to the first one that is missing.
-    private func scan(
-        _ range: ClosedRange<UInt64>, _ query: BloomQuery
-    ) throws(StorageError) -> (blocks: [BlockID], next: UInt64) {
-        var blocks: [BlockID] = []
-        let count = try forEachBloom(range) { block, _, bloom in if query.matches(bloom) { blocks.append(block) } }
-        // A block without a header is passed over.
-        return (blocks, range.lowerBound + max(1, count))
-    }
-
-    /// The blocks of a section that match; nil if the chain doesn't have the whole section.
-    private func indexed(_ section: UInt64, _ query: BloomQuery) throws(StorageError) -> SectionBlocks? {
-        guard let last = try chain.canonicalHash(section * Self.sectionSize + (Self.sectionSize - 1)) else {
-            return nil
+    /// A leapfrog join: each condition in turn skips ahead to its next position, until all are at the same log.
+    private func intersect(
+        _ query: LogQuery, in range: ClosedRange<UInt64>, of segment: IndexSegment
+    ) throws(StorageError) -> Step {
+        // The last topic is usually the most selective condition, and the address the least.
+        var conditions = (query.terms.isEmpty ? [[LogSource.anyLog]] : query.terms.reversed()).map {
+            $0.map(PostingCursor.init)
         }
-        let needed = query.conditions.isEmpty ? [Self.anyBit] : query.conditions.joined().joined().map { Int($0) }
-        var rows = try storedRows(needed, of: section, last)
-        if rows == nil { rows = try makeRows(needed, of: section) }
-        guard let rows else { return nil }
-        var found = rows[Self.anyBit]
-        for choices in query.conditions {
-            var matching = SectionBlocks()
-            for bits in choices {
-                var blocks = bits.first.flatMap { rows[Int($0)] } ?? SectionBlocks()
-                for bit in bits.dropFirst() { blocks.formIntersection(rows[Int(bit)] ?? SectionBlocks()) }
-                matching.formUnion(blocks)
+        var candidates: [Candidate] = []
+        var position = Posting.position(block: range.lowerBound)
+        let end = Posting.position(block: range.upperBound + 1)
+        var rounds = 0
+        while let next = try leap(&conditions, in: position..<end, of: segment) {
+            let number = Posting.block(at: next.position)
+            let isNewBlock = candidates.last?.block.number != number
+            rounds += 1
+            if isNewBlock, number > range.lowerBound,
+                rounds > Self.maxRoundsPerStep || candidates.count >= Self.maxCandidatesPerStep
+            {
+                return (candidates, number)
             }
-            if let found { matching.formIntersection(found) }
-            found = matching
-        }
-        return found
-    }
-
-    /// Nil unless the store has all of these rows for the section that ends with the block `last`.
-    private func storedRows(
-        _ needed: [Int], of section: UInt64, _ last: Hash32
-    ) throws(StorageError) -> [Int: SectionBlocks]? {
-        var rows: [Int: SectionBlocks] = [:]
-        for (part, bits) in Dictionary(grouping: Set(needed), by: { $0 / Self.rowsPerPart }) {
-            guard let record = try chain.store.get(Schema.logIndexKey(section: section, part: part), in: .metadata),
-                Hash32(record.prefix(Hash32.byteCount)) == last
-            else { return nil }
-            var reader = RLPReader(record.dropFirst(Hash32.byteCount))
-            for bit in part * Self.rowsPerPart...(bits.max() ?? 0) {
-                guard let encoded = try? reader.readBytes() else { return nil }
-                guard bits.contains(bit) else { continue }
-                guard let row = SectionBlocks(encoded: encoded) else { return nil }
-                rows[bit] = row
+            position = next.position
+            guard next.isMatch else { continue }
+            if isNewBlock {
+                guard let block = try snapshot.canonicalBlock(number) else { break }
+                candidates.append(Candidate(block: block, logs: []))
+            }
+            let offset = Int(position - Posting.position(block: number))
+            if query.terms.isEmpty || offset == Posting.maxOffset || candidates.last?.logs?.count == Self.maxListedLogs
+            {
+                candidates[candidates.count - 1].logs = nil
+                position = Posting.position(block: number + 1)
+            } else {
+                candidates[candidates.count - 1].logs?.append(offset)
+                position += 1
             }
         }
-        return rows
+        return (candidates, range.upperBound + 1)
     }
 
-    /// Makes all rows of a section from its headers, and stores them. Nil if a header is missing, or isn't the child of the one before.
-    private func makeRows(_ needed: [Int], of section: UInt64) throws(StorageError) -> [Int: SectionBlocks]? {
-        let first = section * Self.sectionSize
-        var rows = [SectionBlocks](repeating: SectionBlocks(), count: Self.anyBit + 1)
-        var (last, isLinked) = (Hash32.zero, true)
-        let count = try forEachBloom(first...first + (Self.sectionSize - 1)) { block, parent, bloom in
-            let offset = Int(block.number - first)
-            if offset > 0, parent != last { isLinked = false }
-            last = block.hash
-            bloom.forEachBit { rows[Int($0)].insert(offset) }
-            if BloomQuery().matches(bloom) { rows[Self.anyBit].insert(offset) }
+    /// Returns the lowest position at which a match is still possible; nil if the range has none.
+    private func leap(
+        _ conditions: inout [[PostingCursor]], in range: Range<UInt64>, of segment: IndexSegment
+    ) throws(StorageError) -> (position: UInt64, isMatch: Bool)? {
+        var position = range.lowerBound
+        var isMatch = true
+        for index in conditions.indices {
+            var lowest = range.upperBound
+            for choice in conditions[index].indices {
+                let next = try conditions[index][choice].first(in: position..<range.upperBound, of: segment, snapshot)
+                lowest = min(lowest, next ?? lowest)
+            }
+            guard lowest < range.upperBound else { return nil }
+            if index > 0, lowest > position { isMatch = false }
+            position = lowest
         }
-        guard count == Self.sectionSize, isLinked else { return nil }
-        var batch = WriteBatch()
-        for start in stride(from: 0, to: rows.count, by: Self.rowsPerPart) {
-            var writer = RLPWriter(prefix: last.bytes)
-            for row in rows[start...].prefix(Self.rowsPerPart) { writer.write(row.encoded) }
-            batch.put(.metadata, Schema.logIndexKey(section: section, part: start / Self.rowsPerPart), writer.bytes)
-        }
-        // If the store can't be written, the next search makes the rows again.
-        if chain.store.failure == nil { try? chain.store.write(batch, durable: false) }
-        return Dictionary(needed.map { ($0, rows[$0]) }) { row, _ in row }
+        return (position, isMatch)
     }
 
-    /// Calls `body` with each canonical block of a range, up to the first one without a header.
-    ///
-    /// - Returns: the number of blocks.
-    private func forEachBloom(
-        _ range: ClosedRange<UInt64>, _ body: (BlockID, _ parent: Hash32, Bloom) -> Void
-    ) throws(StorageError) -> UInt64 {
+    private func scan(_ range: ClosedRange<UInt64>, _ query: LogQuery) throws(StorageError) -> Step {
+        var candidates: [Candidate] = []
         var number = range.lowerBound
         var failure: StorageError?
-        try chain.visitCanonicalHeaders(from: number, limit: range.count) { hash, encoded in
-            guard let (parent, bloom) = Self.parentAndBloom(of: encoded) else {
+        try chain.visitCanonicalHeaders(from: number, limit: min(range.count, Self.maxHeadersPerStep)) { hash, header in
+            guard let bloom = Self.bloom(of: header) else {
                 failure = .malformedRecord(.headers, key: Schema.blockKey(number, hash), .invalidValue)
                 return false
             }
-            body(BlockID(number: number, hash: hash), parent, bloom)
+            if query.matches(bloom: bloom) { candidates.append(Candidate(block: BlockID(number: number, hash: hash))) }
             number += 1
             return true
         }
         if let failure { throw failure }
-        return number - range.lowerBound
+        // A block without a header is skipped.
+        return (candidates, max(number, range.lowerBound + 1))
     }
 
-    /// The fields up to the bloom filter have fixed sizes: parent, ommers, beneficiary, and the roots of state, transactions and receipts.
-    private static func parentAndBloom(of header: UnsafeRawBufferPointer) -> (Hash32, Bloom)? {
+    /// The fields before the bloom filter have fixed sizes: five hashes and the beneficiary.
+    private static func bloom(of header: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer? {
         guard let first = header.first, first > 0xf7 else { return nil }
-        let parent = 1 + Int(first - 0xf7) + 1
-        let bloom = parent + 5 * 33 + 21 + 2
-        guard header.count >= bloom + Bloom.byteCount, header[parent - 1] == 0xa0,
-            header[bloom - 3..<bloom].elementsEqual([0xb9, 1, 0])
-        else { return nil }
-        return (
-            header.loadUnaligned(fromByteOffset: parent, as: Hash32.self),
-            header.loadUnaligned(fromByteOffset: bloom, as: Bloom.self)
-        )
+        let start = 1 + Int(first - 0xf7) + 5 * 33 + 21 + 3
+        guard header.count >= start + Bloom.byteCount, header[start - 3..<start].elementsEqual([0xb9, 1, 0]) else {
+            return nil
+        }
+        return UnsafeRawBufferPointer(rebasing: header[start..<start + Bloom.byteCount])
     }
 }

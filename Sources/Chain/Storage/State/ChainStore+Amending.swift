@@ -18,6 +18,7 @@ extension ChainStore {
         let record = try inStorage { () throws(StorageError) in
             try store.get(Schema.blockKey(block.number, block.hash), in: .states)
         }
+        try inStorage { () throws(StorageError) in try StateHistorySource.invalidate(block, in: store, &batch) }
         for row in diff.rows + nodes {
             let key = Schema.historyKey(row.key, block)
             // Below the head, the history has the value before the block. If the block has changed the record too, it is there.

@@ -13,15 +13,14 @@ struct StatePath: Sendable {
     let ancestor: BlockID
     /// How near the blocks are to the other one: 0 for the nearest.
     private(set) var ranks: [Hash32: Int] = [:]
-    /// The number of the state's head if the other block is an ancestor of it so far below that the blocks between them aren't named here.
-    /// There may be millions. Nil for a shorter way.
-    private(set) var longFrom: UInt64?
-    /// The blocks of a long path that aren't canonical.
-    private var lead: StateLead?
+    /// Replaces the lists of blocks if the other block is a distant canonical ancestor. There may be millions between them.
+    private(set) var canonical: CanonicalHistory?
+    /// Whether the path is too long for its blocks ever to be listed.
+    private(set) var isArchived: Bool = false
 
     /// The longest way whose blocks are named. A chain that keeps more states than the rules need has longer ones.
     static let maxNamed = StateHead.rowsKept + Schema.historyWindow
-    /// Up to this distance, a walk is too cheap to justify checking first that its target was executed.
+    /// Up to this distance, a walk is too cheap to justify any lookup that might avoid it.
     private static let shortDistance: UInt64 = 16
 
     /// The way to nowhere.
@@ -29,9 +28,10 @@ struct StatePath: Sendable {
 
     /// Nil if the state isn't kept.
     ///
+    /// - Parameter isLazy: whether to list the blocks only if a read needs them. `store` must then be a snapshot.
     /// - Complexity: a read for each block on the way, unless it is long.
     init?(
-        from head: StateHead, to block: BlockID, in store: any KeyValueReader, naming maxNamed: UInt64
+        from head: StateHead, to block: BlockID, in store: any KeyValueReader, naming maxNamed: UInt64, isLazy: Bool
     ) throws(StorageError) {
         guard block.number >= head.rowsFrom else { return nil }
         let distance = head.block.number - min(head.block.number, block.number)
@@ -41,16 +41,15 @@ struct StatePath: Sendable {
         {
             return nil
         }
-        guard distance <= maxNamed else {
-            lead = try StateLead(head, in: store)
-            let top = lead?.base ?? head.block
-            guard block.number <= top.number else { return nil }
-            for end in [top, block] {
-                guard try store.get(Schema.numberKey(end.number), in: .canonical) == end.hash.bytes else { return nil }
-            }
-            (ancestor, longFrom) = (block, head.block.number)
+        isArchived = distance > maxNamed
+        if isArchived || isLazy && distance > Self.shortDistance {
+            canonical = try CanonicalHistory(from: head, to: block, in: store)
+        }
+        guard canonical == nil else {
+            ancestor = block
             return
         }
+        guard !isArchived else { return nil }
         var (upper, lower) = (head.block, block)
         while upper != lower {
             if upper.number >= lower.number {
@@ -78,32 +77,20 @@ struct StatePath: Sendable {
     }
 
     var isEmpty: Bool { undone.isEmpty && redone.isEmpty && !isLong }
-    var isLong: Bool { longFrom != nil }
+    var isLong: Bool { canonical != nil }
 
     /// In the order of the way.
     var blocks: [BlockID] { undone + redone }
 
     /// The windows of the history in which the changes of these blocks lie, ascending.
     var windows: ClosedRange<UInt64> {
-        let last = longFrom ?? max(undone.first?.number ?? 0, redone.last?.number ?? 0)
+        let last = canonical?.blocks.last ?? max(undone.first?.number ?? 0, redone.last?.number ?? 0)
         return (ancestor.number + 1) / Schema.historyWindow...max(ancestor.number + 1, last) / Schema.historyWindow
     }
 
     /// How near the blocks of a window are to the other one, as far as they are on the way.
     func ranks(in window: UInt64, of store: any KeyValueReader) throws(StorageError) -> [Hash32: Int] {
-        guard let longFrom else { return ranks }
-        let first = max(ancestor.number + 1, window * Schema.historyWindow)
-        let last = min(lead?.base.number ?? longFrom, (window + 1) * Schema.historyWindow - 1)
-        var ranks: [Hash32: Int] = [:]
-        for block in lead?.blocks ?? [] where block.number / Schema.historyWindow == window {
-            ranks[block.hash] = Int(block.number - ancestor.number)
-        }
-        try store.scan(.canonical, from: Schema.numberKey(first), limit: Int(Schema.historyWindow)) { key, value in
-            guard let number = Schema.number(key), number <= last, let hash = Hash32(value) else { return false }
-            ranks[hash] = Int(number - ancestor.number)
-            return true
-        }
-        return ranks
+        try canonical?.ranks(in: window, of: store) ?? ranks
     }
 
     private mutating func rank() {

@@ -8,19 +8,34 @@ extension StateReader {
     ///
     /// - Complexity: a few look-ups if the branch is the canonical chain, else one header for each block that isn't.
     public func blockHash(_ number: UInt64, before last: Hash32) throws(StorageError) -> Hash32? {
+        try blockHashes(number...number, before: last)[0]
+    }
+
+    /// Like `blockHash`, for each number of a range, in one scan.
+    package func blockHashes(_ numbers: ClosedRange<UInt64>, before last: Hash32) throws(StorageError) -> [Hash32?] {
+        var hashes = [Hash32?](repeating: nil, count: numbers.count)
+        let first = numbers.lowerBound
         var hash = last
-        while let found = try store.get(hash.bytes, in: .numbers).flatMap({ Schema.number($0) }), found > number {
-            if try store.get(Schema.numberKey(found), in: .canonical) == hash.bytes {
-                return try store.get(Schema.numberKey(number), in: .canonical).flatMap { Hash32($0) }
+        while let number = try store.get(hash.bytes, in: .numbers).flatMap({ Schema.number($0) }), number >= first {
+            if numbers.contains(number) { hashes[Int(number - first)] = hash }
+            guard number > first else { break }
+            if try store.isCanonical(BlockID(number: number, hash: hash)) {
+                let rest = first...min(number - 1, numbers.upperBound)
+                try store.scanInPlace(.canonical, from: Schema.numberKey(first), limit: rest.count) { key, value in
+                    guard let found = Schema.number(key), rest.contains(found) else { return false }
+                    hashes[Int(found - first)] = Hash32(value)
+                    return true
+                }
+                break
             }
-            let key = Schema.blockKey(found, hash)
-            guard let bytes = try store.get(key, in: .headers) else { return nil }
+            let key = Schema.blockKey(number, hash)
+            guard let bytes = try store.get(key, in: .headers) else { break }
             do throws(RLPError) {
                 hash = try Header(rlp: bytes).parentHash
             } catch {
                 throw .malformedRecord(.headers, key: key, error)
             }
         }
-        return try store.get(hash.bytes, in: .numbers).flatMap { Schema.number($0) } == number ? hash : nil
+        return hashes
     }
 }

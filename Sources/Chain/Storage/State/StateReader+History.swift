@@ -25,7 +25,7 @@ extension StateReader {
 
     /// What the nearest block that has changed the record says of it; nil if no block on the path has changed it.
     private func nearestVersion(_ key: StateKey) throws(StorageError) -> [UInt8]? {
-        guard !path.isLong else { return try nearestVersionOnLongPath(key) }
+        if let history = path.canonical { return try history.firstVersion(of: key, in: store) }
         var best: (rank: Int, value: [UInt8])?
         for window in path.windows {
             let prefix = Schema.historyPrefix(key.table, window: window) + key.key
@@ -39,24 +39,6 @@ extension StateReader {
             if best != nil, (window + 1) * Schema.historyWindow > block.number { break }
         }
         return best?.value
-    }
-
-    /// As `nearestVersion`. Which blocks are on the path is only found out for windows in which the record has changed.
-    private func nearestVersionOnLongPath(_ key: StateKey) throws(StorageError) -> [UInt8]? {
-        for window in path.windows {
-            let prefix = Schema.historyPrefix(key.table, window: window) + key.key
-            var versions: [(block: BlockID, value: [UInt8])] = []
-            let start = prefix + Schema.numberKey(block.number + 1)
-            try scanHistory(from: start, within: prefix, limit: Self.maxVersions) { _, version, value in
-                versions.append((version, Array(value)))
-                return true
-            }
-            guard !versions.isEmpty else { continue }
-            let ranks = try path.ranks(in: window, of: store)
-            // They come by ascending number, so the first one is the nearest.
-            if let nearest = versions.first(where: { ranks[$0.block.hash] != nil }) { return nearest.value }
-        }
-        return nil
     }
 
     /// The records between two keys, inclusively, that blocks on the path have changed, as they are after this block. Empty

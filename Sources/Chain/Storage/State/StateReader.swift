@@ -5,8 +5,8 @@ import RLP
 
 /// Reads the accounts, slots and codes of the state after one block.
 ///
-/// The state of the head takes one look-up for each record. For another block, the history is searched first, which takes up
-/// to four more. Nothing is kept in memory but the path to the block.
+/// The state of the head takes one look-up for each record. For another block, the history is searched first, with the
+/// help of its index. Nothing is kept in memory but the path to the block.
 ///
 /// While blocks are imported, read from a snapshot of the store (`ChainStore.state(after:)`), so that all records are of one
 /// moment.
@@ -25,8 +25,14 @@ public struct StateReader: Sendable {
         try self.init(after: hash, in: store, naming: StatePath.maxNamed)
     }
 
+    fileprivate init?(after hash: Hash32, snapshotOf store: any KeyValueStore) throws(StorageError) {
+        try self.init(after: hash, in: store.snapshot(), naming: StatePath.maxNamed, isLazy: true)
+    }
+
     /// - Parameter maxNamed: the longest way from the state's head whose blocks are named (`StatePath`).
-    package init?(after hash: Hash32, in store: any KeyValueReader, naming maxNamed: UInt64) throws(StorageError) {
+    package init?(after hash: Hash32, in store: any KeyValueReader, naming maxNamed: UInt64, isLazy: Bool = false)
+        throws(StorageError)
+    {
         guard let head = try StateHead(store) else { return nil }
         var block = head.block
         if block.hash != hash {
@@ -35,7 +41,7 @@ public struct StateReader: Sendable {
             }
             block = BlockID(number: number, hash: hash)
         }
-        try self.init(at: block, head, in: store, naming: maxNamed)
+        try self.init(at: block, head, in: store, naming: maxNamed, isLazy: isLazy)
     }
 
     /// The newest state with this root whose tries are kept; nil if there is none.
@@ -52,9 +58,12 @@ public struct StateReader: Sendable {
     }
 
     private init?(
-        at block: BlockID, _ head: StateHead, in store: any KeyValueReader, naming maxNamed: UInt64
+        at block: BlockID, _ head: StateHead, in store: any KeyValueReader, naming maxNamed: UInt64,
+        isLazy: Bool = false
     ) throws(StorageError) {
-        guard let path = try StatePath(from: head, to: block, in: store, naming: maxNamed) else { return nil }
+        guard let path = try StatePath(from: head, to: block, in: store, naming: maxNamed, isLazy: isLazy) else {
+            return nil
+        }
         (self.store, self.head, self.path, self.block) = (store, head, path, block)
     }
 
@@ -72,10 +81,16 @@ public struct StateReader: Sendable {
     package var isAtHead: Bool { path.isEmpty }
 
     /// The number of blocks that the tables would cross to reach this state; nil if it is archived.
-    package var distance: Int? { path.isLong ? nil : path.blocks.count }
+    package var distance: Int? { isArchived ? nil : path.canonical?.blocks.count ?? path.blocks.count }
 
     /// Whether the state is too far below the head for its tries to be rebuilt, so that no block can be executed on it.
-    package var isArchived: Bool { path.isLong }
+    package var isArchived: Bool { path.isArchived }
+
+    /// Returns this state with a path that lists its blocks, as tries need it; nil if it is archived.
+    func listingBlocks() throws(StorageError) -> StateReader? {
+        guard path.isLong else { return self }
+        return isArchived ? nil : try StateReader(at: block, head, in: store, naming: .max)
+    }
 
     /// The state that the tables hold.
     var atHead: StateReader { StateReader(store, head, StatePath(at: head.block), head.block) }
@@ -136,7 +151,7 @@ extension ChainStore {
     ///
     /// - Throws: `notKept`.
     public func state(after hash: Hash32) throws(StateError) -> StateReader {
-        let reader = try inStorage { () throws(StorageError) in try StateReader(after: hash, in: store.snapshot()) }
+        let reader = try inStorage { () throws(StorageError) in try StateReader(after: hash, snapshotOf: store) }
         guard let reader else { throw .notKept(hash) }
         return reader
     }

@@ -32,8 +32,10 @@ public struct StateTries: Sendable {
     ///   to all changes since, so don't do it for peers.
     /// - Throws: `notKept`.
     public init(_ reader: StateReader, rebuilding: Bool = false) throws(StateError) {
-        let isKept = !reader.path.isLong && reader.path.ancestor.number >= reader.head.triesFrom
-        guard isKept || rebuilding && !reader.path.isLong else { throw .notKept(reader.block.hash) }
+        let isKept = reader.path.ancestor.number >= reader.head.triesFrom
+        guard isKept || rebuilding, let reader = try inStorage(reader.listingBlocks) else {
+            throw .notKept(reader.block.hash)
+        }
         base = isKept ? reader.atAncestor : reader.atHead
         isOfHead = reader.path.isEmpty
         let base = base

@@ -31,6 +31,17 @@ struct ChainQueue: Sendable {
         case openState(StateTask)
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
+
+        /// Whether it may replace the indexes, or change a block without changing its hash.
+        fileprivate var excludesIndexing: Bool { if case .change = self { true } else { false } }
+
+        /// Whether it may add receipts or state history below the head.
+        fileprivate var completesOldBlocks: Bool {
+            switch self {
+            case .closeGap, .state: true
+            case .download, .headers, .trusted, .pushed, .request, .openState, .change: false
+            }
+        }
     }
 
     typealias ChangeReceiver = ReplyTo<Result<DevelopmentResult, ExecutionError>?>
@@ -53,6 +64,7 @@ struct ChainQueue: Sendable {
     /// Whether the last job advanced the state.
     private var lastAdvancedState = false
     var activity = ChainActivity()
+    var indexing: BackgroundIndexing = .init()
     var badBlocks = BadBlocks()
     var slowTransactions = SlowTransactions()
     /// Whether the node is stopping, and therefore rejects external requests.
@@ -70,6 +82,7 @@ struct ChainQueue: Sendable {
         tip = ChainTip(head: head, finality: finality)
         // If the read fails, the first state job reports the error.
         state = StateCatchUp((try? store.stateHead())?.block, head: head)
+        indexing.chainChanged(head: head, affectsOldBlocks: true)
     }
 
     var head: ChainHead { tip.head }
@@ -129,13 +142,22 @@ struct ChainQueue: Sendable {
     ///
     /// - Parameter isPostponed: whether advancing the state is postponed.
     mutating func begin(isPostponed: Bool = false) -> Work? {
-        guard running == nil else { return nil }
+        guard running == nil, !indexing.isRunning || local.first?.excludesIndexing != true else { return nil }
         let isStatesTurn =
             state.isDue && !isPostponed && !isClosed && (!lastAdvancedState || local.isEmpty && pushed.isEmpty)
         running = isStatesTurn ? .state : local.popFirst() ?? pushed.popFirst().map(Work.pushed)
         if isStatesTurn { state.begin() }
         lastAdvancedState = isStatesTurn
         return running
+    }
+
+    mutating func scheduleIndexing(after work: Work, _ result: ChainJobResult) {
+        indexing.chainChanged(head: head, affectsOldBlocks: work.completesOldBlocks || result.outcome.droppedBlocks > 0)
+    }
+
+    /// Whether a step of indexing is due, and no change of the chain waits for it to pause.
+    var mayIndex: Bool {
+        indexing.isDue && !isClosed && running?.excludesIndexing != true && local.first?.excludesIndexing != true
     }
 
     /// Removes and returns the running work item, once its job has completed.

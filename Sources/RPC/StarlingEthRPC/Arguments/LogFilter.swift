@@ -21,8 +21,8 @@ package struct LogFilter: Sendable {
     private let addresses: Set<Address>
     /// For each position the topics that match; empty for any topic.
     private let topics: [Set<Hash32>]
-    /// What the bloom filter of a block with matching logs has.
-    private(set) var query = BloomQuery()
+
+    var query: LogQuery { LogQuery(addresses: addresses, topics: topics) }
 
     init(_ json: JSON) throws(ArgumentError) {
         guard case .object = json else { throw .wrongKind("a filter object") }
@@ -49,8 +49,6 @@ package struct LogFilter: Sendable {
         var topics: [Set<Hash32>] = []
         for position in positions { topics.append(Set(try Self.choices(position, "common.Hash") ?? [])) }
         self.topics = topics
-        query.require(oneOf: addresses)
-        for choices in topics { query.require(oneOf: choices) }
     }
 
     /// One value, or an array of values; nil if one of them is null, which matches everything.

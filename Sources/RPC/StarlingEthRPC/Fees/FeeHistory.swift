@@ -1,4 +1,5 @@
 import Chain
+import Execution
 import Foundation
 import Primitives
 import StarlingJSONRPC
@@ -10,6 +11,7 @@ struct FeeHistory: Scan {
     static let maxBlocks: UInt64 = 1024
     static let maxPercentiles = 100
 
+    private let cache: HashCache<BlockFees>
     private let percentiles: [Double]
     /// The next block of a development chain, whose base fee the user may have chosen.
     private let nextBlock: BlockOverrides?
@@ -24,13 +26,15 @@ struct FeeHistory: Scan {
 
     /// - Throws: if the percentiles aren't ascending numbers from 0 to 100, or if there are more than `maxPercentiles`.
     init(
-        _ chain: ChainReader, percentiles: [Double], count: UInt64, newest selector: BlockSelector,
+        _ chain: ChainReader, _ cache: HashCache<BlockFees>, percentiles: [Double], count: UInt64,
+        newest selector: BlockSelector,
         nextBlock: BlockOverrides? = nil
     ) throws(RPCError) {
         try Self.check(percentiles)
         (self.percentiles, self.nextBlock) = (percentiles, nextBlock)
+        self.cache = cache
         guard count > 0 else { return }
-        let head = try chain.head().number
+        let head = try chain.header(.latest).number
         if case .number(let number) = selector, number > head {
             throw .failed("request beyond head block: requested \(number), head \(head)")
         }
@@ -67,14 +71,14 @@ struct FeeHistory: Scan {
 
     private mutating func add(_ number: UInt64, isLast: Bool, _ chain: ChainReader) throws(RPCError) {
         guard let hash = try chain.hash(.number(number)) else { throw .failed("header not found") }
-        let header = try chain.header(.hash(hash, mustBeCanonical: false))
-        baseFees.append(.quantity(header.baseFeePerGas ?? .zero))
-        ratios.append(
-            .double(header.gasLimit == 0 ? 0 : Double(header.gasUsed) / Double(header.gasLimit)))
-        blobFees.append(.quantity(BlobGas.price(of: header, config: chain.config) ?? .zero))
-        blobRatios.append(.double(header.blobRatio(chain.config)))
-        if !percentiles.isEmpty { rewards.append(.array(try tips(hash, chain))) }
+        let fees = try BlockFees.read(hash, withTips: !percentiles.isEmpty, chain, cache)
+        baseFees.append(fees.baseFee)
+        ratios.append(fees.gasRatio)
+        blobFees.append(fees.blobFee)
+        blobRatios.append(fees.blobRatio)
+        if !percentiles.isEmpty { rewards.append(.array(percentiles.map { .quantity(fees.tip(at: $0)) })) }
         guard isLast else { return }
+        let header = fees.header
         let next = chain.config.isLondon(number &+ 1) ? GasRules.nextBaseFee(parent: header, config: chain.config) : nil
         let chosen: UInt256? = nextBlock?.number == number &+ 1 ? nextBlock?.baseFee : nil
         baseFees.append(.quantity(chosen ?? next ?? .zero))
@@ -83,34 +87,6 @@ struct FeeHistory: Scan {
             BlobGas.nextPrice(parent: header, time: header.timestamp, config: chain.config)
         }
         blobFees.append(.quantity(nextBlob ?? .zero))
-    }
-
-    /// For each percentile of the block's gas, by ascending tip, the tip of the transaction there.
-    private func tips(_ hash: Hash32, _ chain: ChainReader) throws(RPCError) -> [JSON] {
-        guard let block = try chain.block(.hash(hash, mustBeCanonical: false)) else {
-            throw .failed("block \(hash) not found")
-        }
-        let receipts = try chain.receipts(of: block)
-        guard !receipts.isEmpty else { return percentiles.map { _ in .quantity(0) } }
-        var before: UInt64 = 0
-        var paid: [(tip: UInt256, gas: UInt64, index: Int)] = []
-        for (index, receipt) in receipts.enumerated() {
-            let tip = block.transactions[index].effectiveTip(baseFee: block.header.baseFeePerGas) ?? .zero
-            paid.append((tip, receipt.cumulativeGasUsed &- before, index))
-            before = receipt.cumulativeGasUsed
-        }
-        paid.sort { ($0.tip, $0.index) < ($1.tip, $1.index) }
-        var index = 0
-        var gas = paid[0].gas
-        return percentiles.map { percentile in
-            // A percentile is at most 100, so the share fits.
-            let threshold = UInt64(Double(block.header.gasUsed) * percentile / 100)
-            while gas < threshold, index < paid.count - 1 {
-                index += 1
-                gas &+= paid[index].gas
-            }
-            return .quantity(paid[index].tip)
-        }
     }
 
     /// The result, after the last step.
@@ -123,15 +99,5 @@ struct FeeHistory: Scan {
         members.append("baseFeePerBlobGas", .array(blobFees))
         members.append("blobGasUsedRatio", .array(blobRatios))
         return .object(members)
-    }
-}
-
-extension Header {
-    /// The block's blobs as a share of those that it might have; 0 before Cancun.
-    fileprivate func blobRatio(_ config: ChainConfig) -> Double {
-        guard let used = blobGasUsed, let most = BlobGas.parameters(at: timestamp, config: config)?.max, most > 0 else {
-            return 0
-        }
-        return Double(used) / (Double(most) * Double(GasRules.gasPerBlob))
     }
 }

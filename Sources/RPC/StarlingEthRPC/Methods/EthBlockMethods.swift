@@ -34,11 +34,10 @@ extension RPCMethod {
         RPCMethod(
             "eth_getLogs", ["filter"],
             "Returns the logs that match a filter: `address`, `topics`, "
-                + "and either `blockHash` or `fromBlock` and `toBlock` (at most 100,000 blocks).",
+                + "and either `blockHash` or `fromBlock` and `toBlock`.",
             .write { (context, arguments) async throws(RPCError) in
                 let filter = try await context.decode(for: .scan) { () throws(RPCError) in try arguments.logFilter(0) }
-                let scan = try await context.read { (chain) throws(RPCError) in try LogScan(filter, chain) }
-                return try await context.complete(scan).text
+                return try await context.complete { (chain) throws(RPCError) in try LogScan(filter, chain) }.text
             }),
         RPCMethod(
             "eth_getBlockAccessList", ["block"],

@@ -48,10 +48,11 @@ extension RPCMethod {
             let percentiles = try arguments.percentiles(2)
             let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))
             let next: BlockOverrides? = await context.node.development?.nextBlock
-            let scan = try await context.read { (chain) throws(RPCError) in
-                try FeeHistory(chain, percentiles: percentiles, count: count, newest: newest, nextBlock: next)
+            let cache = context.blockFees
+            let scan = try await context.complete { (chain) throws(RPCError) in
+                try FeeHistory(chain, cache, percentiles: percentiles, count: count, newest: newest, nextBlock: next)
             }
-            return try await context.complete(scan).json
+            return scan.json
         },
     ]
 }

@@ -4,19 +4,21 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// The search of eth_getLogs. Only blocks whose bloom filter matches are read; `LogIndex` finds them.
+/// The search of eth_getLogs. Only the logs that `LogIndex` finds are read.
 struct LogScan: Scan {
-    private static let maxBlocks: UInt64 = 100_000
     private static let maxLogs = 20_000
     /// Maximum size of the result, in bytes.
     private static let maxBytes = 25_000_000
 
     private let filter: LogFilter
+    private let query: LogQuery
+    /// Opened by the first step.
+    private var index: LogIndex?
     /// The blocks that aren't searched yet.
     private var next: UInt64 = 1
     private var last: UInt64 = 0
     /// Blocks to read; the next one is last.
-    private var candidates: [Hash32] = []
+    private var candidates: [LogIndex.Candidate] = []
     private var count = 0
     /// The result, after the last step.
     private(set) var text = [UInt8(ascii: "[")]
@@ -24,28 +26,26 @@ struct LogScan: Scan {
     /// - Throws: go-ethereum's errors if there is no such block or range.
     init(_ filter: LogFilter, _ chain: ChainReader) throws(RPCError) {
         self.filter = filter
+        query = filter.query
         switch filter.blocks {
         case .one(let hash):
-            let isKnown = try chain.load { () throws(StorageError) in try chain.store.contains(hash) }
-            guard isKnown else { throw .failed("unknown block") }
-            candidates = [hash]
+            let number = try chain.load { () throws(StorageError) in try chain.store.number(of: hash) }
+            guard let number else { throw .failed("unknown block") }
+            candidates = [LogIndex.Candidate(block: BlockID(number: number, hash: hash))]
         case .range(let from, let to):
             if case .number(let number) = to, number > (try chain.head().number) {
                 throw .invalidParameters("block range extends beyond current head block")
             }
             (next, last) = (try chain.header(from).number, try chain.header(to).number)
             guard next <= last else { throw .invalidParameters("invalid block range params") }
-            guard last - next < Self.maxBlocks else {
-                throw .invalidParameters("exceed maximum block range \(Self.maxBlocks)")
-            }
         }
     }
 
     var heldBytes: Int { text.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
-        if let hash = candidates.popLast() {
-            try search(hash, chain)
+        if let candidate = candidates.popLast() {
+            try search(candidate, chain)
         } else if next <= last {
             try findCandidates(chain)
         }
@@ -56,21 +56,44 @@ struct LogScan: Scan {
 
     /// Finds the next blocks that may have matching logs.
     private mutating func findCandidates(_ chain: ChainReader) throws(RPCError) {
-        let found = try chain.load { () throws(StorageError) in
-            try LogIndex(chain.store).search(next...last, for: filter.query)
+        let index = try chain.load { () throws(StorageError) in
+            if let open = self.index { open } else { try LogIndex(chain.store) }
         }
-        (candidates, next) = (found.blocks.reversed().map(\.hash), found.next)
+        let found = try chain.load { () throws(StorageError) in try index.search(next...last, for: query) }
+        self.index = index
+        candidates = found.candidates.reversed()
+        next = found.next
     }
 
-    private mutating func search(_ hash: Hash32, _ chain: ChainReader) throws(RPCError) {
-        guard let (block, receipts) = try chain.block(hash, ifAnyLog: filter.matches) else { return }
-        let isFirst: Bool = count == 0
-        let found: [UInt8] = JSONWriter.text { json in
-            for (index, indexed) in receipts.enumerated() {
-                for (offset, log) in indexed.receipt.logs.enumerated() where filter.matches(log) {
-                    json.log(log, indexed.firstLogIndex + offset, in: TransactionPosition(block: block, index: index))
-                    count += 1
-                }
+    private func matchingLogs(
+        of candidate: LogIndex.Candidate, _ chain: ChainReader
+    ) throws(RPCError) -> (header: Header, logs: [LocatedLog])? {
+        if let indices = candidate.logs, let header = try chain.header(of: candidate.block),
+            let logs = try chain.load({ () throws(StorageError) in
+                try BlockItems(chain.store).logs(at: indices, of: candidate.block)
+            })
+        {
+            return (header, logs.filter { filter.matches($0.log) })
+        }
+        guard let (block, receipts) = try chain.block(candidate.block.hash, ifAnyLog: filter.matches) else {
+            return nil
+        }
+        var logs: [LocatedLog] = []
+        for (index, indexed) in receipts.enumerated() {
+            for (offset, log) in indexed.receipt.logs.enumerated() where filter.matches(log) {
+                logs.append((log, indexed.firstLogIndex + offset, block.transactions[index], index))
+            }
+        }
+        return (block.header, logs)
+    }
+
+    private mutating func search(_ candidate: LogIndex.Candidate, _ chain: ChainReader) throws(RPCError) {
+        guard let (header, logs) = try matchingLogs(of: candidate, chain) else { return }
+        let isFirst = count == 0
+        count += logs.count
+        let found = JSONWriter.text { json in
+            for located in logs {
+                json.log(located.log, located.index, in: TransactionPosition(located, in: candidate.block.hash, header))
             }
         }
         if !isFirst, !found.isEmpty { text.append(UInt8(ascii: ",")) }

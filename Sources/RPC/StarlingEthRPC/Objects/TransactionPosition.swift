@@ -1,6 +1,7 @@
 package import Chain
 import Primitives
 import StarlingJSONRPC
+import Storage
 
 /// The block and index of a transaction.
 package struct TransactionPosition {
@@ -11,6 +12,13 @@ package struct TransactionPosition {
 
     package init(block: Block, index: Int) {
         (transaction, self.index, blockHash, header) = (block.transactions[index], index, block.hash, block.header)
+    }
+
+    init(_ log: LocatedLog, in blockHash: Hash32, _ header: Header) {
+        transaction = log.transaction
+        index = log.transactionIndex
+        self.blockHash = blockHash
+        self.header = header
     }
 
     init(_ mined: MinedTransaction) {

@@ -58,8 +58,7 @@ extension RPCMethod {
                 guard let filter = try context.filters.find(try arguments.text(0)).filter else {
                     throw .failed("filter not found")
                 }
-                let scan = try await context.read { (chain) throws(RPCError) in try LogScan(filter, chain) }
-                return try await context.complete(scan).text
+                return try await context.complete { (chain) throws(RPCError) in try LogScan(filter, chain) }.text
             }),
         RPCMethod("eth_uninstallFilter", ["id"], "Removes a filter, and returns whether it existed.") {
             (context, arguments) async throws(RPCError) in
@@ -80,7 +79,8 @@ extension RPCContext {
     fileprivate func changes(_ filter: PolledFilter) async throws(RPCError) -> (text: [UInt8], place: Place) {
         switch filter.place {
         case .block(let trail):
-            let scan = try await complete(ChangeScan(filter.filter, after: trail, node.development?.rewinds))
+            let start = ChangeScan(filter.filter, after: trail, node.development?.rewinds)
+            let scan = try await complete { _ in start }
             return (scan.text, .block(scan.trail))
         case .transaction(let count):
             let ready = await node.readyTransactions(after: count)

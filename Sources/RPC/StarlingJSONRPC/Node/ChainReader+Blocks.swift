@@ -79,7 +79,7 @@ extension ChainReader {
         return number.map { BlockID(number: $0, hash: hash) }
     }
 
-    func header(of id: BlockID) throws(RPCError) -> Header? {
+    package func header(of id: BlockID) throws(RPCError) -> Header? {
         try load { () throws(StorageError) in try store.header(number: id.number, hash: id.hash) }
     }
 

@@ -17,31 +17,33 @@ extension RPCContext {
 
     /// Completes a scan. After each turn of some milliseconds it waits for the next one. So a short scan isn't held up by long ones, and
     /// nothing goes on for a client that has hung up.
-    package func complete<S: Scan>(_ scan: S) async throws(RPCError) -> S {
-        let state = ScanState(scan)
+    ///
+    /// - Parameter start: creates the scan in its first turn.
+    package func complete<S: Scan>(_ start: @escaping @Sendable (ChainReader) throws(RPCError) -> S)
+        async throws(RPCError) -> S
+    {
+        let state = ScanState<S>()
         let (chain, threads) = (chain, workers[.scan])
         let deadline = threads.deadline
         var heldBytes = 0
         while true {
-            let (isComplete, bytes) = try await threads.run(for: caller, holding: heldBytes, until: deadline) {
-                (_) throws(RPCError) in
-                try state.scan.withLock { (scan) throws(RPCError) in
-                    let end = ContinuousClock.now + Self.turn
-                    repeat {
-                        if try scan.advance(on: chain) { return (true, scan.heldBytes) }
-                    } while ContinuousClock.now < end
-                    return (false, scan.heldBytes)
-                }
+            let (finished, bytes) = try await threads.run(for: caller, holding: heldBytes, until: deadline) {
+                (_) throws(RPCError) -> (S?, Int) in
+                var scan = if let paused = state.scan.withLock({ $0.take() }) { paused } else { try start(chain) }
+                let end = ContinuousClock.now + Self.turn
+                repeat {
+                    if try scan.advance(on: chain) { return (scan, scan.heldBytes) }
+                } while ContinuousClock.now < end
+                state.scan.withLock { $0 = scan }
+                return (nil, scan.heldBytes)
             }
-            if isComplete { return state.scan.withLock { $0 } }
+            if let finished { return finished }
             heldBytes = bytes
         }
     }
 }
 
-/// Only one thread at a time works on a scan.
+/// Holds a scan between its turns.
 private final class ScanState<S: Scan>: Sendable {
-    let scan: Mutex<S>
-
-    init(_ scan: S) { self.scan = Mutex(scan) }
+    let scan: Mutex<S?> = Mutex(nil)
 }

@@ -76,7 +76,7 @@ extension EffectDigest {
         case .capability(let name, let payload):
             switch ChainEvent(payload: payload) {
             case .chain(let event): write(event, to: out.byte(5))
-            case .localTransactions, .pluginFailed, .engine, .unknownCommand, .transactionTimedOut:
+            case .localTransactions, .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .indexing:
                 out.byte(6).put(name)
             }
         case .sidecar(let name, let isAttached): out.byte(7).put(name).put(isAttached)

@@ -120,7 +120,7 @@ struct HangUpTests {
         let workers = Workers(WorkLimits())
         let context = RPCContext(node: try TestNode(), workers: workers, now: { .distantFuture }, methods: [])
         let started = Signal<Void>()
-        let call = Task { try await context.complete(Endless(started: started)) }
+        let call = Task { try await context.complete { _ in Endless(started: started) } }
         _ = await started.next
         call.cancel()
         await #expect(throws: RPCError.stopping) { _ = try await call.value }
