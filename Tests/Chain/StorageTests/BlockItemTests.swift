@@ -36,6 +36,19 @@ struct BlockItemTests {
         store.write(batch, durable: false)
     }
 
+    @Test func logsAreReadWithTheirTransactions() throws {
+        let block = try add(1)
+        #expect(try BlockItems(chain).logs(at: [0], of: block.id) == nil)
+        let logs = (0..<6).map { Log(address: senders[0], data: [UInt8($0)]) }
+        var batch = WriteBatch()
+        batch.put(receipts: IndexedChain.receipts(logs), number: 1, hash: block.hash)
+        store.write(batch, durable: false)
+        let found = try #require(try BlockItems(chain).logs(at: [1, 2, 4], of: block.id))
+        #expect(found.map(\.log) == [logs[1], logs[2], logs[4]] && found.map(\.index) == [1, 2, 4])
+        #expect(found.map(\.transactionIndex) == [0, 2, 2])
+        #expect(found.map(\.transaction.hash) == [0, 2, 2].map { block.transactions[$0].hash })
+    }
+
     @Test func aDamagedRecordIsNeverRead() throws {
         let block = try add(1)
         #expect(try SenderTable(chain).senders(of: block.id) == senders)
